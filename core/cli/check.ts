@@ -127,7 +127,8 @@ function describeFailures(config: ClusterConfig): string[] {
   return [...alike].flatMap(([rows, groups]) => {
     const names = groups.slice(0, MAX_NAMED).map(([name]) => name).join(", ");
     const more = groups.length > MAX_NAMED ? ` and ${groups.length - MAX_NAMED} more` : "";
-    return [folded(`${groups.length === 1 ? "Group" : "Groups"} ${names}${more}, if the active server has a:`), rows];
+    const subject = `${groups.length === 1 ? "Group" : "Groups"} ${names}${more}`;
+    return [folded(`${subject}, response to a failure on the active server:`), rows];
   });
 }
 

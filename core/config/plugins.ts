@@ -58,8 +58,8 @@ const KEYS = {
 
 export const PLUGINS_SHAPE = {
   form: "table",
-  description:
-    "permissions and memory limits of drop-in plugins (your own types), by type name; built-in types need no entry",
+  description: "permissions and memory limits of drop-in plugins (plugins that you add yourself), by type name; " +
+    "built-in types need no entry",
   of: { form: "section", description: "a drop-in plugin's permissions and memory", keys: KEYS } as SectionShape<
     typeof KEYS
   >,

@@ -476,7 +476,7 @@ command. The group then starts again, unless you have stopped it.`,
 
   "raise-version": operation({
     id: "raiseVersion",
-    summary: "finish an upgrade: switch all servers to the newest protocol version",
+    summary: "finish an upgrade: switch all servers to the newest cluster version",
     description: "Every server must support that version. Afterwards, no server can be downgraded to an earlier " +
       "release.",
     fields: {},
@@ -489,7 +489,7 @@ command. The group then starts again, unless you have stopped it.`,
 Every server must run a release that supports it. No group stops or moves.
 
 Afterwards, no server can be downgraded to an earlier release.`,
-      dryRun: "change nothing; show whether the cluster can switch to\nthe newest protocol version",
+      dryRun: "change nothing; show whether the cluster can switch to\nthe newest cluster version",
       on: null,
       waitsFor: "version",
       exit: `0 accepted, or the cluster already uses that version;

@@ -246,7 +246,7 @@ export async function reportedPid(
   }
   throw new Fault(
     FAULT_CODES.internal,
-    `the helper process that stops the group if the agent dies did not start ` +
+    `the helper process that guards the group did not start ` +
       `within ${duration(ARM_TIMEOUT_MS)}`,
     {
       symptom: "safeguard-failed",

@@ -35,8 +35,8 @@ export async function programFinding(
       subject,
       FAULT_CODES.internal,
       there
-        ? `${option}: ${program} is not executable`
-        : `${option}: the program ${program} does not exist${isAbsolute(program) ? "" : " in PATH"}`,
+        ? `the program ${program}, set in \`${option}\`, is not executable`
+        : `the program ${program}, set in \`${option}\`, does not exist${isAbsolute(program) ? "" : " in PATH"}`,
       there ? `chmod +x ${program}` : "install it on this server too, or correct its path",
     );
     return there ? finding : { ...finding, missing: program };

@@ -243,10 +243,10 @@ const REFUSALS: Wording<FileRefusals> = {
       ? "another server started a different configuration change first"
       : `Baton must first record the change in ${WITNESS_STORE}, and that write did not finish in time`),
   "not-in-place": ({ message }) =>
-    `nothing was changed: the configuration can't be committed on this server: ${message}`,
+    `nothing was changed. The server that coordinates this change failed to commit the configuration: ${message}`,
   "undecided": ({ message }) =>
-    `the configuration can't be committed on this server: ${message}; it may still take effect, ` +
-    `so check \`baton status\``,
+    `the outcome of this change is unknown. The server that coordinates the change failed to commit its own copy ` +
+    `(${message}). The other servers may still apply the change, so check \`baton status\``,
   "agent-stopping": () => "the agent is stopping",
   "outdated": ({ generation }) =>
     `another change was committed in the meantime (configuration generation ${generation}); apply your change again`,

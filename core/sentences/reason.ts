@@ -191,7 +191,8 @@ const SENTENCES: Wording<Happenings> = {
   "tie-breaker-lost": ({ name, failure }) =>
     sentence(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
-  "witness-lost": ({ failure }) => sentence(`The witness is unreachable: ${failureText(failure)}`),
+  "witness-lost": ({ failure }) =>
+    sentence(`Baton can't use the witness (the external quorum vote): ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
     `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
@@ -249,7 +250,8 @@ const SENTENCES: Wording<Happenings> = {
   "sweep-failed": ({ group, failure, blocked }) =>
     blocked
       ? `Stopping ${group} still fails, and will be retried. ${quoted(failure)}`
-      : `Startup cleanup failed to stop the parts of ${group} that a previous agent left running. ${quoted(failure)}`,
+      : `The agent has started, but can't yet confirm that the group ${group} is fully stopped on this server. ` +
+        quoted(failure),
   "claim": ({ me, group, epoch, why }) =>
     `${me} has called an election (epoch ${epoch}) to become the active server of the group ${group}. ` +
     `Reason: ${clause(why)}.`,
@@ -327,7 +329,7 @@ const SENTENCES: Wording<Happenings> = {
     `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
   "replaced": ({ peer }) => `${peer} now runs on a new machine.`,
   "version-raised": ({ version, by }) =>
-    `${by} raised the cluster protocol version to ${version}. ` +
+    `${by} raised the cluster version to ${version}. ` +
     "Servers can no longer be downgraded to an earlier release.",
   "emergency-stop-relaxed": ({ group }) =>
     `The emergency stop of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
@@ -361,7 +363,7 @@ const SENTENCES: Wording<Happenings> = {
   "not-adopted": ({ group, failure, thawed }) =>
     thawed
       ? `Maintenance mode (baton freeze) has ended for the group ${group}, but the group is only partly running. ` +
-        `${quoted(failure)} Baton is stopping the remaining resources, and will then start the group again.`
+        `Baton is stopping the remaining resources, and will then start the group again. ${quoted(failure)}`
       : `The agent restarted during maintenance mode (frozen), and found the group ${group} only partly running. ` +
         `${quoted(failure)} Baton is stopping the remaining resources. ` +
         `${group} stays down until you run: baton thaw ${group}`,
@@ -494,7 +496,7 @@ const SENTENCES: Wording<Happenings> = {
     `The checks of monitor ${monitor} have left ${count === 1 ? "a process" : `${count} processes`} running: ` +
     `${processes}. Make the check program stop the processes that it starts, or every check will add more.`,
   "file-in-place": ({ digest, generation, by }) =>
-    `Configuration ${short(digest)} (generation ${generation}) is in place, applied by ${by}.`,
+    `Configuration ${short(digest)} (generation ${generation}) is in place on this server, applied by ${by}.`,
   "file-fetched": ({ generation, peer }) =>
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
   "file-goes-on": ({ digest, changes }) =>

@@ -41,7 +41,7 @@ const CLAUSES: Wording<Whys> = {
       : clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
-  "left-over": ({ group, failure }) => `part of ${group} is still running ${quoted(failure)}`,
+  "left-over": ({ group, failure }) => `part of ${group} may still be running ${quoted(failure)}`,
   "stop-timeout": ({ group, withinMs }) => `${group} did not stop within ${measured(withinMs)}`,
   "stop-again": ({ failure, again }) => `${clause(failure)}; ${clause(again)}`,
   "stopped": ({ by }) =>
@@ -239,7 +239,7 @@ const CLAUSES: Wording<Whys> = {
     `the group can't start until ${server} either communicates normally or is fenced. ${server} is up, but sends ` +
     `unreadable packets (${unclearText(unclear)}). Baton does not fence in this case, so you must fix the cause`,
   "no-witness": () => "there is no witness",
-  "witness-lost": ({ message }) => `the witness is unreachable: ${message}`,
+  "witness-lost": ({ message }) => `Baton can't use the witness: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
     `${WITNESS} does not count yet, because that storage has no record of this group. Baton creates the record ` +
     (differs

@@ -89,12 +89,12 @@ export function noAnswer(where: string, what: string, error: unknown): Fault {
     (isTimeout(error));
   return new Fault(
     FAULT_CODES.timeout,
-    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no response from ${where}: ${said}`,
+    timedOut ? `${what} timed out at ${where}: ${said}` : `${what} got no usable response from ${where}: ${said}`,
     {
       symptom: "store-silent",
       uncertain: true,
-      remedy: "check that the endpoint is up and reachable from this server, and for https that its certificate is " +
-        "signed by caFile or a public CA",
+      remedy: "check that the endpoint is a running etcd server that is reachable from this server, and for " +
+        "https that its certificate is signed by caFile or a public CA",
       cause: error,
     },
   );

@@ -240,7 +240,7 @@ async function mountedElsewhere(
   return copies.length === 0 ? undefined : usedBy(
     what,
     copies,
-    "wait for the kernel to release the device. If a container is keeping it in use, add that container to the " +
+    "wait for the kernel to release the device. If the device is used by a container, add that container to the " +
       "group as a resource after this one, so that Baton stops the container first",
   );
 }

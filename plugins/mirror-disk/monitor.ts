@@ -70,12 +70,12 @@ const mirror: MonitorPlugin<MirrorOptions> = {
       const text = await procText({ ...context, name });
       const waitedMs = Math.max(...minorsOf(state).map((minor) => stuckMs(memory, minor, text, performance.now())));
       if (waitedMs >= STUCK_MS) {
-        const message = `abnormal (${replicas}): a write has been stuck in DRBD ` +
+        const message = `the mirror has the status "abnormal" (${replicas}): a write has been stuck in DRBD ` +
           `for more than ${duration(STUCK_MS)}, so the process that issued it hangs; reboot this server`;
         return { status: "error", code: FAULT_CODES.mirror, symptom: "write-stuck", message, measurements };
       }
     }
-    const said = `${status} (${replicas}): ${message}` +
+    const said = `the mirror has the status "${status}" (${replicas}): ${message}` +
       (stalled
         ? `; the resynchronization has made no progress for more than ${duration(STALLED_MS)}; check both ` +
           "disks and the network"

@@ -107,9 +107,12 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
     if (findings.length > 0) return findings;
     const state = await readState(context);
     const { status, message } = judge(state);
-    const found = status === "normal"
-      ? fine(name, message)
-      : doubtful(name, FAULT_CODES.mirror, `the mirror is ${status}: ${message}`, "see baton mirror status");
+    const found = status === "normal" ? fine(name, message) : doubtful(
+      name,
+      FAULT_CODES.mirror,
+      `the mirror "${name}" has the status "${status}": ${message}`,
+      "see baton mirror status",
+    );
     const volume = { sizeKiB: 0, usedKiB: state?.sizeKiB ?? 0 };
     for (const each of eachVolume(context)) volume.sizeKiB += await system.partitionKiB(each);
     return [volume.sizeKiB > 0 ? { ...found, volume } : found, ...await system.otherUsers(context)];

@@ -210,10 +210,10 @@ class StopRun {
   #freeze(): string | undefined {
     const { resources } = this.request;
     const unpausable = resources.find((resource) => !isPausable(resource));
-    if (unpausable) return `the resource "${unpausable.name}" can't be suspended`;
+    if (unpausable) return `the resource "${unpausable.name}" can't be paused`;
     for (const resource of [...resources.filter(hasProcesses), ...resources.filter(isLocalAddress)]) {
       const refusal = this.port.fence(resource.name, hasProcesses(resource) ? "freeze" : "remove");
-      if (refusal !== undefined) return `${resource.name}: ${refusal}`;
+      if (refusal !== undefined) return `resource "${resource.name}": ${refusal}`;
     }
     this.#isFenced = true;
     this.port.report({ kind: "fenced" });
@@ -223,11 +223,11 @@ class StopRun {
   /** Returns why the pause has to end. */
   *#hold(): Phase<string> {
     const unconfirmed = yield* this.#failureOf(this.#beginBy({ do: "confirm-freeze" }, this.#times.confirmUntilMs));
-    if (unconfirmed) return `Baton could not verify that the processes were suspended: ${unconfirmed.message}`;
+    if (unconfirmed) return `Baton could not verify that the processes were paused: ${unconfirmed.message}`;
     this.port.report({ kind: "paused" });
     const failure = yield* this.#failureOf(this.#begin({ do: "hold" }, Infinity));
     this.#times = timesOf(this.request, this.port.nowMs());
-    return failure?.message ?? "the suspension ended unexpectedly";
+    return failure?.message ?? "the pause ended unexpectedly";
   }
 
   *removeAddresses(): Phase {

@@ -313,7 +313,7 @@ function toldChange(before: Version, after: Version) {
 function notYet({ late }: Pick<ApplyOutcome, "late">): string {
   if (late.length === 0) return "";
   return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}. ` +
-    "Any server that is behind will fetch the latest configuration later";
+    "If a server has an older configuration, it will catch up automatically";
 }
 
 /** `baton diff`. */

@@ -128,7 +128,7 @@ export class FileChanges {
     }
     if ((version?.uses ?? 0) < EDITIONS_VERSION) {
       return {
-        refused: "the cluster's protocol version is too old to replace a machine; run baton raise-version first",
+        refused: "the cluster version is too old to replace a machine; run baton raise-version first",
         waits: false,
       };
     }

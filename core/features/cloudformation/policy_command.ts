@@ -64,7 +64,8 @@ Exit status: 0 success, 2 usage error.`,
     }
     for (const { action, purposes, resourceLevel } of actions) {
       printToStderr(
-        `${action.padEnd(36)} ${purposes.join("; ")}${resourceLevel ? "" : " (no resource-level permissions)"}`,
+        `${action.padEnd(36)} is needed for ${purposes.join("; ")}` +
+          (resourceLevel ? "" : " (no resource-level permissions)"),
       );
     }
     return 0;

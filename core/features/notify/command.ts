@@ -79,8 +79,12 @@ async function sendTest(receiver: ReceiverConfig, { cluster, aws }: ClusterConfi
     const sender = openSender(to, os, aws);
     await sender.prepare();
     await bounded(new AbortController().signal, timeoutMs, (signal) => sender.send(notification, signal));
-    return { about, state: "done", text: `${about} accepted the test notification.` };
+    return { about, state: "done", text: `The receiver "${about}" accepted the test notification.` };
   } catch (thrown) {
-    return { about, state: "failed", text: `${about} did not receive the test notification. ${faultText(thrown)}` };
+    return {
+      about,
+      state: "failed",
+      text: `The test notification was not delivered to the receiver "${about}". ${faultText(thrown)}`,
+    };
   }
 }

@@ -55,7 +55,7 @@ Network faults:
   --cut 'A>B'                packets from A to B are lost
   --isolate SERVER           the server loses all network connectivity
   --third-vote SERVER|all    one server or all servers can't reach the
-                             quorum witness or tie-breaker
+                             external quorum vote (a witness or a tie-breaker)
 Other faults and operator actions:
   --witness-outage           the witness is down
   --fence-fails              fencing fails

@@ -100,7 +100,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       },
     ),
     one(
-      "stop() throws an error (class Fault) that suggests a fix when it lacks permission",
+      "without permission, stop() must throw an error (class Fault) that suggests a fix",
       ["forbid"],
       async (subject, stop) => {
         await subject.forbid!();

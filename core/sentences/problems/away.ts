@@ -115,7 +115,9 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
           ? `${name} runs no groups, and will not take over any.`
           : `Once the request arrives, ${name} will not take over any group. No group runs there now.`
         : left.map(({ group, why }) =>
-          why === null ? `${group} is moving to another server.` : `${group} stays for now: ${clause(why)}.`
+          why === null
+            ? `${group} is moving to another server.`
+            : `The group ${group} stays on ${name} for now: ${clause(why)}.`
         ).join(" ")
     }`,
     todo: [

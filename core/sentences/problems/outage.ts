@@ -40,7 +40,7 @@ export function outageWords(cause: Outage, group: string): Told {
     case "given-up":
       return {
         what,
-        why: `Baton keeps it stopped because of ${asker(cause.by)}.`,
+        why: `Baton keeps the group stopped because of ${asker(cause.by)}.`,
         todo: [`fix the failure (see baton explain ${group}), then run: ${start}`],
       };
     case "asked-server-leaves":

@@ -143,13 +143,13 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: ["finish the upgrade on all servers"],
   }),
   "version-can-rise": ({ uses, couldUse }) => ({
-    what: `the cluster protocol version is ${uses}, but all servers support version ${couldUse}`,
+    what: `the cluster version is ${uses}, but all servers support version ${couldUse}`,
     why: "Until you raise it, each server can be downgraded to its previous release, " +
       "and features that need the new version are disabled.",
     todo: ["when you are sure that you will not downgrade: baton raise-version"],
   }),
   "server-too-old": ({ speaks, uses }, { name }) => ({
-    what: `the Baton release on ${name} supports only cluster protocol version ${speaks}, but the cluster uses ${uses}`,
+    what: `the Baton release on ${name} supports only cluster version ${speaks}, but the cluster uses ${uses}`,
     why:
       `${name} votes and runs groups by the rules of its older release, without the guarantees of the newer protocol.`,
     todo: [`upgrade Baton on ${name}`],

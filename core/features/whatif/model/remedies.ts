@@ -61,7 +61,7 @@ export function secondServer(question: Question): Remedy {
 
 /** Adds a fence. */
 export function fence(question: Question, wait: "auto" | "always"): Remedy {
-  const label = wait === "auto" ? "with fencing" : "with fencing and fence.wait: always";
+  const label = wait === "auto" ? "with fencing" : "with fencing and `fence.wait: always`";
   return { label, question: withSpec(question, { fence: { wait } }) };
 }
 
@@ -69,7 +69,7 @@ export function fence(question: Question, wait: "auto" | "always"): Remedy {
 export function fasterTimings(question: Question): Remedy[] {
   return (["standard", "fast"] as const)
     .filter((name) => TIMING_PRESETS[name].detectionMs < question.spec.timing.detectionMs)
-    .map((name) => withTiming(question, TIMING_PRESETS[name], `with timing: ${name}`));
+    .map((name) => withTiming(question, TIMING_PRESETS[name], `with \`timing: ${name}\``));
 }
 
 /** Changes the times. */
@@ -88,7 +88,7 @@ export function harmless(question: Question, name: string): Remedy {
   const monitors = question.spec.monitors.map((each): MonitorSpec =>
     each.name === name ? { ...each, recovery: { ...each.recovery, finalAction: "none" } } : each
   );
-  return { label: "with finalAction: none", question: withSpec(question, { monitors }) };
+  return { label: "with `finalAction: none`", question: withSpec(question, { monitors }) };
 }
 
 /** Makes an exclusion rule give way if there is no other server. */
@@ -96,7 +96,7 @@ export function normalExclusion(question: Question, rule: string): Remedy {
   const exclusions = (question.spec.exclusions ?? []).map((each) =>
     each.name === rule ? { ...each, kind: "normal" as const } : each
   );
-  return { label: "with kind: normal", question: withSpec(question, { exclusions }) };
+  return { label: "with `kind: normal`", question: withSpec(question, { exclusions }) };
 }
 
 /** Moves one server of a zone to another zone. Only for zones with more than one server. */

@@ -93,6 +93,8 @@ export function briefly({ groups }: Outcome, twice: readonly string[] = []): str
 
 /** Describes advice, without its place: the problem, and the outcome of each change. */
 export function adviceText({ text, tried }: Advice, twice: readonly string[] = []): string {
-  const changes = tried.map(({ label, outcome }) => `Simulated again ${label}: ${briefly(outcome, twice)}`);
+  const changes = tried.map(({ label, outcome }) =>
+    `Possible fix: run the cluster ${label}. Simulated result: ${briefly(outcome, twice)}`
+  );
   return [text, ...changes].join(". ");
 }
