@@ -80,7 +80,7 @@ Deno.test("systemd: an administrator's work is told from a crash", async (test) 
       await guest.up("systemctl -q is-active app", SLOW_MS);
       assert.match(
         await guest.run("journalctl -u baton"),
-        /waits up to 10.*has waited [^\n]* \(maintenanceWait\) for [^\n]* the resource "app" to finish/s,
+        /waits up to 10.*The resource "app" is being [^\n]* has waited [^\n]* \(`maintenanceWait`\) for that to finish/s,
       );
     }));
 });

@@ -64,7 +64,7 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
     const said = (await install(b)).replaceAll(/\s+/g, " ");
     assert.match(
       said,
-      /nginx is running here.*adopts it without a restart.*is running with \/etc\/baton\/cluster.yaml/,
+      /nginx is running here.*takes control of the service without restarting it.*is running with \/etc\/baton\/cluster.yaml/,
     );
     assert.doesNotMatch(said, /warning/);
     assert.equal(await b.run("stat -c '%U %a' /etc/baton/baton.key /usr/local/bin/baton"), "root 600\nroot 755\n");

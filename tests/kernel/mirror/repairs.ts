@@ -21,7 +21,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await cluster.drbd(carrier, /StandAlone/);
     await cluster.waits(standby, /^copy/);
     const said = await cluster.baton(carrier, "mirror status");
-    assert.match(said, /each replica has writes/);
+    assert.match(said, /each replica with writes/);
     await assert.rejects(cluster.baton(standby, `mirror recover --discard ${carrier.name} --yes`));
     for (const guest of [standby, carrier]) {
       await cluster.baton(guest, `mirror recover --discard ${standby.name} --yes`);
