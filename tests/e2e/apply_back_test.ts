@@ -51,7 +51,7 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     assert.match(
       said,
       new RegExp(
-        `a newer configuration replaced this one: all servers now have generation 2, applied by server2 as a rollback, after generation 1 failed there: .*:${port}`,
+        `a newer configuration replaced this one: all servers now have generation 2, applied by server2 to undo generation 1, which had failed on server2 \\(.*:${port}`,
       ),
     );
     const after = await cluster.answer(server1);

@@ -22,7 +22,10 @@ Deno.test("apply: other intervals of a monitor are taken up at once, in agents t
     const { status, text: said } = await cluster.apply(server2, text);
     assert.equal(status, 0, said);
     assert.match(said, /^~ monitors\.awsazw1\.interval: 2s -> 3s$/m);
-    assert.match(said, /No agent and no group restarts/);
+    assert.match(
+      said,
+      /The agents apply the new configuration immediately, without restarting themselves or any group/,
+    );
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
@@ -49,7 +52,10 @@ Deno.test("apply: a new group comes into agents that go on; for another last res
     const epoch = (await cluster.answer(server3)).view.groups[0]!.epoch;
     const added = await cluster.apply(server3, text);
     assert.equal(added.status, 0, added.text);
-    assert.match(added.text, /No agent and no group restarts/);
+    assert.match(
+      added.text,
+      /The agents apply the new configuration immediately, without restarting themselves or any group/,
+    );
     // It ends when the new group is up.
     assert.match(added.text, /^failover2 is online on server\d after [\d.]+ m?s$/m);
     await cluster.allRun(text);
@@ -60,7 +66,10 @@ Deno.test("apply: a new group comes into agents that go on; for another last res
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
     const refused = await cluster.apply(server3, four);
     assert.equal(refused.status, 1, refused.text);
-    assert.match(refused.text, /\(failover1 on server1, failover2 on server\d\): allow this with --allow-restart/);
+    assert.match(
+      refused.text,
+      /would interrupt the group failover1 on server1 and the group failover2 on server\d\. To allow this, add --allow-restart/,
+    );
     const carriers = (await cluster.answer(server3)).view.groups.map(({ carrier }) => carrier);
     const grown = await cluster.apply(server3, four, "--allow-restart");
     assert.equal(grown.status, 0, grown.text);
@@ -176,7 +185,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     assert.equal(status, 0, said);
     assert.match(
       said.replaceAll(/\s+/g, " "),
-      /All servers have configuration generation 1, except server3 \(server3 can't be reached over TCP at .*: no process is listening on that port\)\. Any server that is behind will fetch/,
+      /All servers have configuration generation 1, except server3 \(server3 can't be reached over TCP at .*: no process is listening on that port\)\. If a server has an older configuration, it will catch up/,
     );
     await cluster.allRun(text, ["server2"]);
     await until(
@@ -226,7 +235,7 @@ Deno.test("apply: other options of one group move that group once; no agent star
     assert.equal(refused.status, 1, refused.text);
     assert.match(
       refused.text,
-      /changed groups must move \(failover2 on server2\): allow this with --allow-restart/,
+      /the change requires a switchover, which would interrupt the group failover2 on server2\. To allow this, add --allow-restart/,
     );
     const { status, text: said } = await cluster.apply(server3, text, "--allow-restart");
     assert.equal(status, 0, said);
@@ -248,7 +257,7 @@ Deno.test("apply: other options of one group move that group once; no agent star
     for (const machine of cluster.machines) {
       // Server3 is none of the servers of failover2, and has nothing to remove.
       const { reasons } = await cluster.answer(machine);
-      assert.deepEqual(reasons.filter(({ text }) => text.includes("Startup cleanup failed")), []);
+      assert.deepEqual(reasons.filter(({ text }) => text.includes("can't yet confirm that the group")), []);
     }
   }));
 

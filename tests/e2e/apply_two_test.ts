@@ -68,7 +68,7 @@ Deno.test("apply: another device, other rules and a new group need no restart, a
     assert.equal(refused.status, 1, refused.text);
     assert.match(
       refused.text,
-      /the new tie-breakers are unreachable from this server .*so the previous ones stay in use/,
+      /server\d can't reach the new tie-breakers .*so the previous ones stay in use/,
     );
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);

@@ -55,7 +55,7 @@ Deno.test("baton check prints the derived times and says what the tie-breaker is
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
   assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
-  assert.doesNotMatch(sound.out, /does not prevent split brain|can't\s+prevent\s+split\s+brain|baton witness/);
+  assert.doesNotMatch(sound.out, /does not prevent split brain|Fencing\s+prevents\s+split\s+brain|baton witness/);
 });
 
 Deno.test("check, apply and run say the file's warnings with its lines, check right under its first line", async () => {
@@ -84,8 +84,8 @@ groups:
     assert.match(lines[0]!, /^ok /);
     assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: only the 2 servers vote`), out);
     assert.ok(lines[2]!.startsWith(`warning: ${path}:11: groups.g.resources.app`), out);
-    const unpausable =
-      `Baton normally pauses a group while its server has no quorum, but can't pause the resource "app"`;
+    const unpausable = "if the active server loses quorum, Baton must stop this group quickly, because " +
+      `the resource "app" can't be paused`;
     assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: ${unpausable}`), out);
     assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
 

@@ -90,7 +90,10 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
       text.replaceAll(/\s+/g, " "),
       /The drill of failover1 by \S+ passed: the probe failed for/,
     );
-    assert.match(text.replaceAll(/\s+/g, " "), /failover1 moved from server2 to server1, in a drill by \S+\. Clients/);
+    assert.match(
+      text.replaceAll(/\s+/g, " "),
+      /failover1 moved from server2 to server1, in a drill by \S+\. (Clients|The outage lasted)/,
+    );
     await server2.kill();
     server2.start();
     await until("server2 is back", () => allReady(server1));

@@ -123,7 +123,7 @@ story(
     standby.start();
     await site.all(
       "it says why",
-      ({ view }) => /needs shop to be in the configuration of \S+ too/.test(view.groups[0].waiting?.text),
+      ({ view }) => /only once shop is in the configuration of \S+ too/.test(view.groups[0].waiting?.text),
       [standby],
     );
     assert.deepEqual([site.active, site.starts], [active, 1]);

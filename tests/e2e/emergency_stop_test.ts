@@ -49,7 +49,7 @@ for (const action of ["stop-service", "shutdown"] as const) {
       await until(
         "the journal of server1 tells what is left",
         async () =>
-          /part of failover1 is still running \(99 : app1: no response within \d+ ms/.test(
+          /part of failover1 may still be running \(99 : app1: no response within \d+ ms/.test(
             await Deno.readTextFile(journal),
           ),
       );

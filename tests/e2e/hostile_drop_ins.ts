@@ -38,7 +38,7 @@ export const HOSTILE: readonly Hostile[] = [
     settings: { memoryMb: 160 + WINE_MB },
     code: 99,
     reason:
-      /was killed: (it used \d+ MiB of memory; the limit is \d+ MiB|it (exited with|was killed by) .*ran out of memory)/,
+      /was killed: (it used \d+ MiB of memory; the limit is \d+ MiB|it (exited with|received the signal) .*the usual cause is a lack of memory)/,
   },
   {
     does: "leaks buffers",

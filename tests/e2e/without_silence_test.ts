@@ -48,7 +48,7 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
     assert.match(await moves("Spot notice", server2, () => imds.notices = SPOT), /AWS will terminate this Spot/);
     assert.match(
       await moves("kill -9 of the agent", server1, () => server2.kill()),
-      /The agent on server2 exited unexpectedly: .* The dead man's switch \(a watchdog process\) on server2 stopped failover1 and notified the other servers\. .* acquired failover1 with the votes/,
+      /The agent on server2 exited unexpectedly: .* The dead man's switch \(a helper process\) on server2 stopped failover1 and notified the other servers\. .* was elected to run group failover1 by \d+ of \d+ voters/,
     );
     assert.equal(observer.overlaps, 0);
   } finally {

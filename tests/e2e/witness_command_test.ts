@@ -75,7 +75,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
     );
     await refused(
       WEAK.replace("b: { int", "c: { interconnect: 10.0.0.3 }, b: { int"),
-      /has 3 servers: an odd number of votes can't tie/,
+      /has 3 servers\. An odd number of votes can't tie/,
       1,
     );
     await refused(WEAK, /--bucket UP: a bucket name must have 3 to 63/, 2, "--bucket", "UP");
@@ -83,7 +83,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
       "groups: { g: { resources: { s: { type: service, service: x } } } } }\n";
     await refused(
       braces,
-      /is not block-style YAML \(one key per line\).*set the key quorum to \{ witness: \{ type: s3, bucket: votes \} \}/,
+      /is not block-style YAML \(one key per line\).*set the key `quorum` to \{ witness: \{ type: s3, bucket: votes \} \}/,
       1,
       "--bucket",
       "votes",

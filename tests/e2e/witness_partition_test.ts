@@ -15,8 +15,9 @@ Deno.test("witness: two servers that no longer hear each other have one carrier,
     const carrier = observer.answering();
     if (carrier === null || observer.carriers().length !== 1) return false;
     const group = (await cluster.other(cluster.machine(carrier)).status())?.view.groups[0];
-    const promised = `[Tt]he witness (\\(a vote stored in S3, DynamoDB or etcd\\) still votes for ${carrier}, ` +
-      `from an earlier election \\(|now votes for ${carrier} as the active server \\(election )epoch \\d+\\)`;
+    const promised = "[Tt]he witness \\(a vote stored in S3, DynamoDB or etcd\\) " +
+      `(is still assigned to ${carrier}, the last active server \\(|` +
+      `has meanwhile been claimed by ${carrier} to take over the group \\(election )epoch \\d+\\)`;
     return new RegExp(promised).test(group?.waiting?.text ?? "");
   };
   // Preflight leaves small records of its own there.
