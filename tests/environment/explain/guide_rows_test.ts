@@ -245,7 +245,10 @@ for (const [id, cases] of Object.entries(CASES)) {
         assert.match(first ?? "", cause, text);
         assert.match(first ?? "", remedy, text);
         assert.match(text.slice(text.indexOf("What to do now:")), remedy, text);
-        assert.match(text, /\bNEC's EXPRESSCLUSTER guide describes this failure in chapter 7/);
+        assert.match(
+          text,
+          /\bFor users migrating from NEC EXPRESSCLUSTER, chapter 7 of Baton's docs\/guide\.md lists this failure as: /,
+        );
         const code = Number(/\((\d+) : /.exec(message.exec(text)![0])![1]);
         assert.equal(bench.explanation(name).failures[0]?.code, code);
         assert.ok(meaningOf(code)!.entry.guide.includes(id));

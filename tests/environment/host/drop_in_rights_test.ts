@@ -129,7 +129,7 @@ Deno.test("a regular expression that never ends costs its drop-in, and no heartb
       assert.deepEqual(await validate({ name: "abc" }), ['option name must be some a (got "abc")']);
       assert.deepEqual(await validate({ token: ["b", "c"] }), ["option token must be some b"]);
       latenessMs = await latenessDuring(async () => {
-        await assert.rejects(validate({ name: `${"a".repeat(60)}!` }), /a was killed/);
+        await assert.rejects(validate({ name: `${"a".repeat(60)}!` }), /"a" was killed/);
       });
     });
   }

@@ -93,7 +93,7 @@ Deno.test("preflight of an Elastic IP finds that there are no credentials", () =
 
 finds("a key that others can read", {
   world: ({ folder }) => Deno.chmod(join(folder, "baton.key"), 0o644),
-}, ["error", 306, "key FOLDER/baton.key", /other users can read the cluster key; chmod 600/]);
+}, ["error", 306, "key FOLDER/baton.key", /other users can read the cluster key; to fix this, run: chmod 600/]);
 
 finds("a key that is missing", {
   world: ({ folder }) => Deno.remove(join(folder, "baton.key")),

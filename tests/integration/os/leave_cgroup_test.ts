@@ -61,7 +61,7 @@ for (const mount of ["cgroup2", "cgroup"]) {
       // Nobody moves it: so it is written, looked at, and not believed.
       const why = await leaveCgroup(PID, machine.parts);
       assert.equal(await machine.procs("/"), String(PID));
-      assert.match(why ?? "", /a move to .*cgroup had no effect/);
+      assert.match(why ?? "", /moving the helper to the cgroup .*cgroup had no effect/);
       assert.equal(await Deno.readTextFile(join(machine.parts.proc!, String(PID), "oom_score_adj")), "-1000");
     }));
 }
@@ -125,13 +125,13 @@ Deno.test("nothing helps: all that was tried is said", () =>
     const why = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run });
     assert.match(
       why ?? "",
-      /a move to .*cgroup had no effect; a move to .*deadmans-switch .*; a move through systemd failed: Call failed: Interactive/,
+      /moving the helper to the cgroup .*cgroup had no effect; moving the helper to the cgroup .*deadmans-switch .*; asking systemd to move the helper failed: Call failed: Interactive/,
     );
     // Nobody is asked for a password.
     const other = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run: () => assert.fail(), uid: 7 });
     assert.match(
       other ?? "",
-      /a move through systemd requires root$/,
+      /asking systemd to move the helper requires root$/,
     );
   }));
 

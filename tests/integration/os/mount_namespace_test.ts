@@ -67,7 +67,7 @@ Deno.test({
       hangs: true,
       silentGone: true,
       mute: ["disk-failed", 1, "disk-failed", 1],
-      late: ["given up", ["a mount command that has not finished"]],
+      late: ["given up", ["an earlier mount attempt that is stuck in the kernel"]],
       muteGone: [false, 0],
       linked: ["/link resolves to /bound", false],
     });

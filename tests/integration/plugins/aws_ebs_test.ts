@@ -283,7 +283,7 @@ Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't 
   await (await context.ec2()).releaseVolume({ volumeId, instanceId }, { signal: never });
   assert.match(
     await resource.obstruction!(context) ?? "",
-    /the attachment of vol-\w+ to i-\w+ is in the state "(busy|detaching)", so the group can't safely resume/,
+    /EC2 reports the volume vol-\w+ as "(busy|detaching)" instead of "attached" on i-\w+/,
   );
   bench.hang("DescribeVolumes");
   await assert.rejects(resource.obstruction!(context));

@@ -145,7 +145,7 @@ Deno.test("script monitor: lists say what exit statuses mean, each of them in on
   assert.deepEqual(scriptMonitor.validate?.({ command: ["true"], ...lists }), []);
   assert.match(
     scriptMonitor.validate!({ command: ["true"], normal: [0, 1], warning: [1] })[0]!,
-    /1 is listed in normal and/,
+    /1 is listed in both the options `normal` and/,
   );
 });
 

@@ -42,7 +42,8 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
     const report = await bench.run();
     assert.deepEqual(notWell(report), []);
     said = report.findings.flatMap(({ message }) =>
-      /^(rtb-\w+) has no route .*Baton will add it at activation$/.exec(message)?.[1] ?? []
+      /^(rtb-\w+) has no route .*Baton will add the route when it moves the VIP to this server$/.exec(message)?.[1] ??
+        []
     );
     const tried = bench.sandbox.calls.list({ action: "CreateRoute" }).map(({ params }) => params.RouteTableId);
     assert.deepEqual(tried.sort(), said.toSorted());
@@ -148,7 +149,8 @@ Deno.test("preflight of an Elastic IP knows of the private address that comes wi
     assert.ok(
       findings.some(({ subject, status, message }) =>
         subject === "awseip1" && status === "ok" &&
-        /an aws-secondary-ip resource in the group assigns 10\.0\.20\.77 to eni-3c8a1e5f/.test(message)
+        /10\.0\.20\.77 is not on eni-3c8a1e5f yet, which is expected: an aws-secondary-ip resource will assign the address/
+          .test(message)
       ),
       JSON.stringify(findings.filter(({ subject }) => subject === "awseip1")),
     );

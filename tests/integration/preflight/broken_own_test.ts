@@ -37,11 +37,16 @@ finds("an interconnect address that this machine does not have", {
 
 finds("a recovery script that is not there", {
   file: [recovering("script: { command: [FOLDER/repair.sh] }")],
-}, ["error", 99, "awsazw1", /recovery\.script: the program \S+repair\.sh does not exist/]);
+}, ["error", 99, "awsazw1", /the program \S+repair\.sh, set in `recovery\.script`, does not exist/]);
 
 finds("a script before a failover that may not be executed", {
   file: [recovering("failovers: 1, before: { failover: { command: [FOLDER/baton.key] } }")],
-}, ["error", 99, "awsazw1", /recovery\.before\.failover: \S+baton\.key is not executable; chmod \+x/]);
+}, [
+  "error",
+  99,
+  "awsazw1",
+  /the program \S+baton\.key, set in `recovery\.before\.failover`, is not executable; chmod \+x/,
+]);
 
 finds("a state folder that everybody may write into", {
   world: async ({ folder }) => {

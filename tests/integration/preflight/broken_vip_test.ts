@@ -189,7 +189,7 @@ Deno.test("preflight of a VIP finds that EC2 is not reached", () =>
 
 finds("a start script that is not there", {
   file: [["start: [FOLDER/start.sh]", "start: [FOLDER/other.sh]"]],
-}, ["error", 99, "app1", /start: the program .*other\.sh does not exist/]);
+}, ["error", 99, "app1", /the program .*other\.sh, set in `start`, does not exist/]);
 
 finds("a stop script that its interpreter would not find", {
   file: [["sh, FOLDER/start.sh", "sh, FOLDER/stop.sh"]],
@@ -197,7 +197,7 @@ finds("a stop script that its interpreter would not find", {
 
 finds("a start script that may not be executed", {
   world: ({ folder }) => Deno.chmod(join(folder, "start.sh"), 0o644),
-}, ["error", 99, "app1", /start\.sh is not executable; chmod \+x/]);
+}, ["error", 99, "app1", /start\.sh, set in `start`, is not executable; chmod \+x/]);
 
 finds("a service that is not installed", {
   world: ({ folder }) => Deno.remove(join(folder, "machine/services/db")),

@@ -40,11 +40,14 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
   }],
   [/^error: the route server \S+ does not exist/, (server) => server.id = "rs-1"],
   [/^error: .* has the ASN 64512.*set peerAsn to 64512$/, (server) => server.asn = 64_512],
-  [/^warning: .* persists routes/, (server) => server.persistsRoutes = true],
+  [/^warning: .* has route persistence enabled/, (server) => server.persistsRoutes = true],
   [/^error: .* does not propagate routes to any route table/, (server) => server.tableIds = []],
   [/^warning: .* does not propagate to rtb-0000b002, so clients in subnet-0000002b/, (server) => server.tableIds.pop()],
   [/^error: .* no available endpoint .*one or more of 10.0.120.9 /, (server) => server.endpoints[0]!.ip = "10.0.120.9"],
-  [/^error: .* no available BGP peer .*create-route-server-peer/, (server) => server.peers[0]!.ip = "10.0.110.100"],
+  [
+    /^error: .* is not an available BGP peer .*create-route-server-peer/,
+    (server) => server.peers[0]!.ip = "10.0.110.100",
+  ],
   [/^error: the route server peer rsp-1 expects the ASN 65002/, (server) => server.peers[0]!.asn = 65_002],
   [/^warning: the route server peer rsp-1 does not use BFD/, (server) => server.peers[0]!.bfd = false],
   [/^error: .* is not in the subnet of this server.*set `source` to 10.0.120.100/, ({ endpoints }) => {
