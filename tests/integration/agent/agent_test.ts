@@ -227,7 +227,7 @@ Deno.test("an agent on a machine that was made from the image of another has no 
     assert.doesNotMatch(await said("i-0aaaaaaaa"), /with no saved record of earlier votes/);
     assert.match(
       await said("i-0bbbbbbbb"),
-      /was written on instance i-0aaaaaaaa, but the local instance is i-0bbbbbbbb.* with no saved record of earlier votes/,
+      /was written on EC2 instance i-0aaaaaaaa, and this server is i-0bbbbbbbb.* with no saved record of earlier votes/,
     );
   }));
 

@@ -223,7 +223,7 @@ timerTest("a stop time that is too short for the stop commands is refused with t
   const guard = new GroupSwitch(group(...many), contexts, () => ({ pauseMs: 150, stopMs: 597 }));
   await assert.rejects(
     guard.arm(signal),
-    /would have only 257 ms for 9 stop commands, or 28 ms each/,
+    /9 stop commands would have to finish within 257 ms, or 28 ms each/,
   );
   assert.equal(os.armed, 0);
   contexts.close();

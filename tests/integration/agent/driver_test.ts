@@ -377,7 +377,7 @@ timerTest("an error of the history keeps nothing from the engine, and no command
     assert.equal(reported.length, 1);
     assert.match(
       reported[0]!,
-      /unexpected exception in Baton's code \(internal label for bug reports: "the history"\): no such record/,
+      /unexpected exception in the callback named "the history": no such record/,
     );
   } finally {
     globalThis.removeEventListener("error", listener);

@@ -247,7 +247,10 @@ Deno.test({
       const held = assert.rejects(first.save(stateOf(2)), /Invalid argument/);
       void first.close();
       await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
-      await assert.rejects(first.save(stateOf(3)), /was requested after the agent had stopped using it/);
+      await assert.rejects(
+        first.save(stateOf(3)),
+        /can't save its state in .*, because the agent is already shutting down/,
+      );
       assert.match(await Deno.readTextFile(next), /"epoch":2/);
       await held;
       await first.close();
@@ -286,7 +289,7 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
     const others: [MachineFacts, RegExp][] = [
       [
         { ...old, instance: "i-0bbbbbbbb" },
-        /was written on instance i-0aaaaaaaa, but the local instance is i-0bbbbbbbb/,
+        /was written on EC2 instance i-0aaaaaaaa, and this server is i-0bbbbbbbb/,
       ],
       [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(the hypervisor UUID differs\)/],
       [{ installation: "m2" }, /on another machine \(the machine-id differs\)/],

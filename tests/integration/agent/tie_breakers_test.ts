@@ -247,7 +247,7 @@ timerTest("other tie-breakers that don't answer take nobody's place, and why is 
     const next = { quorum: [tieBreaker("new", silent)], tieBreaker: "any" as const };
     await assert.rejects(
       asked.others(next, new AbortController().signal, 100),
-      /the new tie-breakers are unreachable from this server \(.*is silent.*\), so the previous ones stay in use/,
+      /server1 can't reach the new tie-breakers \(.*is silent.*\), so the previous ones stay in use/,
     );
     const count = said.length;
     await eventually("the old one is still asked", () => said.length >= count + 2);
@@ -279,7 +279,10 @@ timerTest("when it is told that other tie-breakers don't answer, the last questi
   asked.start();
   try {
     const next = { quorum: [{ ...tieBreaker("new", slow), timeoutMs: 60_000 }], tieBreaker: "any" as const };
-    await assert.rejects(asked.others(next, new AbortController().signal, 50), /are unreachable from this server/);
+    await assert.rejects(
+      asked.others(next, new AbortController().signal, 50),
+      /server1 can't reach the new tie-breakers/,
+    );
     assert.deepEqual([begun, over], [1, 1]);
   } finally {
     await asked.close();

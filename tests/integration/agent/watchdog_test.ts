@@ -172,7 +172,7 @@ for (
     [
       "is too slow and has no way out",
       { nowayout: "1", timeout: "60" },
-      /has its own timeout of 60 s, not the configured 4 s, .*soft_margin/,
+      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. .*soft_margin/,
     ],
     ["has no timeout", { timeout: "" }, /the timeout of \/dev\/watchdog can't be read from .*CONFIG_WATCHDOG_SYSFS/],
   ] as const
@@ -198,7 +198,7 @@ Deno.test("watchdog: a timeout that could not be set is judged as it is", () =>
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
     await assert.rejects(
       new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare(),
-      /has its own timeout of 60 s, not the configured 4 s, so the watchdog would reset the machine too late: after up to [\d.]+ s \(lease 5 s \+ watchdog timeout 60 s .*wdctl -s/,
+      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. .*wdctl -s.*\. With the device's current timeout, the watchdog would reset the machine too late: after up to [\d.]+ s \(lease 5 s \+ watchdog timeout 60 s /,
     );
     assert.equal(told[0]!.kind, "watchdog-not-set");
     assert.match(JSON.stringify(told[0]), /no ioctl/);

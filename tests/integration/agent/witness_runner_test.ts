@@ -227,7 +227,7 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       assert.ok(outcome.kind === "unreached");
       assert.match(
         outcome.message,
-        /the witness plugin fake did not return the fields version and text when reading the record cluster\/g/,
+        /the witness plugin "fake" returned an invalid result for a read of the record cluster\/g\. The result must have the fields `version` and `text`/,
       );
     });
   }
@@ -239,7 +239,7 @@ timerTest("a drop-in that gives nonsense is unreached", async () => {
       assert.ok(outcome.kind === "unreached");
       assert.match(
         outcome.message,
-        /the witness plugin fake wrote the record cluster\/g, but did not return the record's new version ID/,
+        /the witness plugin "fake" returned an invalid result for a write to the record cluster\/g\. The result must have the field `version`/,
       );
     });
   }
@@ -328,7 +328,9 @@ timerTest("more questions than can wait are answered too, each once", async () =
     assert.equal(answers.length, 0, "nothing is answered within the step that asks");
     await eventually("those that can't wait are answered", () => answers.length === 7);
     assert.ok(
-      answers.every(({ outcome }) => outcome.kind === "unreached" && /are already queued/.test(outcome.message)),
+      answers.every(({ outcome }) =>
+        outcome.kind === "unreached" && /requests for group g are still waiting/.test(outcome.message)
+      ),
     );
     door.resolve(null);
     await eventually("all are answered", () => answers.length === 12);

@@ -23,7 +23,7 @@ Deno.test("applies on several servers at once: exactly one wins everywhere, and 
         // A file that came a moment later finds the next generation already.
         assert.match(
           text,
-          /server\d is currently applying another configuration|another change was committed in the meantime \(configuration generation \d+\)|already has configuration generation \d+/,
+          /server\d is currently applying another configuration|another change was committed in the meantime \(configuration generation \d+\)|already has generation \d+/,
         );
       }
       for (const { name, path } of servers) {

@@ -33,7 +33,7 @@ Deno.test("a second file needs --allow-restart where a carrier has yet to start 
     await assert.rejects(
       servers[0]!.coordinator.apply(request(next), soon()),
       // server3 has to start again as well, and carries nothing.
-      /^ApplyRefused: nothing was changed: server2 did not accept the change \(agents on active servers must restart .*g on server2.*--allow-restart\)$/,
+      /^ApplyRefused: nothing was changed: server2 did not accept the change \(the change requires an agent restart, which would interrupt the group g on server2.*--allow-restart\)$/,
     );
     assert.equal((await servers[0]!.coordinator.apply(request(next, true), soon())).reach, "live");
   }));

@@ -85,7 +85,7 @@ Deno.test("a file that is in place already may be put there again, but no other 
     await two!.applying.commit(applied);
     await assert.rejects(
       two!.applying.commit({ ...applied, digest: "0".repeat(64) }),
-      /already has configuration generation 1/,
+      /already has generation 1/,
     );
     assert.equal(two!.journal.length, lines);
     assert.equal(await Deno.readTextFile(two!.path), fileWith(2));

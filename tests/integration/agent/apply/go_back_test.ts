@@ -86,7 +86,7 @@ Deno.test("go back: the file before is given to all, as it was, and with who cou
       dropIns: {},
       without: [],
       mayMove: true,
-      by: "server1 as a rollback, after generation 1 failed there: the port is taken",
+      by: "server1 to undo generation 1, which had failed on server1 (the port is taken)",
       back: true,
     });
   }));
@@ -96,7 +96,7 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     await eventually("that it waits", () => applying.view.waits !== null);
     assert.match(
       applying.view.waits!.text,
-      /^the new configuration failed on server1 \(the port is taken\); .* once server2 is reachable$/,
+      /^the new configuration failed on server1 \(the port is taken\), so server1 went back to the previous one\. .* once server2 is reachable$/,
     );
     assert.deepEqual(asked, []);
     heard();
@@ -107,7 +107,7 @@ Deno.test("go back: what is refused is told once, and not tried again at once", 
   rejecting(async ({ applying, asked, notes }) => {
     await eventually(
       "that it has failed",
-      () => /the rollback .* failed: not now$/.test(applying.view.waits?.text ?? ""),
+      () => /could not roll back the other servers: not now$/.test(applying.view.waits?.text ?? ""),
     );
     // Three looks at the files.
     await sleep(800);

@@ -36,7 +36,7 @@ Deno.test("a prepared file outlasts other files while its coordinator is silent,
       for (const { coordinator } of [three, two, three]) {
         await assert.rejects(
           coordinator.apply(next, soon()),
-          /server1 may have the newer configuration generation 1: .* --gone server1/,
+          /server1 is unreachable, and may have a newer configuration \(generation 1\) than the local server\. .* --gone server1/,
         );
         assert.equal(three.applying.versions.prepared.digest, digest);
       }
@@ -112,7 +112,10 @@ Deno.test("all servers keep a file whose stamp may have arrived, and the operato
   withServers(async (all) => {
     const [one] = all;
     stopsWhileStamping(one, "waits");
-    await assert.rejects(one.coordinator.apply(request(2), soon()), /is stopping; it may still take effect/);
+    await assert.rejects(
+      one.coordinator.apply(request(2), soon()),
+      /is stopping\)\. The other servers may still apply the change/,
+    );
     for (const { path, applying } of all) {
       assert.equal(await Deno.readTextFile(path), fileWith(1));
       assert.equal(applying.versions.prepared.generation, 1);

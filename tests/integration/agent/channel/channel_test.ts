@@ -52,7 +52,7 @@ Deno.test("channel: who answers knows who asks; its refusal is told; what it doe
 
 Deno.test("channel: another key is named as such, at both ends, and nothing is asked", () =>
   pair([handler(echo, () => assert.fail("it was asked"))], async (one, _two, _at, refused) => {
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /rejects the local server's cluster key/);
+    await assert.rejects(one.ask("server2", echo, "x", soon()), /server2 rejects the cluster key of server1/);
     assert.deepEqual(refused, [{ kind: "traffic-refused", what: "question", why: { kind: "no-key" } }]);
   }, { one: { keys: new KeyRing([OTHER_KEY]) } }));
 
@@ -60,12 +60,12 @@ Deno.test("channel: a question of another cluster, or of a server that is not in
   const refuse = [handler(echo, () => assert.fail("it was asked"))];
   await pair(
     refuse,
-    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /rejects the local server's cluster key/),
+    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /server2 rejects the cluster key of server1/),
     {
       one: { cluster: "d" },
     },
   );
-  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not list the local server/), {
+  await pair(refuse, (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /does not list server9/), {
     one: { me: "server9" },
   });
 });
