@@ -166,7 +166,7 @@ Deno.test("a history that fails keeps no line from the journal, and is reported 
       assert.equal(reported.length, 1);
       assert.match(
         reported[0]!,
-        /unexpected exception in Baton's code \(internal label for bug reports: "the history"\): no such record/,
+        /unexpected exception in the callback named "the history": no such record/,
       );
     } finally {
       globalThis.removeEventListener("error", listener);

@@ -203,10 +203,13 @@ Deno.test("a step waits for its own script, whose failure does not stop it", () 
 
 Deno.test("a step whose script outlasts the error, the target or the server is not taken", () => {
   const cases: [(at: ReturnType<typeof bench>) => void, RegExp][] = [
-    [({ judge }) => judge("normal"), /Skipped the reactivation for monitor tcpw1: the monitor is normal again/],
+    [
+      ({ judge }) => judge("normal"),
+      /Skipped the reactivation that monitor tcpw1 triggered: the monitor is normal again/,
+    ],
     [
       ({ state }) => state.active = false,
-      /Skipped the reactivation for monitor tcpw1: its target is no longer active on this server/,
+      /Skipped the reactivation that monitor tcpw1 triggered: the group or resource to recover is no longer active on this server/,
     ],
     [({ state }) => state.moving = true, /is no longer active on this server/],
     [({ state }) => state.leaving = true, /the script before the reactivation succeeded/],

@@ -40,7 +40,7 @@ Deno.test("obstacles: every server warns, and a move needs force", () => {
     const { why, todo } = tellProblem(problemsOf(seen(server))[0]!);
     assert.match(
       `${why} ${todo}`,
-      /server2 would fail to take over g, because the readiness check of "db" failed \(5 : missing\)\. fix db on server2/,
+      /server2 would fail to take over g, because the readiness check of "db" failed \(5 : missing\)\. run baton check --here on server2 to see how to fix "db"/,
     );
   }
   assert.ok("kind" in planDrill(seen(), "g", "move"));
@@ -69,7 +69,7 @@ Deno.test("obstacles: a drain waits until they clear, and says why", () => {
   const { report, seen, active } = cluster(BROKEN);
   assert.equal(active("drain server1"), "server1");
   const drained = problemsOf(seen("server2")).find(({ kind }) => kind === "server-drained")!;
-  assert.match(tellProblem(drained).todo[0]!, /^fix db on server2/);
+  assert.match(tellProblem(drained).todo[0]!, /^run baton check --here on server2 to see how to fix "db"/);
   report("server2");
   assert.equal(active(), "server2");
 });

@@ -28,7 +28,7 @@ function told(...lines: [number, object][]) {
 
 Deno.test("serving: a crash that a reactivation repairs is an outage until the service answers", () => {
   const { story } = told([100, STOPS], [100.001, fails(3_001, 2_001)], [113, answers(false)], [113.001, ONLINE]);
-  assert.equal(story.title, "g failed on a and came back there. Clients were without it for 15.00 s to 16.00 s.");
+  assert.equal(story.title, "g failed on a and came back there. The outage lasted between 15.00 s and 16.00 s.");
   assert.deepEqual(story.phases.slice(0, 2).map(({ text }) => text), [
     "up on a detected that g was not serving clients.",
     "g passed the check up on a.",

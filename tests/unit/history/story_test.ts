@@ -89,9 +89,9 @@ Deno.test("story: while an agent stands still, its switch stops the group; what 
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server, story.began?.how], ["server1", "server2", "switch"]);
   assert.ok(story.outageMs! >= really && story.outageMs! < 3_000, `${story.outageMs} told, ${really} really`);
-  assert.match(storyTitle(story), /moved from server1 to server2\. Clients were without it for at most \d/);
+  assert.match(storyTitle(story), /moved from server1 to server2\. The outage lasted at most \d/);
   assert.deepEqual(beginningText(story), [
-    "The agent on server1 hung, so its dead man's switch (a watchdog process) stopped failover1.",
+    "The agent on server1 hung, so its dead man's switch (a helper process) stopped failover1.",
   ]);
 
   const alone = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
@@ -118,7 +118,10 @@ Deno.test("story: a drill is told as one, no matter which server wrote it down; 
   cluster.play("kill server1", "run 5s");
   const killed = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual(killed.drill, { by: "ann", how: "agent", result: null });
-  assert.match(storyTitle(killed), /^failover1 moved from server1 to server2, in a drill by ann\. Clients were/);
+  assert.match(
+    storyTitle(killed),
+    /^failover1 moved from server1 to server2, in a drill by ann\. The outage lasted between/,
+  );
   cluster.play("start server1", "run 20s", "move failover1 server1", "run 3s");
   assert.equal(storyOf(cluster).drill, null, "an operator moves it back");
 
@@ -188,20 +191,20 @@ Deno.test("story: a machine that lost its power ended before its next heartbeat;
   const [first, second] = cluster.services.get("failover1")!;
   const reallyMs = second!.fromMs - first!.toMs;
   const intervalMs = cluster.world!.spec.timing.intervalMs;
-  const title = (story: Story) => / Clients were without it for (.*)\.$/.exec(storyTitle(story))![1]!;
+  const title = (story: Story) => / The outage lasted (.*)\.$/.exec(storyTitle(story))![1]!;
 
   const away = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual([away.began!.how, away.began!.laterMs], ["silent", intervalMs]);
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
   assert.match(
     title(away),
-    /^\d\.\d\d s to \d\.\d\d s, or less if server1 kept serving while cut off from the cluster$/,
+    /^between \d\.\d\d s and \d\.\d\d s\. The outage was shorter if server1 kept serving clients while cut off from the cluster$/,
   );
 
   cluster.play("start server1", "run 20s");
   const back = storyOf(cluster);
   assert.equal(back.began!.how, "ended");
-  assert.match(title(back), /^\d\.\d\d s to \d\.\d\d s$/);
+  assert.match(title(back), /^between \d\.\d\d s and \d\.\d\d s$/);
   assert.ok(reallyMs <= back.outageMs! && reallyMs >= back.outageMs! - back.began!.laterMs!);
   assert.deepEqual(beginningText(back), [
     "server1 was last seen at this time. Then its agent was killed or crashed, or the machine went down.",
@@ -225,7 +228,7 @@ Deno.test("story: an agent that is back before anybody misses it", () => {
   cluster.play(...FILE, "kill server1", "run 1s", "start server1", "run 20s");
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server1"]);
-  assert.match(storyTitle(story), /^failover1 went down on server1 and came back there. Clients were without it for/);
+  assert.match(storyTitle(story), /^failover1 went down on server1 and came back there. The outage lasted between/);
 });
 
 Deno.test("story: a carrier that is cut off stops by itself; its own history shortens the outage", () => {
@@ -235,7 +238,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   assert.equal(known.began!.how, "silent");
   assert.match(
     storyTitle(known),
-    /for 2\.\d\d s to 3\.\d\d s, or less if server1 kept serving while cut off from the cluster\.$/,
+    /The outage lasted between 2\.\d\d s and 3\.\d\d s\. The outage was shorter if server1 kept serving clients while cut off from the cluster\.$/,
   );
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
@@ -250,7 +253,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   // Nobody knows whether clients could reach it meanwhile. Both figures are told.
   assert.match(
     storyTitle(whole),
-    /without it for 2\.0\d s\. Before that, server1 was already cut off from the cluster\. If it was also cut off from clients, the outage lasted up to 3\.\d\d s\.$/,
+    /without it for 2\.0\d s\. However, server1 lost contact with the cluster before the group went down\. If clients also lost access to server1 then, the outage lasted up to 3\.\d\d s\.$/,
   );
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });

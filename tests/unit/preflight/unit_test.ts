@@ -28,24 +28,27 @@ Deno.test("unit: the one of the example is well, and a unit that is not there is
 const cases: [UnitProperties, RegExp][] = [
   [
     { KillMode: "control-group" },
-    /^KillMode=control-group: .*also kills the stop scripts.*KillMode=process in baton\.service/,
+    /^with `KillMode=control-group`, .*also kills the stop scripts.*`KillMode=process` in baton\.service/,
   ],
   [
     { KillMode: "mixed" },
-    /^KillMode=mixed: .*background processes launched by the groups' start scripts.*KillMode=process/,
+    /^with `KillMode=mixed`, .*background processes launched by the groups' start scripts.*KillMode=process/,
   ],
-  [{ OOMPolicy: "stop" }, /^OOMPolicy=stop: .*systemd stops the agent and all its groups.*OOMPolicy=continue/],
-  [{ OOMPolicy: "kill" }, /^OOMPolicy=kill: .*the kernel kills the agent and everything.*OOMPolicy=continue/],
-  [{ TimeoutStopUSec: "1min 30s" }, /^TimeoutStopSec=1min 30s: a group may take 2 min.*TimeoutStopSec=180 in/],
-  [{ RuntimeMaxUSec: "1d" }, /^RuntimeMaxSec=1d: .*RuntimeMaxSec=infinity/],
+  [{ OOMPolicy: "stop" }, /^with `OOMPolicy=stop`, .*systemd stops the agent and all its groups.*OOMPolicy=continue/],
+  [{ OOMPolicy: "kill" }, /^with `OOMPolicy=kill`, .*the kernel kills the agent and everything.*OOMPolicy=continue/],
+  [{ TimeoutStopUSec: "1min 30s" }, /^with `TimeoutStopSec=1min 30s`, a group may take 2 min.*`TimeoutStopSec=180` in/],
+  [{ RuntimeMaxUSec: "1d" }, /^with `RuntimeMaxSec=1d`, .*RuntimeMaxSec=infinity/],
   [
     { RestartPreventExitStatus: "" },
-    /^Restart=always: when the agent exits deliberately after a failure \(finalAction: stop-service, exit status 3.*restart loop; set RestartPreventExitStatus=3 in/,
+    /^with `Restart=always`, when the agent exits deliberately after a failure \(`finalAction: stop-service`, exit status 3.*restart loop; set `RestartPreventExitStatus=3` in/,
   ],
-  [{ RestartPreventExitStatus: "1 33", Restart: "on-failure" }, /^Restart=on-failure: .*RestartPreventExitStatus=3/],
+  [
+    { RestartPreventExitStatus: "1 33", Restart: "on-failure" },
+    /^with `Restart=on-failure`, .*RestartPreventExitStatus=3/,
+  ],
   [
     { User: "baton" },
-    /^User=baton: without root, the dead man's switch \(a helper process that stops the groups if the agent dies\) can't leave the agent's cgroup/,
+    /^with `User=baton`, the helper process that stops the groups if the agent dies can't leave the agent's cgroup/,
   ],
 ];
 for (const [properties, said] of cases) {

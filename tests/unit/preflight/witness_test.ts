@@ -111,7 +111,7 @@ Deno.test("preflight: a record that the store does not give is named, unless the
     (await findingsWith(witness)).filter(({ status }) => status !== "ok").map(({ group, message }) => [group, message]);
   assert.deepEqual(await troubles(refusing((key) => key === "web/b")), [[
     "b",
-    "the witness record web/b can't be read: refused",
+    "can't read the record web/b from the witness (a vote stored in S3, DynamoDB or etcd): refused",
   ]]);
   assert.deepEqual(await troubles(refusing(() => true)), [[null, "refused"]]);
 });

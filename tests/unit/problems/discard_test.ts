@@ -25,8 +25,9 @@ Deno.test("discard: a server that is away may have more, and can be given up", (
   const { todo } = outageWords({ kind: "no-server-ready", servers, discard: discardsOf(servers) }, "shop");
   assert.deepEqual(todo, [
     "bring back server2 (unreachable for 60 s): start its agent, or fix the network between it and the other servers",
-    "server2 might have writes that server1 lacks. As a last resort, discard those writes. Run this command on " +
-    "server2 (skip if it is down), then on server1: baton mirror recover shop --discard server2 --yes",
+    "server2 might have writes that server1 lacks. As a last resort, discard those writes: " +
+    "run baton mirror recover shop --discard server2 --yes on both servers, server2 first. " +
+    "If server2 is down, run the command only on server1",
     "then, to retry immediately: baton start shop",
   ]);
 });

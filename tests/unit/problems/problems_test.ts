@@ -88,7 +88,7 @@ const CASES: Record<ProblemKind, Case> = {
   "witness-read-only": ["warning", /accepts no writes from server2.*\(5 : full\).*do not stop any server/s, (seen) => {
     other(seen).obstacles = [{ kind: "write", name: "votes", code: 5, message: "full" }];
   }],
-  "witness-untested": ["notice", /not tested on server2.*baton iam-policy/s, (seen) => {
+  "witness-untested": ["notice", /server2 can't test write access to the witness.*baton iam-policy/s, (seen) => {
     other(seen).obstacles = [{ kind: "write-untested", name: "votes", code: 5, message: "denied" }];
   }],
   "vote-unreachable": ["warning", /the witness votes is unreachable.*timed out/s, (seen) => {
@@ -133,7 +133,7 @@ const CASES: Record<ProblemKind, Case> = {
   ],
   "answers-late": [
     "warning",
-    /server2 responds slowly\nserver2 takes 2\.0 s to acknowledge heartbeats.*waits 4\.2 s before it takes over/,
+    /server2 responds slowly\nserver2 takes 2\.0 s to acknowledge heartbeats.*a failover from server1 to server2 now starts only after 4\.2 s/,
     (seen) => {
       other(seen).late = { tookMs: 2_000, waitsMs: 4_200 };
     },
@@ -195,12 +195,12 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "server-drained": [
     "notice",
-    /alice has drained server2 \(kernel\)\nIt runs no groups, and will not take over any/,
+    /alice has drained server2 \(kernel\)\nserver2 runs no groups, and will not take over any/,
     (seen) => {
       seen.view = viewAfter(...TWO, 'drain server2 "kernel"', "run 1s");
     },
   ],
-  "monitor-suspended": ["notice", /alice has suspended the monitor tcp1\n.* It resumes in 2 h\./, (seen) => {
+  "monitor-suspended": ["notice", /alice has suspended the monitor tcp1\n.* The suspension ends in 2 h\./, (seen) => {
     monitor(seen).suspended = { by: "alice", reason: null, leftMs: 7_200_000, unheard: [] };
   }],
   "failback-waits": [
@@ -233,7 +233,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*The new configuration seems to reassign resources of old to other groups\. Those groups can't start until old is known to have stopped/,
+    /old may still be running[^]*Resources were removed from old in cluster\.yaml, and resources were added to other groups\. To make sure that no resource runs twice, those groups can't start until Baton has confirmed that old has stopped/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },

@@ -78,7 +78,10 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
     "Rejected a packet on the interconnect: server7 is not listed in this server's cluster.yaml; 6000 times since " +
     "this was last logged.",
   ],
-  [{ kind: "more-trouble", times: 1 }, "Further interconnect errors occurred, of too many kinds to log separately."],
+  [
+    { kind: "more-trouble", times: 1 },
+    "Some interconnect errors were not logged, because too many different errors are occurring.",
+  ],
   [
     { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
     'The process shared by 5 drop-in plugins was killed: it spins. The suspected plugins are "a", "b", "c" and ' +

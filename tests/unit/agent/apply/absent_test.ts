@@ -50,14 +50,14 @@ Deno.test("left out: a new server is not added when those in sight would be no m
   const added = { change: { added: ["server4"] } };
   assert.match(
     await applied(added) ?? "",
-    /the change adds server4 while server3 is down\. A new server can't vote until it has asked server3 which groups are running there\. Only 2 of 4 votes would be available, and quorum requires 3/,
+    /the change adds server4 while server3 is down\. Until server3 is back, server4 can't vote either, because a new server must first contact all existing servers\. That leaves 2 of 4 votes, and quorum requires 3/,
   );
   // server3 left in order, and its vote is held by another.
   assert.equal(await applied({ ...added, visible: ["server1", "server2", "server3"] }), null);
   // A tie-breaker is one vote more, and remembers nothing that the new server could ask for.
   assert.match(
     await applied({ ...added, tieBreaker: true }) ?? "",
-    /the change adds server4 while server3 is down\. A new server can't vote until it has asked server3 which groups are running there/,
+    /the change adds server4 while server3 is down\. Until server3 is back, server4 can't vote either, because a new server must first contact all existing servers/,
   );
   assert.equal(await applied({ ...added, tieBreaker: true, visible: ["server1", "server2", "(tie-breaker)"] }), null);
 });

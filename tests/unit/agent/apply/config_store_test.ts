@@ -44,7 +44,7 @@ Deno.test("config store: a version that the state folder can't take does not bec
     await assert.rejects(store.prepare(APPLIED, NEXT), /can't write \S+ in the state directory/);
     await assert.rejects(
       store.commit(APPLIED, true, OLD),
-      /no longer contains the new configuration that was staged there for the commit/,
+      /the staged copy of the configuration \(.+\) is missing or has changed/,
     );
     await store.dropPrepared();
     assert.deepEqual([await Deno.readTextFile(store.path), existsSync(`${store.path}.next`)], [OLD, false]);

@@ -70,7 +70,7 @@ Deno.test("guard: two incomplete copies get no file system if this one has had d
   const server = new Played();
   server.becomes({ disk: "Inconsistent", peerDisk: "Inconsistent" });
   server.disk.superblock = superblock(9, USED);
-  await assert.rejects(MIRROR_TASKS.create.run(server.context()), /a partial replica/);
+  await assert.rejects(MIRROR_TASKS.create.run(server.context()), /possibly an incomplete replica/);
   assert.deepEqual(server.did, []);
 });
 

@@ -46,11 +46,11 @@ Deno.test("drbd: other programs that would take the devices before Baton are fou
   });
   server.does["multipath -c /dev/vdb"] = server.does["multipath -c /dev/drbd0"] = () => ({ status: 1 });
   server.does["systemctl is-enabled drbd"] = () => ({ status: 1, stdout: "disabled\n" });
-  assert.doesNotMatch(await find(), /multipathd|service drbd/);
+  assert.doesNotMatch(await find(), /multipathd|service `drbd`/);
   server.does["multipath -c /dev/vdb"] = () => ({ status: 0 });
   server.does["systemctl is-enabled drbd"] = () => ({ stdout: "enabled\n" });
   assert.match(await find(), /multipathd .*\/dev\/vdb/);
-  assert.match(await find(), /the service drbd/);
+  assert.match(await find(), /the systemd service `drbd`/);
   // A server without these programs.
   server.does["multipath -c /dev/vdb"] = () => {
     throw new Fault(FAULT_CODES.requestFailed, "there is no program multipath", { symptom: "program-missing" });
@@ -83,5 +83,5 @@ Deno.test("drbd: a name that EC2 may change, and SELinux, are warned of", async 
   const server = new Played({ dataPartition: "/dev/nvme1n1" });
   for (const [path, text] of [["/dev/nvme1n1", ""], ["/sys/fs/selinux/enforce", "1\n"]]) server.files.set(path, text);
   const said = (await mirrorPreflight(server.context())).map(({ message }) => message).join("\n");
-  assert.match(said, /nvme1n1 may refer to a different volume after the next boot[^]*SELinux is enforcing/);
+  assert.match(said, /nvme1n1, which may refer to a different volume after the next boot[^]*SELinux is enforcing/);
 });
