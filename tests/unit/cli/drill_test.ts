@@ -87,14 +87,14 @@ Deno.test("drill: the report has the phases, what was measured, the promise, and
   assert.match(long, /failed: --max-outage allows an outage of at most 2 s\. The actual outage was 3\.00 s\.$/);
   assert.match(
     told({ how: "agent", maxOutageMs: 2_000 }),
-    /The drill was not ended at the --max-outage limit, because killing an agent or powering off a server can't be undone\. failed/,
+    /This drill kills the agent on server1, which Baton can't undo\. Baton therefore could not cut the outage short at the --max-outage limit\. failed/,
   );
   assert.match(
     told({ how: "isolation" }, { shortened: true }),
     /The isolation was lifted early because of --max-outage\./,
   );
   const unknown = told({ how: "agent" }, { told: null });
-  assert.match(unknown, /To see it, run baton why web later or on another server\. failed: .* is unknown\.$/);
+  assert.match(unknown, /To see it, run `baton why web` later or on another server\. failed: .* is unknown\.$/);
 });
 
 Deno.test("drill: what can't be meant is refused before anybody is asked", async () => {

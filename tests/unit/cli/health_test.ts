@@ -10,7 +10,12 @@ const TWO = ["cluster servers=server1,server2 witness", "group failover1", "grou
 
 Deno.test("health: one line with performance data, and the exit status of a monitoring plugin", () => {
   const cases: [more: string[], group: string | undefined, exit: number, says: RegExp][] = [
-    [[], undefined, 0, /^BATON OK: demo has no problems, as seen from server1 \| critical=0;;0;0 warning=0;0;;0 /],
+    [
+      [],
+      undefined,
+      0,
+      /^BATON OK: cluster "demo" has no problems, as seen from server1 \| critical=0;;0;0 warning=0;0;;0 /,
+    ],
     [[], "failover1", 0, /^BATON OK: failover1 is online on server1 /],
     [["stop failover1", "run 3s"], undefined, 0, /^BATON OK: .* groups_online=1;;;0;2 votes=3;;2:;0;3/],
     [["stop failover1", "run 3s"], "failover1", 0, /^BATON OK: failover1 is stopped /],
@@ -40,7 +45,7 @@ Deno.test("health: one line with performance data, and the exit status of a moni
     assert.match(found.line, says);
   }
   assert.deepEqual(healthOf(statusOf(), "failover9"), {
-    line: "BATON UNKNOWN: demo has no group failover9; its groups: failover1",
+    line: 'BATON UNKNOWN: cluster "demo" has no group failover9; its groups: failover1',
     exit: 3,
     verdict: "unknown",
     problems: [],

@@ -21,7 +21,10 @@ Deno.test("init: a mirror disk gets a volume of each server, under the name that
   assert.match(text, /^ {8}dataPartition: \/dev\/disk\/by-id\/nvme-Amazon_Elastic_Block_Store_vol0aa # on server1$/m);
   assert.match(text, /^ {10}server2: \{ dataPartition: \S+_vol0cc \}$/m);
   assert.equal(mirrorRemarks({ mirror: mirror!, quorum: { type: "s3", bucket: "votes" } }).length, 1);
-  assert.match(mirrorRemarks({ mirror: mirror!, quorum: { type: "none" } }).join("\n"), /Only a witness records/);
+  assert.match(
+    mirrorRemarks({ mirror: mirror!, quorum: { type: "none" } }).join("\n"),
+    /adds a witness .*, which also records which replica is current/,
+  );
 });
 
 Deno.test("init: without an answer there is no mirror, and volumes of other servers are refused", async () => {

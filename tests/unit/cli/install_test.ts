@@ -12,7 +12,7 @@ Deno.test("install: it says whether a running service is adopted, restarted or m
       .join();
   assert.match(
     note(["nginx"], true),
-    /nginx is running here.*first server \(in the order a and b\).*without a restart/,
+    /nginx is running here.*without restarting it.*only one \(order of preference: a, b\)/,
   );
   assert.match(
     note(["postgresql"], false),

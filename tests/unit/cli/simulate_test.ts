@@ -39,7 +39,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   );
   assert.match(
     cut.text,
-    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness\s+\(a\s+vote\s+stored\s+in\s+S3,\s+DynamoDB\s+or\s+etcd\):\s+no\s+outage,\s+no\s+split\s+brain/m,
+    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness\s+\(a\s+vote\s+stored\s+in\s+S3,\s+DynamoDB\s+or\s+etcd\)\.\s+Simulated\s+result:\s+no\s+outage,\s+no\s+split\s+brain/m,
   );
 });
 
@@ -83,7 +83,7 @@ Deno.test("what can't be asked is refused with what could be", async () => {
     [["--cut", "server1,server1"], /two different servers/],
     [["--cut", "server1"], /A,B for both directions/],
     [["--pause", "server1=soon"], /--pause soon: /],
-    [["--witness-outage"], /cluster\.yaml has no witness/],
+    [["--witness-outage"], /requires a witness .*, but cluster\.yaml has none/],
     [["--fence-fails"], /cluster\.yaml has no `fence` key/],
     [["--heal", "5s"], /requires a fault/],
     [["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"], /before its last event/],

@@ -58,8 +58,8 @@ Deno.test("status: how long the disk takes, and what a slow one means", () => {
       slow: { kind: "disk-waits", forMs: 2_000, text: "has waited 2.0 s for its disk" },
     }),
     [
-      "Disk: this server has waited 2.0 s for its disk. A group can start here only after a write to this disk, " +
-      "so Baton prefers other servers",
+      "Disk: this server has waited 2.0 s for its disk. Starting a group requires a write to Baton's state " +
+      "directory, so Baton prefers servers with faster disks",
     ],
   );
 });

@@ -61,8 +61,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     '4:16: aws.region: must be a region like ap-northeast-1 (got "tokyo")',
     "4:32: aws.timeout: has no unit: use a number with a unit, such as 500ms, 5s or 2m (got 5)",
     '5:16: emergencyStop: must be a string (got ["reboot"])',
-    "6:1: state: has no value; remove the key, or set it: directory for the agent's state and journal; default: " +
-    "/var/lib/baton, or %ProgramData%\\baton on Windows",
+    "6:1: state: has no value; set a value or remove the key (meaning of the key: directory for the agent's " +
+    "state and journal; default: /var/lib/baton, or %ProgramData%\\baton on Windows)",
   ],
   "a map for a value": [
     yaml({ top: "key: { a: 1 }" }),
@@ -157,14 +157,15 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a tie-breaker that is asked too rarely": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 5s }" }),
-    "5:53: quorum.nat.interval: this check is too slow to keep a server's quorum: its interval (5 s), its timeout " +
-    "(1 s) and one heartbeat (1 s) must add up to less than timing.lease (5 s); set both interval and timeout to 1 s",
+    "5:53: quorum.nat.interval: the result of this check could expire before the next result arrives, so a " +
+    "server could lose quorum. The check's interval (5 s), its timeout (1 s) and one heartbeat (1 s) must add " +
+    "up to less than `timing.lease` (5 s). Set both `interval` and `timeout` to 1 s",
   ],
   "a tie-breaker that is asked often enough but for the heartbeat that its answer is counted from": [
     yaml({ quorum: "quorum:\n  nat: { type: ping, targets: [10.0.0.9], interval: 2500ms, timeout: 1500ms }" }),
-    "5:53: quorum.nat.interval: this check is too slow to keep a server's quorum: its interval (2.5 s), its timeout " +
-    "(1.5 s) and one heartbeat (1 s) must add up to less than timing.lease (5 s); set both interval and timeout " +
-    "to 1 s",
+    "5:53: quorum.nat.interval: the result of this check could expire before the next result arrives, so a " +
+    "server could lose quorum. The check's interval (2.5 s), its timeout (1.5 s) and one heartbeat (1 s) must " +
+    "add up to less than `timing.lease` (5 s). Set both `interval` and `timeout` to 1 s",
   ],
   "two witnesses": [
     yaml({ quorum: "quorum:\n  one: { type: store, bucket: b }\n  two: { type: store, bucket: c }" }),
@@ -284,8 +285,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "an option that is missing for one server": [
     group(`v1: { ${VIP}, individually: { server2: { eni: eni-2 } } }`),
-    "8:7: groups.g.resources.v1.eni: is missing for server1; set it here for all servers, or for one server " +
-    "under the key `individually.server1` (network interface)",
+    "8:7: groups.g.resources.v1.eni: is missing for server1 (meaning of the key: network interface). Set the " +
+    "key here for all servers, or under `individually.server1` for server1 alone",
   ],
   "overrides": [
     group(
@@ -307,8 +308,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a plugin with the name of a common key": [
     group("a: { type: clash }"),
-    "8:18: groups.g.resources.a.type: the type clash declares the option monitor, which is a reserved key of every " +
-    "resource; rename the option in the plugin",
+    '8:18: groups.g.resources.a.type: the plugin "clash" declares an option named `monitor`, but Baton ' +
+    "reserves that key for every resource; rename the option in the plugin",
   ],
   "deadlines and final actions": [
     group(`a: { ${SCRIPT}, activation: { timeout: 0s, retries: -1 }, deactivation: { finalAction: stop-group } }`),
@@ -327,8 +328,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
     "8:74: groups.g.resources.v1.monitor.deeep: is not a known key; did you mean deep?",
     "8:87: groups.g.resources.v1.monitor.timing: is not a known key; the known keys are interval, timeout, " +
     "retries, successes, startDelay, recovery, ip, settle, deep",
-    "8:113: groups.g.resources.v1.monitor.recovery: the target must be a group or resource, because this monitor " +
-    "runs only on the server where the target is active; set recovery.target to the group g or one of its resources",
+    "8:113: groups.g.resources.v1.monitor.recovery: in a resource's own monitor, `recovery.target` must be a " +
+    "group or a resource; set it to the group g or one of that group's resources",
   ],
   "recovery targets": [
     monitor(
@@ -367,9 +368,10 @@ Deno.test("config, bad file: the place is where the key or its value is written"
       const [, line, column, keyPath, message] = match ?? [];
       if (
         keyPath === undefined || keyPath.includes(" ") ||
-        /^is missing|^the (automatic monitor|target must be a group or resource, because this monitor)/.test(
-          message ?? "",
-        )
+        /^is missing|^the automatic monitor|^in a resource's own monitor, `recovery\.target` must be a group or a resource/
+          .test(
+            message ?? "",
+          )
       ) continue;
       const written = text.split("\n")[Number(line) - 1] ?? "";
       const key = keyPath.split(".").at(-1) ?? "";

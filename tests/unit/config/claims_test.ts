@@ -266,7 +266,10 @@ Deno.test("claims: a drop-in that claims what nobody can compare is refused with
       /`claims\[0\]\.options` contains "ip", but the plugin has no such option\. Its options are: "address", "disk"/,
     ],
     [`[{ what: "disk", options: [], within: "server" }]`, /`claims\[0\]\.options` is \[\]/],
-    [`[{ what: "disk", options: ["disk"] }]`, /`claims\[0\]\.within` is missing: it must be "cluster" or "server"/],
+    [
+      `[{ what: "disk", options: ["disk"] }]`,
+      /`claims\[0\]\.within` is missing: it must be "cluster" \(the item is unique in the cluster\) or "server"/,
+    ],
     [`[{ options: ["disk"], within: "server" }]`, /`claims\[0\]\.what` is missing/],
   ];
   await withDropIns(

@@ -35,10 +35,10 @@ Deno.test("failure summary: only a monitor of the service detects its crash", as
 
 Deno.test("failure summary: it promises no failover that the cluster would not perform", async () => {
   const cases = [
-    [{ top: TWO }, "no failover, because the standby has no quorum"],
-    [{ keys: "failover: manual," }, "down until an operator starts it (failover: manual)"],
-    [{ keys: "servers: [a]," }, "down until its only server returns"],
-    [{ top: "servers: { a: 10.0.1.10 }" }, "down until its only server returns"],
+    [{ top: TWO }, "the group can't fail over, because the standby has no quorum"],
+    [{ keys: "failover: manual," }, "the group is down until an operator starts it (`failover: manual`)"],
+    [{ keys: "servers: [a]," }, "the group has no standby, and is down until that server returns"],
+    [{ top: "servers: { a: 10.0.1.10 }" }, "the group has no standby, and is down until that server returns"],
   ];
   for (const [parts, powerLoss] of cases) {
     const found = await summary(parts);
@@ -53,7 +53,7 @@ Deno.test("failure summary: a stop time and a fence delay the failover", async (
   assert.match(slow.networkOutage, /then gets 20 s to stop; a standby with quorum takes over after 30\.\d+ s$/);
   assert.match(slow.powerLoss, /^failover after 30\.\d+ s$/);
   const fenced = await summary({ top: `${TWO}\nfence: { type: script, command: [off] }` });
-  assert.equal(fenced.powerLoss, "failover after 10 s, once the fence has stopped the server");
+  assert.equal(fenced.powerLoss, "failover after 10 s, but only once fencing confirms that the server is off");
 });
 
 Deno.test("failure summary: it promises no pause for a script, or on Windows", async () => {

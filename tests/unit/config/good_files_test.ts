@@ -251,8 +251,8 @@ Deno.test("config: a type whose vote is sound is a witness", async () => {
   assert.deepEqual([spec.tieBreaker, spec.witness], [false, true]);
   assert.ok(
     describeTiming(config).includes(
-      `witness "s": fast enough to renew the active server's 5 s lease; one read and one write take at most 2.5 s ` +
-        "(timeout 1.25 s each)",
+      'witness "s": one read and one write take at most 2.5 s (timeout 1.25 s each). That is fast enough: an ' +
+        "active server that relies on the witness for quorum must renew its lease every 5 s",
     ),
   );
 });
@@ -307,8 +307,8 @@ Deno.test("config: a sound file may still be warned about", async () => {
       "individually: { server2: { start: [c] } } } } } }",
   }));
   assert.deepEqual(unused.warnings, [
-    "groups.g.resources.a.individually.server2: these options for server2 have no effect, because the enclosing " +
-    "entry applies only to server1",
+    "groups.g.resources.a.individually.server2: these options for server2 have no effect, because " +
+    "groups.g.resources.a runs only on server1",
   ]);
 });
 
@@ -383,26 +383,30 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "emergencyStop action (shutdown)",
     "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 (margin for clock " +
     "drift) = 9.99 s <= detection 10 s",
-    "lease renewal: even if 2 heartbeats are lost, the active server renews its 5 s lease in time, within 4.05 s (4 " +
-    "heartbeat intervals of 1 s + round trip 50 ms)",
-    'tie-breaker "nat": fast enough to renew the active server\'s 5 s lease; a result takes at most 3 s (check ' +
-    "interval 1 s + timeout 1 s + heartbeat interval 1 s)",
-    "stop time: a server has 3.97 s to stop its groups after its lease expires. The agent may use 2.9 s of that: " +
-    "372 ms to remove IP addresses, 1.7 s to run stop commands, 297 ms to kill processes, and 446 ms to retry the " +
-    "stop commands. If a resource has not stopped by then, the shutdown gets 993 ms",
+    "lease renewal: the active server renews its 5 s lease within 4.05 s, even if 2 heartbeats are lost (1 s " +
+    "until the next heartbeat + 1 s until its acknowledgment + 2 s for the lost heartbeats + round trip 50 " +
+    "ms)",
+    'tie-breaker "nat" (a ping, TCP or HTTP check): a result takes at most 3 s (check interval 1 s + timeout ' +
+    "1 s + heartbeat interval 1 s). That is fast enough: an active server that relies on this check for " +
+    "quorum needs a result every 5 s",
+    "stop time: a server has 3.97 s to stop its groups after its lease expires. The agent tries first, for up " +
+    "to 2.9 s. If a resource is still running after that, Baton shuts down the machine (`emergencyStop: " +
+    "shutdown`), and allows 993 ms for that",
+    "stop steps: in an emergency stop, the agent has 372 ms to remove IP addresses, 1.7 s to run stop " +
+    "commands, 297 ms to kill processes, and 446 ms to retry the stop commands",
     "stop commands after a loss of quorum: server1 may have to run 1 stop command for 1 group. That takes 50 ms on " +
     "a busy machine (50 ms each). The stop time (timing.stop) leaves 1.7 s for them, enough for 34 commands",
-    "group g: if its server loses quorum, the group runs until its lease (permission to run) expires, 5 s after " +
-    "the last acknowledged heartbeat. The server then has 3.97 s to stop the group. A standby may take over 10 s " +
-    "after that heartbeat. Renewing the lease takes time, so the group is only sure to keep running if quorum " +
-    "returns within 1.9 s. To allow more time for a graceful stop, set the group's stopTime. Any stopTime also " +
-    "lengthens the lease, so that the group runs for 6.1 s without quorum",
+    "group g: the group tolerates 1.9 s without quorum. In a longer outage, its lease (permission to run) can " +
+    "expire. The active server then has 3.97 s to stop the group. Counted from that server's last " +
+    "acknowledged heartbeat, the lease expires after 5 s, and a standby may take over after 10 s. To allow " +
+    "more time for a graceful stop, set the group's `stopTime`. Setting `stopTime` also lengthens the lease. " +
+    "The group then tolerates 6.1 s without quorum instead of 1.9 s",
     "group g: if the agent on the active server dies, a standby takes over only after 10 s. This cluster does not " +
     "meet all three conditions for a faster takeover: (1) at least three servers, or a witness (a vote stored in " +
     "S3, DynamoDB or etcd); (2) no tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence " +
     "section",
-    "group g: a start takes at most 60 s * (1 + 5 retries) + 15.5 s between them = 6 min 16 s",
-    "group g: a stop takes at most 60 s",
+    'group g: a start takes at most 6 min 16 s: resource "app" (6 attempts * timeout 60 s + retry delay 15.5 s)',
+    'group g: a stop takes at most 60 s: resource "app" (timeout 60 s)',
     "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",
     "group g: clients wait at most 6 min 28 s if the active server fails: detection 10.1 s + voting 2.1 s + start 6 " +
     "min 16 s",

@@ -34,7 +34,7 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
   assert.match(
     lines,
-    /group g: if its server loses quorum, .* its lease .* expires, 8\.29 s .* gracefully, including 20 s for the stop commands\. .* take over 30\.03 s after that heartbeat\. .* if quorum returns within 6\.1 s/,
+    /group g: the group tolerates 6\.1 s without quorum\. .* its lease .* can expire\. .* gracefully, including 20 s for the stop commands\. .* last acknowledged heartbeat, the lease expires after 8\.29 s, .* take over after 30\.03 s/,
   );
   assert.match(lines, /if the active server fails: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);
@@ -56,11 +56,14 @@ Deno.test("group times: check promises no early release for what exists only in 
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  assert.match(await said("aws-vip"), /takes over as soon as a helper process has stopped the group/);
+  assert.match(
+    await said("aws-vip"),
+    /a helper process .* stops the group\. A standby takes over as soon as the stop is confirmed/,
+  );
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
     assert.match(
       await said(type),
-      /only after 10 s\. For a faster takeover, .* only the agent can deactivate the resource "vip"/,
+      /only after 10 s\. A faster takeover is not possible, because Baton needs the agent to deactivate the resource "vip"/,
     );
   }
 });
@@ -91,6 +94,6 @@ Deno.test("group times: on Windows a service gets that warning too", async () =>
   const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
   assert.match(
     warning,
-    /^groups\.g: Baton normally pauses a group while its server has no quorum, but can't pause the resource "db"\. .* kill the service instead, and reboot or shut down the server .* stopTime: 30s$/,
+    /^groups\.g: if the active server loses quorum, Baton must stop this group quickly, because the resource "db" can't be paused until quorum returns\. .* kill the service\. .* reboots or shuts down the server\. .* `stopTime: 30s`$/,
   );
 });

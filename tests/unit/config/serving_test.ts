@@ -159,7 +159,7 @@ Deno.test("check prints the time within which a broken service fails over", asyn
   const lines = (config) => describeRecovery(named(config, "app-check"), config.groups).join("\n");
   assert.match(
     lines(await checked()),
-    /within 17 s \(error detection 8 s \+ local restart attempt 9 s\); one whose checks fail immediately, within 8 s\..*\n.*failover can take up to/,
+    /within 17 s \(error detection 8 s \+ local restart attempt 9 s\); one whose checks fail immediately, within 8 s\..*\n.*in the worst case, failover takes/,
   );
   assert.match(lines(await checked("", "timeout: 40s")), /within 48 s .*commands$/);
   assert.equal(lines(await checked("failovers: 0")), "");

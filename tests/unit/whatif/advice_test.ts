@@ -37,7 +37,7 @@ Deno.test("two servers without a further vote are told of one", () => {
       "with a witness (a vote stored in S3, DynamoDB or etcd)",
       "with a tie-breaker (a ping, TCP or HTTP check, which both sides of a partition might pass)",
       "with a third server",
-      "with fencing",
+      "with fencing, which lets a server take over after it has powered off the other",
     ],
   });
 });
@@ -67,7 +67,7 @@ Deno.test("slow detection: the faster timings, with what they would give", () =>
   const [advice] = advise(relaxed, answer(relaxed));
   assert.deepEqual(advice?.keyPath, ["timing"]);
   const outages = advice.tried.map(({ label, outcome }) => [label, outcome.groups[0]!.outageMs] as const);
-  assert.deepEqual(outages.map(([label]) => label), ["with timing: standard", "with timing: fast"]);
+  assert.deepEqual(outages.map(([label]) => label), ["with `timing: standard`", "with `timing: fast`"]);
   assert.ok(outages[0]![1] < 11_000 && outages[1]![1] < 3_300, JSON.stringify(outages));
 });
 
@@ -80,13 +80,13 @@ Deno.test("a machine that stood still: a fence, or a timing that covers it", () 
   const still: Fault = { kind: "pause", server: "server1", forMs: 9_000 };
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
   assert.deepEqual(fence, [
-    "with fencing and fence.wait: always",
-    "with timing: { detection: 90s }, which tolerates a stall of 9 s",
+    "with fencing and `fence.wait: always`",
+    "with `timing: { detection: 90s }`, which tolerates a stall of 9 s",
   ]);
   const suspended = adviceOn(whatIf(specOf("three"), [{ ...still, kind: "suspend" } as Fault]));
   assert.deepEqual(
     suspended["fence"],
-    ["with fencing and fence.wait: always"],
+    ["with fencing and `fence.wait: always`"],
     "no timing helps when the clock stands too",
   );
 });
@@ -101,17 +101,17 @@ Deno.test("a fence that takes long or does not work: votes that do not wait for 
   const broken = whatIf(specOf("two-and-tie-breaker-and-fence"), [{ kind: "fence-fails" }, CRASH]);
   assert.deepEqual(adviceOn(broken), { fence: sound });
   const always = whatIf({ ...specOf("three"), fence: { wait: "always" } }, [CRASH]);
-  assert.deepEqual(adviceOn(always), { "fence.wait": ["with fence.wait: auto"] });
+  assert.deepEqual(adviceOn(always), { "fence.wait": ["with `fence.wait: auto`"] });
 });
 
 Deno.test("what the file leaves to operators", () => {
   const byHand = whatIf(withGroup(specOf("three"), { failover: "manual" }), [CRASH]);
-  assert.deepEqual(adviceOn(byHand), { "groups.failover1.failover": ["with failover: auto"] });
+  assert.deepEqual(adviceOn(byHand), { "groups.failover1.failover": ["with `failover: auto`"] });
   const started = whatIf(withGroup(specOf("three"), { startup: "manual" }), [CRASH]);
-  assert.deepEqual(adviceOn(started), { "groups.failover1.startup": ["with startup: auto"] });
+  assert.deepEqual(adviceOn(started), { "groups.failover1.startup": ["with `startup: auto`"] });
   assert.deepEqual(answer(started).startedByHand.get("failover1"), { kind: "manual-startup" });
   const two = whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 });
-  assert.deepEqual(adviceOn(two)["survivor"], ["with survivor: server1"]);
+  assert.deepEqual(adviceOn(two)["survivor"], ["with `survivor: server1`"]);
 });
 
 Deno.test("who may carry it: servers of the group, exclusions, healthy", () => {
@@ -125,7 +125,7 @@ Deno.test("who may carry it: servers of the group, exclusions, healthy", () => {
     servers: index === 0 ? ["server1", "server2"] : ["server2", "server1"],
   }));
   const excluded = whatIf({ ...specOf("three"), groups, exclusions: [rule] }, [CRASH]);
-  assert.deepEqual(adviceOn(excluded)["exclusions.apart.kind"], ["with kind: normal"]);
+  assert.deepEqual(adviceOn(excluded)["exclusions.apart.kind"], ["with `kind: normal`"]);
 });
 
 const MONITOR: MonitorSpec = {
@@ -153,19 +153,21 @@ Deno.test("monitors: healthy servers that are none, and a final action too much"
     ...whatIf(spec, [says("server2"), says("server3")], { monitorIntervals }),
   };
   const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };
-  assert.deepEqual(adviceOn(crashed), { "groups.failover1.healthy": ["with `otherwise: any`"] });
+  assert.deepEqual(adviceOn(crashed), {
+    "groups.failover1.healthy": ["with `otherwise: any`, which starts the group anyway"],
+  });
   const deadly: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
   const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(says), {
     monitorIntervals,
   });
-  assert.deepEqual(adviceOn(all)["monitors.azw.recovery.finalAction"], ["with finalAction: none"]);
+  assert.deepEqual(adviceOn(all)["monitors.azw.recovery.finalAction"], ["with `finalAction: none`"]);
 });
 
 Deno.test("stopping that takes longer than it may: time for it, and a machine that comes back", () => {
   const times = { ...DEFAULT_TIMES, deactivationMs: 4_000 };
   const advice = adviceOn(whatIf(specOf("two"), [CUT], { times, healMs: 30_000 }));
   assert.equal(advice["timing"]?.length, 1);
-  assert.match(advice["timing"][0]!, /^with timing: \{ detection: \d+s \}$/);
+  assert.match(advice["timing"][0]!, /^with `timing: \{ detection: \d+s \}`$/);
 });
 
 Deno.test("two of three servers in one zone: one of them elsewhere", () => {
