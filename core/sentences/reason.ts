@@ -9,6 +9,7 @@ import type { DrillHappenings, DrillHow, DrillResult } from "../cluster/reasons/
 import type { Credentials, Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
+import { WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopSentences } from "./failed_stop.ts";
@@ -98,7 +99,7 @@ const COPY_SENTENCES: Wording<
   "goes-on-without": ({ group, without, votes }) =>
     `Writes to the mirrored data of ${group} continue without the replica on ${list(without)}. ` +
     `A majority has agreed to mark that replica as outdated. The votes came from ${
-      list(voters(votes).map((voter) => voter === "the witness" ? WITNESS_STORE : voter))
+      list(voters(votes.map((vote) => vote === WITNESS_VOTE ? WITNESS_STORE : vote)))
     }.`,
 };
 

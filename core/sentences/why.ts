@@ -17,6 +17,7 @@ import type {
   Whys,
 } from "../cluster/reasons/why.ts";
 import type { CopyState } from "../cluster/copies/copy.ts";
+import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
@@ -25,7 +26,8 @@ import { capital, inSentences, list, quoted, worded, type Wording } from "./word
 import { RESTART_CLAUSES } from "./restart.ts";
 
 const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
-const WITNESS = "the witness (a vote stored in S3, DynamoDB or etcd)";
+/** The witness, for a reader who may not know the term. */
+export const WITNESS = "the witness (a vote stored in S3, DynamoDB or etcd)";
 
 const CLAUSES: Wording<Whys> = {
   // The reasons for which a group is where it is, or leaves.
@@ -514,6 +516,11 @@ function votesText(votes: readonly string[], total: number): string {
 /** Returns the owners of votes: servers by their names, and a description for a vote that belongs to no server. */
 export function voters(votes: readonly string[]): string[] {
   return votes.map((vote) => vote.replace(/^\((.*)\)$/, "the $1"));
+}
+
+/** Like {@linkcode voters}, but also says what a witness or a tie-breaker is. */
+export function explainedVoters(votes: readonly string[]): string[] {
+  return votes.map((vote) => vote === WITNESS_VOTE ? WITNESS : vote === TIE_BREAKER_VOTE ? TIE_BREAKER : vote);
 }
 
 function passedText(passed: Extract<Why, { kind: "next" }>["before"]): string {

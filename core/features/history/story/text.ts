@@ -13,7 +13,7 @@ import { numbered } from "../../../cluster/numbers.ts";
 import { sentenceOf } from "../../../sentences/reason.ts";
 import { measured } from "../../../base/durations.ts";
 import { list, quoted } from "../../../sentences/words.ts";
-import { voters } from "../../../sentences/why.ts";
+import { explainedVoters } from "../../../sentences/why.ts";
 
 /**
  * A start, move or outage of a group. Its phases add up to the outage.
@@ -165,9 +165,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
       if (reason?.kind === "resumed") return `Quorum returned, and ${server} resumed ${group} without a restart.`;
       if (reason?.kind !== "won") return `${server} was elected to run group ${group} by a majority of the voters.`;
       const { votes, total, epoch } = reason;
-      const names = voters(votes).map((voter) => voter === server ? "itself" : voter)
-        .map((voter) => voter.replace("the witness", "$& (a vote stored in S3, DynamoDB or etcd)"))
-        .map((voter) => voter.replace("the tie-breaker", "$& (a ping, TCP or HTTP check)"));
+      const names = explainedVoters(votes).map((voter) => voter === server ? "itself" : voter);
       return `${server} was elected to run group ${group} by ${votes.length} of ${total} voters: ${list(names)}. ` +
         `The group's ownership counter (epoch) is now ${epoch}.`;
     }

@@ -6,7 +6,7 @@
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import { list } from "../../../sentences/words.ts";
-import { clause, voters } from "../../../sentences/why.ts";
+import { clause, voters, WITNESS } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
 import type { Both, Carried, Span } from "./ledger.ts";
@@ -160,7 +160,6 @@ function twoCarriers(spans: readonly Both[], group: string, { trace, runMs }: To
   };
 }
 
-const WITNESS_TEXT = "the witness (a vote stored in S3, DynamoDB or etcd)";
 
 type Base = Pick<GroupOutcome, "group" | "before" | "after" | "stopped" | "two" | "waits" | "down">;
 
@@ -187,7 +186,7 @@ function decision(
   const votes = stage.world.machine(keeper).engine?.view().votes;
   return votes
     ? `${keeper} keeps running ${group}. ${keeper} has ${votes.visible.length} of ${votes.total} quorum votes, from ${
-      list(voters(votes.visible.map((vote) => vote === WITNESS_VOTE ? WITNESS_TEXT : vote)))
+      list(voters(votes.visible.map((vote) => vote === WITNESS_VOTE ? WITNESS : vote)))
     }.`
     : `${keeper} still serves ${group}, although its agent is not running.`;
 }
