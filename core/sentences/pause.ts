@@ -10,7 +10,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (maxPause)`,
   "pause-unconfirmed": ({ withinMs }) =>
     `quorum returned, but the cluster did not approve resuming the group within ${measured(withinMs)}`,
-  "pause-failed": ({ failure }) => `quorum was lost, and the attempt to pause the group failed ${quoted(failure)}`,
+  "pause-failed": ({ failure }) => `quorum was lost, and the group could not be kept paused ${quoted(failure)}`,
   "resume-failed": ({ failure }) =>
     `the group was paused during a loss of quorum, and then failed to resume ${quoted(failure)}`,
   "claimed-elsewhere": ({ epoch }) => `another server has begun to take over the group (epoch ${epoch})`,

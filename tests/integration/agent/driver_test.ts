@@ -377,7 +377,7 @@ timerTest("an error of the history keeps nothing from the engine, and no command
     assert.equal(reported.length, 1);
     assert.match(
       reported[0]!,
-      /unexpected exception in the callback named "the history": no such record/,
+      /internal error, please report it as a bug \(debug label "the history"\): no such record/,
     );
   } finally {
     globalThis.removeEventListener("error", listener);

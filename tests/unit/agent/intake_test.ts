@@ -56,6 +56,6 @@ Deno.test("intake: a packet whose taker throws is told as uncaught, a socket tha
   }
   assert.deepEqual(lengths, [1, 3, 4]);
   assert.deepEqual(said, [
-    `unexpected exception in the callback named "a packet of the interconnect": bad`,
+    `internal error, please report it as a bug (debug label "a packet of the interconnect"): bad`,
   ]);
 });

@@ -166,7 +166,7 @@ Deno.test("a history that fails keeps no line from the journal, and is reported 
       assert.equal(reported.length, 1);
       assert.match(
         reported[0]!,
-        /unexpected exception in the callback named "the history": no such record/,
+        /internal error, please report it as a bug \(debug label "the history"\): no such record/,
       );
     } finally {
       globalThis.removeEventListener("error", listener);

@@ -33,10 +33,10 @@ Deno.test("callbacks: what a timer, a signal or a callback throws is told with i
     await sleep(20);
   });
   assert.deepEqual(said.toSorted(), [
-    `unexpected exception in the callback named "a deadline": four`,
-    `unexpected exception in the callback named "a packet": one`,
-    `unexpected exception in the callback named "a timer": two`,
-    `unexpected exception in the callback named "an answer": three`,
+    `internal error, please report it as a bug (debug label "a deadline"): four`,
+    `internal error, please report it as a bug (debug label "a packet"): one`,
+    `internal error, please report it as a bug (debug label "a timer"): two`,
+    `internal error, please report it as a bug (debug label "an answer"): three`,
   ]);
 });
 
@@ -55,8 +55,8 @@ Deno.test("callbacks: an interval goes on after it has thrown, and all of them c
     clearInterval(interval);
   });
   assert.deepEqual(said, [
-    `unexpected exception in the callback named "a look": not yet`,
-    `unexpected exception in the callback named "a look": not yet`,
+    `internal error, please report it as a bug (debug label "a look"): not yet`,
+    `internal error, please report it as a bug (debug label "a look"): not yet`,
   ]);
   assert.ok(times >= 5);
   assert.equal(late, 0);
