@@ -29,10 +29,10 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     meaning: "Another server is reachable, but answers heartbeats too slowly to count towards quorum. Its CPU is " +
       "overloaded, or the network is slow. The active server keeps quorum with the vote of a tie-breaker (a ping, " +
       "TCP or HTTP check). To prevent split brain, a failover to the slow server now takes longer.",
-    todo: "Find out what is loading the slow server's CPU or network. The extra failover delay is needed " +
-      "because both servers can pass a ping, TCP or HTTP check at the same time. To avoid the delay, replace " +
-      "that check with a witness (a vote stored in S3, DynamoDB or etcd), which votes for only one server at " +
-      "a time.",
+    todo: "Find out what is loading the slow server's CPU or network. This cluster counts a ping, TCP or HTTP " +
+      "check as a quorum vote. Both servers can win that vote at once, so Baton delays a failover to the slow " +
+      "server to prevent split brain. To avoid the delay, replace the check with a witness (a vote stored in S3, " +
+      "DynamoDB or etcd). Only one server at a time can win a witness's vote.",
   },
   "peer-unclear": {
     meaning: "Packets that appear to come from another server are unreadable or implausible. Baton ignores their " +
@@ -41,8 +41,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
     todo: "`baton status` shows the cause. If the server is off, run `baton confirm-stopped SERVER --yes`.",
   },
   "peer-left": {
-    meaning: "Another server has left the cluster gracefully. If its vote is needed to keep quorum, a " +
-      "remaining server now votes on its behalf.",
+    meaning: "Another server has left the cluster gracefully. A planned stop should not cost the cluster its " +
+      "quorum. So, if necessary, Baton counts one remaining server's vote twice until the stopped server returns.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
@@ -323,15 +323,16 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "failback": { meaning: "The group is failing back to a preferred server." },
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
   "vote-given": {
-    meaning: "A server is shutting down gracefully, so a remaining server now votes on its behalf to keep " +
-      "quorum.",
+    meaning: "A server is shutting down gracefully. A planned stop should not cost the cluster its quorum. So " +
+      "Baton counts one remaining server's vote twice until the stopped server returns.",
   },
   "vote-held": {
-    meaning: "Another server stopped gracefully, so the local server now votes on its behalf to keep quorum.",
+    meaning: "Another server stopped gracefully. A planned stop should not cost the cluster its quorum. So Baton " +
+      "counts the local server's vote twice until the stopped server returns.",
   },
   "vote-returned": {
-    meaning: "A server has rejoined the cluster and casts its own quorum vote again. While it was stopped, " +
-      "another server voted on its behalf to keep quorum.",
+    meaning: "A server has rejoined the cluster and casts its own quorum vote again. During the planned stop, " +
+      "Baton counted another server's vote twice so that the cluster kept quorum.",
   },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +

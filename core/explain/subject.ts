@@ -83,7 +83,12 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
       ...(votes.length > 1
         ? [
           `${name} has ${votes.length} quorum votes. ${votes.filter((vote) => vote !== name).join(" and ")} stopped ` +
-          `gracefully, so ${name} now votes on ${votes.length > 2 ? "their" : "its"} behalf to keep quorum.`,
+          `gracefully. So that a planned stop does not cost the cluster its quorum, ${name} also casts the ` +
+          `${
+            votes.length > 2
+              ? "votes of the stopped servers until they return"
+              : "stopped server's vote until that server returns"
+          }.`,
         ]
         : []),
       ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
@@ -245,7 +250,7 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
   return {
     name: module.name,
     kind: "fence",
-    is: `the name of the cluster's fencing method (type ${module.type}): ${module.description}`,
+    is: `the name that cluster.yaml gives to a fencing method of type \`${module.type}\`. ${module.description}`,
     state: hasFailed ? "not ready" : checked.length < targets.length ? "not checked yet" : "ready",
     why: targets.map(({ target, ready, message }) => `${target}: ${ready ?? "not checked yet"}; ${message}`),
     failures,

@@ -68,7 +68,8 @@ export const TIMEOUT: CodeEntry = {
       symptoms: ["store-silent"],
       area: "stores",
       check: "test the store's endpoint from this server, and verify that a trusted CA signed its certificate",
-      remedy: "restore the connection; groups keep running as long as the servers have quorum without the witness",
+      remedy: "restore the connection to S3, DynamoDB or etcd. Groups keep running as long as the servers have " +
+        "quorum without the vote stored there",
     },
   ],
   commands: ["baton status", "baton explain NAME", "baton check"],

@@ -25,8 +25,8 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig): str
     ...named("Changed groups", change.groups),
     ...(change.tieBreakers
       ? [
-        "This change affects the ping, TCP or HTTP checks that count towards quorum (tie-breakers). Each " +
-        "server starts using the new checks as soon as it can reach their targets.",
+        "The settings of the tie-breakers (ping, TCP or HTTP checks that count towards quorum) have changed. Each " +
+        "server keeps using the old checks until the new checks succeed on that server.",
       ]
       : []),
     ...named("Added servers (copy cluster.yaml and the cluster key to them, then start their agents)", change.added),

@@ -61,7 +61,12 @@ const apply = route({
     ),
     dryRun: z.optional(z.boolean().check(z.describe("true: only check whether the change is allowed; default false"))),
     mayMove: z.optional(
-      z.boolean().check(z.describe("true: allow the change to move groups, each at most once; default false")),
+      z.boolean().check(
+        z.describe(
+          "true: Baton may move running groups to another server in order to apply the configuration. No group " +
+            "is moved more than once. Default: false",
+        ),
+      ),
     ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(

@@ -172,9 +172,9 @@ export function layoutOf(config: ClusterConfig): Layout {
   const nats = [...new Set(pinged)].map((ip, at) => {
     if (serverSubnets.some((subnet) => cidrContains(subnet.block, ip))) {
       throw new WorkError(
-        `the ping target ${ip} in cluster.yaml is in a server subnet. The template would create a NAT instance with ` +
-          "this IP address, but a NAT instance needs its own public subnet. Choose a ping target outside the " +
-          "server subnets",
+        `the ping target ${ip} in cluster.yaml is in a server subnet. So that each ping target inside the VPC ` +
+          "responds, the template creates a NAT instance at that address. A NAT instance needs its own public " +
+          "subnet. Choose a ping target outside the server subnets",
         FAULT_CODES.output,
       );
     }

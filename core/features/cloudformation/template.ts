@@ -108,7 +108,7 @@ function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Se
     ...(bucket === undefined ? [] : [bucketSection(bucket)]),
     ...(table === undefined ? [] : [tableSection(table)]),
     ...(ours ? [] : [{
-      comment: "VPC endpoint through which the servers reach the witness without a NAT",
+      comment: "VPC endpoint for S3 or DynamoDB, so that the servers reach the quorum vote stored there without a NAT",
       entries: Object.assign({}, ...gatewayEndpoints.map(optionalEndpoint)),
     }]),
   ];

@@ -131,10 +131,10 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     agent: `the failover of ${group} to ${to} continues`,
     isolation: `the failover of ${group} to ${to} continues, and the network isolation of ${carrier} expires after ` +
       measured(isolationMs ?? 0),
-    power: `the drill continues: if fencing succeeds, ${group} fails over to ${to}, and ${carrier} stays powered off ` +
-      "until you start it",
+    power: `the fencing of ${carrier} continues. If fencing succeeds, ${group} fails over to ${to}, and ` +
+      `${carrier} stays powered off until you start it`,
   };
-  return `interrupted: ${goesOn[how]}. This command no longer measures the outage. ` +
+  return `this command was interrupted, but ${goesOn[how]}. The command no longer measures the outage. ` +
     `To see how long the outage lasted, run \`baton why ${group}\` later`;
 }
 

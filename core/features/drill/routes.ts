@@ -44,8 +44,9 @@ const drill = route({
     group: GROUP,
     how: z.optional(
       how(
-        "what happens to the active server. move (default): a switchover; agent: its agent is killed; isolation: its " +
-          "agent is cut off; power: it is powered off by fencing",
+        "the type of drill. `move` (default) performs a switchover. `agent` kills the active server's agent. " +
+          "`isolation` blocks the cluster traffic between the active server and the other servers. `power` powers " +
+          "off the active server by fencing",
       ),
     ),
     maxMs: z.optional(

@@ -36,9 +36,8 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
-    `Baton stops ${list(services)} now, as part of group ${group.name}. The cluster then decides ` +
-    "which server runs that group. Only a first installation leaves services running, and this is a " +
-    "reinstallation."
+    `Baton was installed on this server before, so the agent starts by stopping group ${group.name} here. ` +
+    `This stops ${list(services)}. The cluster then decides which server runs the group.`
   );
 }
 
@@ -62,17 +61,18 @@ function mirrorWarning(group: GroupConfig | undefined, me: string): string {
     type === "mirror-disk" && options.get(me)?.mode === "sync"
   );
   return mirror === undefined ? "" : ` Warning: without an agent on this server, all writes to the synchronous ` +
-    `mirror ${mirror.name} will block as soon as the standby disconnects, which also happens when Baton is ` +
-    "uninstalled on the standby. Install and start Baton here again, and move the data off the mirror first.";
+    `mirror disk "${mirror.name}" will block as soon as the standby disconnects. Uninstalling Baton on the standby ` +
+    "also disconnects the standby. Install and start Baton here again. Then move the data off the mirror disk " +
+    "before you uninstall Baton.";
 }
 
 /** Returns the result of `baton uninstall`. */
 export function removalText(wasRemoved: boolean, foreign: ForeignService | undefined): string {
   if (wasRemoved) {
-    return `the service ${SERVICE_NAME} was stopped and removed; the configuration, key, state and data are kept`;
+    return `the service "${SERVICE_NAME}" was stopped and removed; the configuration, key, state and data are kept`;
   }
-  if (foreign === undefined) return `there is no service ${SERVICE_NAME} to remove`;
-  return `the service ${SERVICE_NAME} was not removed${foreign.isRunning ? " and is still running" : ""}, because ` +
+  if (foreign === undefined) return `there is no service named "${SERVICE_NAME}" to remove`;
+  return `the service "${SERVICE_NAME}" was not removed${foreign.isRunning ? " and is still running" : ""}, because ` +
     `baton install did not create its unit ${foreign.path}. If you installed a .deb or .rpm package, remove the ` +
     "package: apt remove baton, or dnf remove baton";
 }

@@ -97,9 +97,9 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     for (const file of moved) await Deno.remove(file);
     const whence = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
     const text = now
-      ? `the service ${SERVICE_NAME} is running with ${path}${whence}, and starts at each boot; next: ` +
+      ? `the service "${SERVICE_NAME}" is running with ${path}${whence}, and starts at each boot; next: ` +
         statusCommand(program)
-      : `the service ${SERVICE_NAME} starts at each boot; to start it now: ${INSTALLER.startCommand}`;
+      : `the service "${SERVICE_NAME}" starts at each boot; to start it now: ${INSTALLER.startCommand}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
   },

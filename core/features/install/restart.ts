@@ -65,7 +65,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const signal = AbortSignal.timeout(2 * SERVICE_STOP_MS);
     if (await os.serviceState(SERVICE_NAME, signal) !== "running") {
       throw new WorkError(
-        `the service ${SERVICE_NAME} is not running, so nothing was restarted; see baton help install`,
+        `the service "${SERVICE_NAME}" is not running, so nothing was restarted; see baton help install`,
       );
     }
     const restartAgent = async () => {
@@ -119,12 +119,12 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     );
     const thaw = left.length === 0
       ? ""
-      : ` Before you do, run baton thaw: baton restart may have left ${list(left)} in maintenance mode (frozen), ` +
+      : ` Before you do, run \`baton thaw\`: the restart may have left ${list(left)} in maintenance mode (frozen), ` +
         "which prevents a move to another server.";
     throw failure(
       thrown,
       "Nothing was restarted. To restart the agent anyway and let its groups move to another server, stop and " +
-        `start the service ${SERVICE_NAME} manually.${thaw}`,
+        `start the service "${SERVICE_NAME}" manually.${thaw}`,
     );
   }
   try {
@@ -135,7 +135,11 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     await all((group) => groupGoal(group, { op: "thaw" }));
   } catch (thrown) {
     if (groups.length === 0) throw thrown;
-    throw failure(thrown, `When the agent is running again, run baton thaw for ${list(groups)}.`);
+    throw failure(
+      thrown,
+      `The restart may have left ${list(groups)} in maintenance mode. Check the agent with \`baton status\`, ` +
+        "then end maintenance mode with `baton thaw GROUP`.",
+    );
   }
   return groups;
 }

@@ -14,7 +14,10 @@ const recoverMirror = route({
   body: {
     group: text("the group with the mirror disk"),
     discard: z.optional(text("the server whose unreplicated writes are discarded; default: discard nothing")),
-    snapshot: flag("false: do not snapshot the EBS volume before discarding its writes; default true"),
+    snapshot: flag(
+      "true (default): take an EBS snapshot of the mirror disk on the server named in `discard`, before that " +
+        "server's unreplicated writes are discarded. false: take no snapshot",
+    ),
     dryRun: flag("true: only describe what the recovery would do; default false"),
   },
   answers: { 200: json("The command has finished.", z.object({ text: text("what the recovery did, or would do") })) },

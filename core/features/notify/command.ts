@@ -50,7 +50,8 @@ Exit status: 0 all receivers accepted the test, 1 any failed, 2 usage error.`,
     const receivers = config.notify.filter((one) => name === undefined || one.name === name);
     if (receivers.length === 0) {
       throw new UsageError(
-        `there is no receiver ${name}; the receivers are ${config.notify.map((one) => one.name).join(", ")}`,
+        `there is no notification receiver named "${name}"; the configured receivers are: ` +
+          `${config.notify.map((one) => one.name).join(", ")}`,
       );
     }
     const results = await Promise.all(receivers.map((receiver) => sendTest(receiver, config)));
