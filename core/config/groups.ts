@@ -143,8 +143,8 @@ function isMirrored(resources: readonly ReadResource[], servers: readonly string
   }
   const counts = new Set([...first.config.options.keys()].map((server) => volumesOn(first.config, server).length));
   if (counts.size > 1) {
-    const problem = "the servers have different numbers of volumes; list the same number in dataPartition for each " +
-      "server";
+    const problem = "the servers have different numbers of volumes; `dataPartition` must list equally many volumes " +
+      "for every server";
     context.problems.add(first.typeAt.place, problem, FAULT_CODES.fileSense);
   }
   for (const { typeAt } of others) {

@@ -37,8 +37,9 @@ const KEYS = {
 const SECTION: SectionShape<typeof KEYS> = {
   form: "section",
   description: "whether Baton may take a final action (such as a reboot) on the last server that can run the " +
-    "groups. Set it separately for a failed monitor, a failed start and a failed stop. The value `act` allows the " +
-    "action. With the value `keep`, Baton only reports the failure",
+    "groups. There is one key for each kind of failure: `monitor`, `activation` (a failed start) and " +
+    "`deactivation` (a failed stop). Set a key to `act` to allow the action. Set it to `keep` to keep the " +
+    "server running and only report the failure",
   keys: KEYS,
 };
 

@@ -80,9 +80,9 @@ const KEYS = {
   timing: {
     type: "string",
     oneOf: ["always", "active"],
-    description: "when the monitor runs. always: at all times, including on standbys; active: only where its " +
-      "recovery target (the group or resource that it protects) is running. Default: the monitor type's " +
-      "default, or else always",
+    description: "when the monitor runs. With `always`, it runs at all times, even on standbys. With `active`, " +
+      "it runs only where the group or resource that it protects is running. The default is `always`, unless the " +
+      "monitor type has its own default",
   },
   servers: { type: "strings", single: true, description: "servers on which the monitor runs; default: all" },
 } as const satisfies ShapeKeys;
@@ -97,9 +97,9 @@ const MONITOR: SectionShape<typeof KEYS> = {
 
 export const MONITORS_SHAPE = {
   form: "table",
-  description:
-    "additional monitors (periodic health checks), each under a name of your choice. Do not list a resource's " +
-    "`check` key here, or the monitors that Baton adds by itself",
+  description: "additional monitors (periodic health checks), each under a name of your choice. Baton's " +
+    "automatic monitors need no entry here. Neither does a health check that you define in a resource's " +
+    "`check` key",
   of: MONITOR,
 } as const satisfies TableShape;
 

@@ -36,7 +36,8 @@ export class Names {
     if (RESERVED.test(name)) {
       this.problems.add(
         place,
-        `the name ${name} is reserved for the server itself as a recovery target; choose another name`,
+        `the name ${name} is reserved, because it is a keyword in a monitor's \`recovery.target\` ` +
+          "setting; choose another name",
         FAULT_CODES.fileName,
       );
       return;

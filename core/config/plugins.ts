@@ -60,7 +60,11 @@ export const PLUGINS_SHAPE = {
   form: "table",
   description: "permissions and memory limits of drop-in plugins (plugins that you add yourself), by type name; " +
     "built-in types need no entry",
-  of: { form: "section", description: "a drop-in plugin's permissions and memory", keys: KEYS } as SectionShape<
+  of: {
+    form: "section",
+    description: "permissions and memory limit of one drop-in plugin",
+    keys: KEYS,
+  } as SectionShape<
     typeof KEYS
   >,
 } as const satisfies TableShape;

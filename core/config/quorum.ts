@@ -37,10 +37,10 @@ const KEYS = {
     type: "duration",
     min: 50,
     max: 60_000,
-    description: "timeout for one request. Default for a tie-breaker (a ping, TCP or HTTP check): the heartbeat " +
-      "interval. Default for a witness (a vote stored in S3, DynamoDB or etcd): a quarter of `timing.lease`. " +
-      "Some types have a shorter default. A request to a witness is reported as failed after the timeout, but Baton " +
-      "still uses a late response",
+    description: "how long Baton waits for a response before it reports a timeout. For a tie-breaker (a ping, " +
+      "TCP or HTTP check), the default is at most the heartbeat interval. For a witness (a vote stored in S3, " +
+      "DynamoDB or etcd), the default is at most a quarter of `timing.lease`. If a witness responds late, its " +
+      "response still counts",
   },
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
@@ -55,9 +55,10 @@ const VOTE: SectionShape<typeof KEYS> = {
 
 export const QUORUM_SHAPE = {
   form: "table",
-  description: "adds one quorum vote to those of the servers. Each entry has a name of your choice, and is a " +
-    "witness (a vote stored in S3, DynamoDB or etcd) or a tie-breaker (a ping, TCP or HTTP check). In a network " +
-    "partition, a witness votes for only one side, but a tie-breaker counts for every side that can reach it",
+  description: "gives the cluster one extra quorum vote in total, however many entries you list. List either " +
+    "one witness (a vote stored in S3, DynamoDB or etcd), or one or more tie-breakers (ping, TCP or HTTP " +
+    "checks). Give each entry a name of your choice. In a network partition, a witness votes for only one " +
+    "side, but a tie-breaker counts for every side that can reach it",
   of: VOTE,
 } as const satisfies TableShape;
 
@@ -192,8 +193,9 @@ function readWitness(
   if (timeoutMs >= timing.leaseMs / 2) {
     context.problems.add(
       entry.placeOf("timeout") ?? entry.place,
-      `the lease could expire during one read and one write of the witness: 2 * timeout ${duration(timeoutMs)} must ` +
-        `be less than the lease of ${duration(timing.leaseMs)}; set timeout to ${duration(quarterMs)}`,
+      `the timeout of ${duration(timeoutMs)} is too long. A server renews its lease (permission to ` +
+        "run) with two requests to this quorum store. So the timeout must be less than half of the lease of " +
+        `${duration(timing.leaseMs)}. Set \`timeout\` to ${duration(quarterMs)}`,
       FAULT_CODES.fileTimes,
     );
   }

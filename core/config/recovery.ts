@@ -118,9 +118,10 @@ const KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description: "how many times Baton restarts the group or resource on the same server before a failover. " +
-      "Default: 3, or 0 if `target` is `LocalServer` (the server itself). If this key is not set and a restart does " +
-      "not make the service healthy, Baton skips the remaining restarts and fails over",
+    description: "how many times Baton restarts the group or resource on the same server before a failover. By " +
+      "default, Baton restarts up to 3 times if the service recovers after each restart and then fails again. If " +
+      "the service does not recover after a restart, the default is to fail over at once. If `target` is " +
+      "`LocalServer` (the server itself), the default is 0",
   },
   failovers: {
     type: "integer",

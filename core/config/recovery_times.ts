@@ -52,10 +52,10 @@ export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupC
   const bound = `monitor ${name}: a service whose checks time out fails over within ${noLess(totalMs)} ` +
     `(${parts.join(" + ")}); one whose checks fail immediately, within ${noLess(promptMs)}. Both times exclude the ` +
     "service's stop and start commands";
-  const longer = `monitor ${name}: in the worst case, failover takes ${noLess(fullMs)}. Before a failover, Baton ` +
-    "restarts the service locally and waits for the check to pass. This wait is normally limited to " +
-    `${RESTART_BUDGET.factor} times the service's usual start time (at least ${duration(RESTART_BUDGET.leastMs)}). ` +
-    "The worst case can occur if Baton has not yet measured that start time, or if the service still appears to " +
-    "be starting";
+  const longer = `monitor ${name}: in the worst case, failover takes ${noLess(fullMs)}. Baton first restarts ` +
+    "the service locally and waits for the check to pass. Normally, Baton stops waiting early, after " +
+    `${RESTART_BUDGET.factor} times the service's usual start time (at least ` +
+    `${duration(RESTART_BUDGET.leastMs)}). Baton waits longer, up to the worst case, if the usual start time ` +
+    "is not yet known or the service still appears to be starting";
   return fullMs > totalMs ? [bound, longer] : [bound];
 }

@@ -43,9 +43,9 @@ const ACTIVATION_KEYS = {
     type: "integer",
     min: 0,
     max: 99,
-    description:
-      "maximum number of failovers after failed starts of this resource, counted per server. A server that " +
-      "has reached the limit takes finalAction instead. Default: unlimited",
+    description: "how many times the group may fail over away from a server because this resource failed to " +
+      "start there. Each server has its own count. If the start fails there again after that, Baton takes " +
+      "`finalAction` instead. Default: unlimited",
   },
   finalAction: {
     type: "string",
@@ -80,10 +80,10 @@ const DEACTIVATION_KEYS = {
     type: "string",
     oneOf: ["none", "stop-service", "shutdown", "reboot"],
     default: "shutdown",
-    description:
-      "what to do if the resource fails to stop. The value `shutdown` (the default) shuts down the server. The value " +
-      "`stop-service` stops the Baton agent. By default, Baton skips the shutdown if the resource has never been " +
-      "online, and only blocks the group from starting on any server",
+    description: "what to do if the resource fails to stop. The value `shutdown` shuts down the server. The " +
+      "value `stop-service` stops the Baton agent. If you omit this key, Baton uses `shutdown` for a resource " +
+      "that has been online before. For a resource that has never been online, omitting the key only blocks the " +
+      "group from starting on any server",
   },
   onTimeout: {
     type: "string",
@@ -265,9 +265,10 @@ function checkDeactivationTime(
     const [server, { [name]: waitMs }] = late;
     context.problems.add(
       optionPlace(at, name, server),
-      `this option adds up to ${duration(Number(waitMs))} to the time needed to stop the resource, and the other ` +
-        `steps take ${duration(restMs)}. The total must be less than the deactivation timeout of ` +
-        `${duration(deactivateTimeoutMs)}; lower this value, or raise deactivation: { timeout }`,
+      "stopping the resource could time out. This option lets Baton wait for " +
+        `${duration(Number(waitMs))}, and Baton needs another ${duration(restMs)} to finish stopping the resource. ` +
+        `The total must be less than \`deactivation.timeout\` (${duration(deactivateTimeoutMs)}). Lower this option, ` +
+        "or raise that timeout",
       FAULT_CODES.fileTimes,
     );
   }

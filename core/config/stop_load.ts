@@ -44,9 +44,10 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   if (load === undefined) return [];
   const haveMs = stopsMsOf(config, config.timing.stopMs);
   return [
-    `stop commands after a loss of quorum: ${load.server} may have to run ${said(load)}. That takes ` +
-    `${duration(load.commands * STOP_COMMAND_MS)} on a busy machine (${duration(STOP_COMMAND_MS)} each). The stop ` +
-    `time (timing.stop) leaves ${noMore(haveMs)} for them, enough for ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
+    `stop commands after a loss of quorum: ${load.server} may have to stop its resources with ` +
+    `${said(load)}. Launching the commands takes about ${duration(load.commands * STOP_COMMAND_MS)} on a busy ` +
+    `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` allows ${noMore(haveMs)}, which is enough to ` +
+    `launch ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
   ];
 }
 
@@ -65,8 +66,8 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     `timing: if ${load.server} loses quorum, it might not stop its groups in time. It may have to run ` +
     `${said(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
     `${noMore(haveMs / load.commands)} per command, but a busy machine needs about ${duration(STOP_COMMAND_MS)}. ` +
-    `If the groups stop too late, Baton takes the emergencyStop action (${config.emergencyStop}). The server that ` +
-    `takes over would have just as many groups to stop. To fix this, ${remedy}`,
+    `If the groups stop too late, Baton takes the \`emergencyStop\` action (${config.emergencyStop}). ` +
+    `To fix this, ${remedy}`,
   ];
 }
 

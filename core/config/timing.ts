@@ -65,7 +65,8 @@ const DEFAULT_PRESET = "standard";
 
 const SECTION: SectionShape<typeof KEYS> = {
   form: "section",
-  description: "the detection time, and overrides for the times derived from it",
+  description: "how quickly a failed server is detected (`detection`). Baton calculates the other keys " +
+    "(`interval`, `lease`, `pause` and `stop`) from `detection`, unless you set them",
   keys: KEYS,
 };
 

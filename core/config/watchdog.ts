@@ -92,9 +92,10 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   const sum = safetyMs(timing, timeoutMs);
   if (sum > timing.detectionMs) {
     problems.push(
-      `the watchdog would reset the machine too late: after up to ${duration(sum)} (lease ` +
+      "the watchdog would reset the machine too late. A standby may take over after " +
+        `${duration(timing.detectionMs)}, but the reset can take ${duration(sum)} (lease ` +
         `${duration(timing.leaseMs)} + watchdog timeout ${duration(timeoutMs)} + keepalive interval ` +
-        `${duration(everyMs)} + clock drift), while a standby may take over after ${duration(timing.detectionMs)}; ` +
+        `${duration(everyMs)} + clock drift). To fix this, ` +
         remedy(timing),
     );
   }
@@ -102,7 +103,7 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
     problems.push(
       `the watchdog could reset a healthy server: keepalives can be ${duration(everyMs + timing.pauseMs)} apart ` +
         `(sent every ${duration(everyMs)}, and timing.pause lets the agent stall for ${duration(timing.pauseMs)}), ` +
-        `but the timeout is only ${duration(timeoutMs)}; ${remedy(timing)}`,
+        `but the timeout is only ${duration(timeoutMs)}. To fix this, ${remedy(timing)}`,
     );
   }
   return problems;
@@ -110,8 +111,9 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
 
 /** Returns the line for `check`. */
 export function describeWatchdog(timing: Timing, { device, timeoutMs }: WatchdogConfig): string {
-  return `watchdog ${device}: ${safety(timing, timeoutMs)} = ${duration(safetyMs(timing, timeoutMs))} <= detection ` +
-    `${duration(timing.detectionMs)}; keepalive every ${duration(feedEveryMs(timing, timeoutMs))}`;
+  return `watchdog ${device}: resets a hung server within ${duration(safetyMs(timing, timeoutMs))}. ` +
+    `That is in time, because a standby waits ${duration(timing.detectionMs)} before taking over. The reset ` +
+    `time is ${safety(timing, timeoutMs)}`;
 }
 
 function safetyMs(timing: Timing, timeoutMs: number): number {
@@ -134,7 +136,8 @@ function remedy(timing: Timing): string {
   }
   const [least] = sound;
   if (least === undefined) {
-    return "no watchdog timeout in whole seconds fits these times: raise the detection time or lower the lease";
+    return "raise `timing.detection` or lower `timing.lease`. Changing only the watchdog timeout is not " +
+      "enough";
   }
   const most = sound.at(-1);
   return least === most ? `use a timeout of ${least} s` : `use a timeout of ${least} s to ${most} s`;

@@ -122,7 +122,7 @@ function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: Ask
   const refused = (what: string) => {
     throw new Fault(FAULT_CODES.internal, `a drop-in plugin can't use ${what}`, {
       symptom: "not-allowed",
-      remedy: "this function is available only to the agent",
+      remedy: "remove this call from the plugin; no permission in cluster.yaml can allow it",
     });
   };
   return {

@@ -164,7 +164,11 @@ export class PluginThread {
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
         // Its neighbours must not be blamed for later errors.
-        this.#post({ t: "fell", reason: `it modified the shared object ${changed} while loading`, type });
+        this.#post({
+          t: "fell",
+          reason: `while loading, it modified ${changed}, a JavaScript built-in that plugins must not change`,
+          type,
+        });
         throw new Error(
           `${file} modifies ${changed}, which all drop-in plugins share; define your own helper functions instead`,
         );
@@ -198,7 +202,11 @@ export class PluginThread {
       if (changed !== undefined) {
         // No answer can be trusted now. Any drop-in whose code was running may be the cause.
         const others = [...this.#calls.values()].some((each) => each.type !== type);
-        this.#post({ t: "fell", reason: `it modified the shared object ${changed}`, ...(others ? {} : { type }) });
+        this.#post({
+          t: "fell",
+          reason: `it modified ${changed}, a JavaScript built-in that plugins must not change`,
+          ...(others ? {} : { type }),
+        });
         return;
       }
       const json = value === undefined ? undefined : this.#stringify(value);

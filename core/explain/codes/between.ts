@@ -110,8 +110,8 @@ export const FOREIGN: CodeEntry = {
     {
       what: "Another cluster with the same name uses the same witness store (S3, DynamoDB or etcd) and key prefix, " +
         "so both clusters write the same records.",
-      check: "see whether the error message says that a witness record belongs to another cluster with the same " +
-        "name",
+      check: "see whether the error message says that a record in S3, DynamoDB or etcd belongs to another " +
+        "cluster with the same name",
       remedy: "change the name of one cluster, or set a different `prefix` for its witness (the quorum vote stored " +
         "in S3, DynamoDB or etcd). If the error message names a server that you removed from cluster.yaml, make " +
         "sure that this server is off, and then delete the group's ownership record from that store",

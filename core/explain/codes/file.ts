@@ -121,7 +121,7 @@ export const FILE_TIMES: CodeEntry = {
 /** 304: ours. */
 export const FILE_TYPE: CodeEntry = {
   code: 304,
-  title: "a resource, monitor, quorum or fence type or its options are invalid",
+  title: "a `type` in cluster.yaml is invalid, or has invalid options",
   meaning: "A resource, monitor, quorum or fence type in cluster.yaml is unknown, is used in the wrong section, " +
     "can't be loaded, or has invalid options.",
   from: ["command line", "agent"],
@@ -140,7 +140,8 @@ export const FILE_TYPE: CodeEntry = {
     {
       what: "A drop-in plugin can't be loaded.",
       check: "`baton plugin test FILE` runs the drop-in plugin on its own and reports the failing line",
-      remedy: "fix the plugin; if it needs permissions, grant them with `plugins: { TYPE: { allow } }`",
+      remedy: "fix the plugin. If it needs permissions, grant them in cluster.yaml. For example, " +
+        "`plugins: { queue: { allow: { read: [/etc/queue] } } }` lets the plugin queue.ts read /etc/queue",
     },
     {
       what: "A user other than root or the agent's user can modify a drop-in plugin's file.",

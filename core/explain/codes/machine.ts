@@ -112,11 +112,13 @@ export const INTERNAL: CodeEntry = {
       remedy: "fix the plugin's file in the plugins directory",
     },
     {
-      what:
-        "A drop-in plugin attempted an operation that cluster.yaml does not allow, or that only the agent may perform.",
+      what: "A drop-in plugin is missing a permission in cluster.yaml, or called a function that plugins " +
+        "may never use (such as powering off the machine).",
       symptoms: ["not-allowed"],
       check: "`baton status` shows the denied operation; docs/plugins.md lists what each plugin function may use",
-      remedy: "if you trust the drop-in plugin, grant the permission with `plugins: { TYPE: { allow } }`",
+      remedy: "if you trust the plugin, grant the permission in cluster.yaml. For example, " +
+        "`plugins: { queue: { allow: { read: [/etc/queue] } } }` lets the plugin queue.ts read /etc/queue. If the " +
+        "function is forbidden to all plugins, remove the call",
     },
     { ...FAILED, what: "An OCF agent can't run on this server." },
     {
@@ -137,7 +139,8 @@ export const INTERNAL: CodeEntry = {
       what: "Baton has a bug.",
       symptoms: ["baton-failed"],
       check: "read the journal lines that precede the error",
-      remedy: "report the bug, and include those journal lines and the output of `baton version`",
+      remedy: "report the bug, and include the journal lines before the error and the output of " +
+        "`baton version`",
     },
   ],
   commands: ["baton status", "baton check", "baton version"],

@@ -98,9 +98,10 @@ const NETWORK: readonly Cause[] = [
 export const REQUEST: CodeEntry = {
   code: 5,
   title: "a request was refused, or its target does not exist",
-  meaning: "EC2, a witness store, a web server or this machine refused a request, because something that " +
-    "cluster.yaml refers to does not exist, is not accessible, or is in the wrong state. The corresponding warning, " +
-    "code 105, means that Baton could not determine the state of what it was checking.",
+  meaning: "A request from Baton was refused by a service (such as EC2, S3, DynamoDB, etcd or a web " +
+    "server) or by the local operating system. Something that cluster.yaml refers to does not exist, is not " +
+    "accessible, or is in the wrong state. The corresponding warning, code 105, means that Baton could not " +
+    "determine the state of what it was checking.",
   from: [
     "resource aws-vip",
     "resource aws-eip",
