@@ -41,8 +41,8 @@ const CLAUSES: Wording<Whys> = {
     before !== null && placement.kind === "next"
       ? inSentences([clause(placement), clause(before)])
       : clause(placement) + (before === null ? "" : `; ${clause(before)}`),
-  "start-failed": ({ resource, failure }) => `the resource ${resource} failed to start ${quoted(failure)}`,
-  "stop-failed": ({ resource, failure }) => `the resource ${resource} failed to stop ${quoted(failure)}`,
+  "start-failed": ({ resource, failure }) => `the resource "${resource}" failed to start ${quoted(failure)}`,
+  "stop-failed": ({ resource, failure }) => `the resource "${resource}" failed to stop ${quoted(failure)}`,
   "left-over": ({ group, failure }) => `part of ${group} may still be running ${quoted(failure)}`,
   "stop-timeout": ({ group, withinMs }) => `${group} did not stop within ${measured(withinMs)}`,
   "stop-again": ({ failure, again }) => `${clause(failure)}; ${clause(again)}`,
@@ -64,7 +64,7 @@ const CLAUSES: Wording<Whys> = {
     (step === undefined
       ? ""
       : step.step === "finalAction"
-      ? `, and recovery has reached its last step ("${step.action}")`
+      ? `, and no recovery attempts are left (final action: "${step.action}")`
       : `, ${stepText(step)}`),
   "lease-ended": ({ group, why }) =>
     `the server's permission (lease) to run ${group} has expired, because ${clause(why)}`,
@@ -91,12 +91,12 @@ const CLAUSES: Wording<Whys> = {
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} can't leave maintenance mode (frozen) until ${voteAt} is back. The local server stopped gracefully ` +
-        `earlier, and let ${voteAt} vote on its behalf. Quorum is missing until ${voteAt} returns that vote`
+      ? `${group} stays in maintenance mode (frozen) until quorum returns. The local server stopped gracefully ` +
+        `earlier, and can't count toward quorum again until it reconnects to ${voteAt}`
       : missing.length > 0
-      ? `${group} can't leave maintenance mode (frozen) until the active server has quorum. ` +
-        `There is no vote from ${list(missing)} yet`
-      : `${group} leaves maintenance mode (frozen) once Baton has re-enabled two safeguards: the quorum check, ` +
+      ? `${group} stays in maintenance mode (frozen) until its active server has quorum. ` +
+        `The active server is waiting for a response from ${list(missing)}`
+      : `${group} stays in maintenance mode (frozen) until Baton has re-enabled two safeguards: the quorum check, ` +
         "and a helper process that stops the group if the agent crashes",
   "pin-ended": ({ group }) =>
     "while this server was unreachable, an operator or fencing reported it as powered off. That report allows " +
@@ -107,8 +107,9 @@ const CLAUSES: Wording<Whys> = {
     `Baton has no way to check whether the resource "${resource}" is running. That check is required in case the ` +
     "agent restarts during maintenance. Add a monitor with that resource as its target",
   "needs-its-agent": ({ server }) =>
-    `the agent on ${server} can't be stopped safely for maintenance. Either the watchdog has \`nowayout\` set and ` +
-    "would reset the machine, or the operating system has no boot ID to tell an agent restart from a reboot",
+    `maintenance mode must let the group keep running while the agent is stopped, and ${server} can't do that. ` +
+    "Either its watchdog has `nowayout` set and would reset the machine, or its operating system has no boot ID " +
+    "to tell an agent restart from a reboot",
 
   // The reasons for which a claim is withdrawn.
   "outvoted": () => "another server has acquired the group in the meantime",
@@ -132,8 +133,8 @@ const CLAUSES: Wording<Whys> = {
     `the epoch has reached its maximum (${epoch}), so the saved state must be corrupt: stop all agents, ` +
     "and remove the state directory on each server",
   "to-clear": () =>
-    "the configuration has changed, so Baton briefly locks the group to verify that no server still runs it with " +
-    "the old configuration. This check does not start the group",
+    "the configuration has changed. Winning the election proves that no server still runs the group with the old " +
+    "configuration. The election is only a check, and does not start the group",
   "awaits-givers": ({ groups }) =>
     `Baton must first confirm that the ${groups.length === 1 ? "group" : "groups"} ${list(groups)} ` +
     `${groups.length === 1 ? "has" : "have"} stopped. After a configuration change, this check prevents a ` +
@@ -141,7 +142,8 @@ const CLAUSES: Wording<Whys> = {
   "other-witness": ({ servers }) =>
     `${list(servers)} might still be using the quorum settings of the previous configuration`,
   "witness-later-file": ({ generation }) =>
-    `${WITNESS} counts only after the newer configuration (generation ${generation}) has been applied locally`,
+    `${WITNESS} does not count yet. The cluster has a newer configuration (generation ${generation}), ` +
+    "and a server must apply that configuration before it can use the witness",
   "move-held": ({ group, why }) =>
     `The group ${group} was not moved, because it would be unable to start after the move. Reason: ${clause(why)}.`,
   "claim-pause": () => "the server is backing off after a failed attempt to acquire the group",
@@ -157,9 +159,10 @@ const CLAUSES: Wording<Whys> = {
   "starts-after": ({ group, on }) =>
     `the group is configured to start only after the group ${group}, which ${comingText(on)}`,
   "awaits-monitors": ({ monitors }) =>
-    `the group has started, but the checks of ${list(monitors)} must pass before it is online`,
+    `the group has started, but is not online until the ${monitors.length === 1 ? "monitor" : "monitors"} ` +
+    `${list(monitors.map((name) => `"${name}"`))} ${monitors.length === 1 ? "reports" : "report"} success`,
   "stops-after": ({ groups }) =>
-    `it can stop only after the ${groups.length === 1 ? "group" : "groups"} ${list(groups)} ` +
+    `it can stop only after the ${groups.length === 1 ? "group" : "groups"} named ${list(groups)} ` +
     `${groups.length === 1 ? "has" : "have"} stopped`,
   "starts-at-once": ({ server, limit }) =>
     `${server} starts no more than ${limit === 1 ? "one group" : `${limit} groups`} at a time`,
@@ -168,7 +171,8 @@ const CLAUSES: Wording<Whys> = {
       noFurther(server, leftMs)
     }`,
   "lease-late": ({ server, group, leftMs }) =>
-    `${server} may be overloaded, because its periodic quorum check for another group (${group}) is late. ` +
+    `${server} may be overloaded: it already runs the group named ${group}, and is slow to get its heartbeats ` +
+    "acknowledged. " +
     noFurther(server, leftMs),
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
   "drains-after": ({ group }) =>
@@ -216,8 +220,7 @@ const CLAUSES: Wording<Whys> = {
     `${server} has no record of its earlier votes, and can't vote until it has been in contact with ${list(unheard)}`,
   "vote-forgotten": ({ unheard }) =>
     `it is new or has lost its saved state, so it must first learn the cluster's state from ${list(unheard)}`,
-  "vote-given": ({ to }) =>
-    `it stopped gracefully earlier, and let ${to} vote on its behalf. ${to} has not returned that vote yet`,
+  "vote-given": ({ to }) => `it stopped gracefully earlier, and can't vote again until ${to} acknowledges its return`,
   "no-tie-breaker": () => "there is no tie-breaker",
   "tie-breaker-lost": () => "the tie-breaker is unreachable",
   "tie-breaker-reached": ({ agoMs }) =>
@@ -243,20 +246,21 @@ const CLAUSES: Wording<Whys> = {
   "no-witness": () => "there is no witness",
   "witness-lost": ({ message }) => `Baton can't use the witness: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
-    `${WITNESS} does not count yet, because that storage has no record of this group. Baton creates the record ` +
+    `${WITNESS} does not count yet, because that storage has no record of this group. ` +
     (differs
-      ? `only once ${group} is in the configuration of ${list(unseen)} too`
-      : `only after contacting ${list(unseen)}, to make sure that the group is not running there`),
+      ? `The configuration on ${list(unseen)} does not contain ${group} yet. Baton creates the record when it does`
+      : `Baton creates the record only after contacting ${list(unseen)}, ` +
+        "to make sure that the group is not running there"),
   "witness-forgot": ({ group, agoMs }) =>
-    `${WITNESS} does not count yet. The stored record of which server runs ${group} went missing ${ago(agoMs)}. ` +
-    "Another server might still be running the group, so Baton gives that server time to stop it",
+    `${WITNESS} lost data ${ago(agoMs)}, and no longer knows which server runs ${group}. ` +
+    "Another server might still be running the group. The witness delays its vote to give that server time to stop",
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
     `${WITNESS} is still assigned to ${holder}, the last active server (epoch ${epoch}). ` +
     `That vote becomes free if ${holder} does not renew it for ${measured(ofMs)} (${measured(silentMs)} so far)`,
   "witness-knows": ({ holder, epoch }) =>
     holder === null
-      ? `${WITNESS} is no longer assigned to any server (election epoch ${epoch})`
-      : `${WITNESS} has meanwhile been claimed by ${holder} to take over the group (election epoch ${epoch})`,
+      ? `${WITNESS} no longer votes for the local server (election epoch ${epoch})`
+      : `${WITNESS} now votes for ${holder} to run the group (election epoch ${epoch})`,
   "witness-silent": () => `${WITNESS} could not be counted either`,
 
   // The reasons for which another server is stopped.
@@ -271,8 +275,7 @@ const CLAUSES: Wording<Whys> = {
   "no-other-runs": () => "no other server is running",
   "no-other-could": ({ groups }) => `no other server could run ${list(groups)}`,
   "last-server": ({ why, cause }) =>
-    `${clause(why)}, and the key \`lastServer.${cause}\` is set to \`keep\`, ` +
-    "which skips the action on the last available server",
+    `${clause(why)}. The setting \`lastServer.${cause}: keep\` keeps the last available server running`,
   "power-limit": ({ server, times, limit }) =>
     `${server} has already been shut down or rebooted by Baton ${times} times within an hour (limit ${limit})`,
   "still-confirmed": () =>
@@ -303,8 +306,8 @@ const CLAUSES: Wording<Whys> = {
     `no saved cluster state, and ${server} may have the only copy. Start the agent of ${server} once, ` +
     "so that it can share that state.",
   "vote-is-away": ({ holder }) =>
-    `Confirming that ${holder} is off does not restore quorum. The local server stopped gracefully earlier, and let ` +
-    `${holder} vote on its behalf. Only ${holder} can return that vote. Start ${holder}, ` +
+    `Confirming that ${holder} is off does not restore quorum. The local server stopped gracefully earlier, and ` +
+    `can't count toward quorum again until it reconnects to ${holder}. Start ${holder}, ` +
     `or join a replacement instance to the cluster under the name ${holder}.`,
   "nothing-waits": () =>
     "You do not need to run baton confirm-stopped: no group is waiting for the specified server to be powered off, " +
@@ -333,7 +336,8 @@ const CLAUSES: Wording<Whys> = {
     `To discard ${server}'s replica of ${group}, run this command on ${list(servers)}, whose replica would be kept.`,
   "is-there": ({ server, unclear }) =>
     `The replica on ${server} can't be discarded, because ${server} may still be writing to it. ` +
-    `${server} sends heartbeats, but Baton can't read them (${unclearText(unclear)}). Fix the heartbeats first.`,
+    `Fix the heartbeats from ${server} first. They reach the local server, but are unreadable ` +
+    `(${unclearText(unclear)}).`,
   "may-still-write": ({ server, why }) =>
     `The replica on ${server} can't be discarded yet, because it may still be in use: ${clause(why)}.`,
   "not-off-for-certain": ({ server }) =>
@@ -365,7 +369,7 @@ const CONDITIONS: Wording<Conditions> = {
   "deaf": ({ whom }) => `sends heartbeats, but receives none from ${whom}`,
   "confirms-late": ({ agoMs }) => `responds slowly: the latest heartbeat that it acknowledged was sent ${ago(agoMs)}`,
   "promised": ({ epoch, holder, asked }) =>
-    `now regards ${holder} as the group's active server (election epoch ${epoch}, previously ${asked})`,
+    `has voted for ${holder} to take over the group (election epoch ${epoch}, previously ${asked})`,
   "old-file": ({ generation }) => `is not running configuration generation ${generation} yet`,
   "removed": ({ generation }) => `was removed from the cluster in configuration generation ${generation}`,
   "makes-way": () => "is applying a new configuration",
@@ -373,7 +377,7 @@ const CONDITIONS: Wording<Conditions> = {
   "has-other-file": ({ group }) => `has a different cluster.yaml that does not contain ${group}`,
   "has-no-vote": ({ why }) =>
     `does not count toward quorum: ${
-      why === null ? "it stopped gracefully, and let another server vote on its behalf" : clause(why)
+      why === null ? "it stopped gracefully, and has not resumed voting yet" : clause(why)
     }`,
   "sees-minority": ({ votes, total, needed }) =>
     `has no quorum: it can reach only ${votesText(votes, total)} and needs ${needed}`,
@@ -392,8 +396,8 @@ const CONDITIONS: Wording<Conditions> = {
   "unfit": ({ obstacle }) => obstacleText(obstacle),
   "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
   "yields": ({ to }) =>
-    `would risk a split brain with ${to} by running any group. The Baton release on ${to} is too old to read this ` +
-    `release's heartbeats. Upgrade ${to}, or stop the agent there`,
+    `must not run any group, to avoid a split brain with ${to}. ${to} runs an old Baton release that can't read ` +
+    `heartbeats from newer releases. Upgrade ${to}, or stop the agent there`,
   "not-ready": () => "is not ready",
   "copy-unseen": () => "has not checked its mirror replica yet",
   "copy": ({ state }) => COPIES[state],
@@ -402,8 +406,8 @@ const CONDITIONS: Wording<Conditions> = {
     `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,
   "copy-lacks": () => "has a replica that was missing data earlier and is not yet confirmed to be fully resynchronized",
   "copy-doubted": () =>
-    "has lost its saved state, so it needs the other replica to verify that its own is complete. " +
-    "The other replica is either disconnected or on a new volume that may lack the original data",
+    "has lost its saved state, so its mirror replica may be incomplete. Baton can't check it against the other " +
+    "server's replica, which is disconnected or was recreated on a new volume",
   "copies-apart": () => "is not connected to another replica, and there is no record yet of which replica is current",
   "copy-unsure": ({ peer }) =>
     `can't determine whether ${peer} has newer mirror data, and is waiting for ${peer} to become reachable`,
@@ -483,8 +487,7 @@ function fenceClauses(target: string): Wording<Pick<Whys, "to-take-over" | "carr
     "to-take-over": ({ group }) => `${group} can't fail over until ${target} is powered off`,
     "carried-and-silent": ({ group }) => `${target} was running ${group} and is unreachable`,
     "might-fence": ({ server, group }) =>
-      `${target} is unreachable. The aim is to power off ${target} before it can fence ${server} ` +
-      `and take over ${group}`,
+      `${target} is unreachable, but may still be running. If so, it could fence ${server} to take over ${group}`,
   };
 }
 
@@ -501,7 +504,7 @@ function ended(of: string, version: number): string {
 }
 
 function noVoteWhileUp(server: string): string {
-  return `${capital(TIE_BREAKER)} would add a vote only if ${server} were down`;
+  return `${server} is evidently still up, and ${TIE_BREAKER} only replaces the vote of a server that is down`;
 }
 
 function noFurther(server: string, leftMs: number): string {

@@ -9,8 +9,8 @@ export const WITNESS_STORE = "the witness (the quorum store in S3, DynamoDB or e
 
 /** Only an operator knows which of the two cases it is. */
 export const FOREIGN_REMEDY =
-  "give each cluster its own name or prefix; if the record is left over from an earlier setup, " +
-  "make sure that the old servers are off, and delete the record";
+  "give each cluster its own name, or its own `prefix` in the witness settings; if the record is left over from " +
+  "an earlier setup, make sure that the old servers are off, and delete the record";
 
 /** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
 export interface MarkedRecord {
@@ -31,9 +31,9 @@ export function foreignHolder(
   const other = `the witness record ${cluster}/${group} belongs to another cluster with the same name`;
   const marked = `${other}: it was written with a different cluster key, or by servers at other addresses`;
   if (isOwn === undefined) {
-    return `the witness record ${cluster}/${group} was written with a different cluster key, or by servers at other ` +
-      "addresses. It may belong to another cluster with the same name, or to an earlier setup of this cluster. " +
-      "The local server can't tell which until it has joined the cluster";
+    return `${WITNESS_STORE} already has a record named ${cluster}/${group}. That record was written with a ` +
+      "different cluster key, or by servers at other addresses. It may belong to another cluster with the same name, " +
+      "or to an earlier setup of this cluster. The local server can't tell which until it has joined the cluster";
   }
   if (isOwn !== null) return isOwn ? undefined : marked;
   if (holder === null || released || servers.includes(holder)) return undefined;

@@ -90,9 +90,9 @@ function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedI
     name,
     FAULT_CODES.wayOut,
     `this server will lose its own Elastic IP ${own.publicIp} (${own.allocationId}) when the group starts here, ` +
-      `and Baton will not restore it. The group's Elastic IP (${allocation}) uses the same private address, ` +
-      `${place} on ${eni.id}`,
-    "associate one of the two Elastic IPs with another private address (option privateIp), or give this server a " +
+      `and Baton will not restore it. The private address ${place} on ${eni.id} can have only one Elastic IP, ` +
+      `and the group's Elastic IP (${allocation}) will take that place`,
+    "associate one of the two Elastic IPs with another private address (option `privateIp`), or give this server a " +
       "public address that is not an Elastic IP",
   )];
 }

@@ -64,7 +64,7 @@ export class AwsFence {
     } catch (error) {
       throw signal.aborted ? this.#tooLate(signal.reason) : error;
     }
-    throw this.#tooLate(new Error(`Baton gave up after reading its state ${MAX_LOOKS} times`));
+    throw this.#tooLate(new Error(`the limit of ${MAX_LOOKS} status requests to EC2 was reached`));
   }
 
   /** A temporary failure costs one read, not the whole attempt. */

@@ -109,9 +109,9 @@ async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly
   const skipped = skippedTables(tables, context.options).map(({ id }) => id);
   const lost = [...new Set([...skipped, ...await lostRoutes(await context.ec2(), context, tables)])];
   if (lost.length === 0) return normal(`${tables.length} route table(s) point to ${eni}`);
-  const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients in those subnets can't ` +
-    `reach the VIP; add the route with the target ${eni}, or, if it was removed on purpose, list the remaining ` +
-    "route tables in the option `tables`";
+  const message = `the route for the VIP ${ip} is missing from ${lost.join(", ")}, so clients in subnets that ` +
+    `are routed by ${lost.join(", ")} can't reach the VIP; add the route with the target ${eni}, or, if it was ` +
+    "removed on purpose, list the remaining route tables in the option `tables`";
   return { status: "warning", code: FAULT_CODES.routeChanged, symptom: "route-gone", message };
 }
 
