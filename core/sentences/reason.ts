@@ -206,26 +206,25 @@ const SENTENCES: Wording<Happenings> = {
         `${list(why.unheard)} before it can vote.`
       : `The local server voted against letting ${peer} run ${group} (epoch ${asked}): ${clause(why)}.`,
   "vote-given": ({ me, to }) =>
-    `${me} is leaving the cluster. To keep quorum, ${to} votes on behalf of ${me} until ${me} returns.`,
+    `${me} is stopping gracefully. A graceful stop does not reduce the vote count for quorum: ` +
+    `${to} casts an extra vote on behalf of ${me} until ${me} returns.`,
   "vote-given-forgotten": ({ me, to }) =>
-    `When ${me} last left the cluster, it asked ${to} to vote on its behalf. ` +
-    `${me} has lost its record of that request, and has just learned of it from another server. ` +
-    `${me} does not count toward quorum until ${to} stops voting on its behalf.`,
+    `${me} can't vote yet. When ${me} last stopped, ${to} was given an extra vote to keep quorum without ${me}. ` +
+    `${me} can vote again once ${to} gives up that extra vote. The saved state of ${me} had no record of this.`,
   "vote-given-unconfirmed": ({ me, to }) =>
-    `${me} is leaving the cluster, and asked ${to} to vote on its behalf to keep quorum. ` +
-    `${to} did not confirm, so the remaining servers may lose quorum.`,
+    `The remaining servers may lose quorum when ${me} stops. ${me} asked ${to} to make up for its absence by ` +
+    `casting an extra vote, but ${to} did not confirm.`,
   "vote-kept": ({ me, unheard }) =>
-    `The other servers may lose quorum when ${me} leaves. Normally, one of them would vote on behalf of ${me}. ` +
-    `But ${me} has no vote to pass on: it started without saved state, and can't vote until it has learned ` +
-    `the cluster's state from ${list(unheard)}.`,
+    `The remaining servers may lose quorum when ${me} stops. Baton normally adjusts the votes to prevent that, ` +
+    `but can't do so now. ${me} started without saved state, and has not yet learned the cluster's state ` +
+    `from ${list(unheard)}.`,
   "vote-held": ({ me, votes }) =>
-    `${list(votes)} stopped gracefully, so ${me} now votes on ${votes.length === 1 ? "its" : "their"} behalf ` +
-    "to keep quorum.",
+    `${list(votes)} stopped gracefully. To keep quorum, ${me} now casts its own vote plus one on behalf of ` +
+    `${votes.length === 1 ? "the" : "each"} stopped server.`,
   "vote-not-taken": ({ me, peer, group }) =>
-    `${peer} is leaving the cluster, and asks ${me} to vote on its behalf to keep quorum. ${me} can't accept yet, ` +
-    `because the two disagree about which server should run ${group}.`,
-  "vote-returned": ({ to, peer }) =>
-    `${to} ${peer ? "has rejoined and " : ""}counts toward quorum again with its own vote.`,
+    `${peer} is stopping gracefully, but Baton can't yet adjust the votes to keep quorum without ${peer}. ` +
+    `${me} and ${peer} still disagree about which server should run the group ${group}.`,
+  "vote-returned": ({ to, peer }) => `${to} ${peer ? "has rejoined and " : ""}takes part in quorum votes again.`,
 
   // Fences.
   "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${fenceClause(why, peer)}.`,
@@ -305,14 +304,15 @@ const SENTENCES: Wording<Happenings> = {
   "stop-wait": ({ group, after }) =>
     `${group} will stop once ${list(after)} ${after.length === 1 ? "is" : "are"} down.`,
   "stop-wait-over": ({ group, after, withinMs }) =>
-    `The group${after.length === 1 ? "" : "s"} ${list(after)} did not stop within ${measured(withinMs)}. ` +
-    `Baton now stops the group ${group} without waiting any longer.`,
+    `The group "${group}" is configured to stop after the group${after.length === 1 ? "" : "s"} ` +
+    `${list(after.map((name) => `"${name}"`))}. That wait timed out after ${measured(withinMs)}, ` +
+    `so Baton now stops "${group}" anyway.`,
   "move-waits": ({ group, to, is }) =>
     `${group} can't move to ${to}, which ${is === null ? "is unable to run it" : predicate(is)}.`,
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
   "removed-from-file": ({ me, generation }) =>
-    `According to the witness, ${me} was removed from the cluster in configuration generation ${generation}. ` +
-    `${me} will not start any group.`,
+    `${me} was removed from the cluster in configuration generation ${generation}, and will not start any group. ` +
+    `${me} read this in the cluster's record in S3, DynamoDB or etcd (the witness).`,
   "stamp-void": ({ generation }) =>
     `A configuration change (generation ${generation}) was started, but no server has the new configuration. ` +
     "Baton treats the change as abandoned, and keeps the current configuration.",
@@ -323,12 +323,13 @@ const SENTENCES: Wording<Happenings> = {
     `New timing settings apply to ${group}: after ${measured(leaseMs)} without confirmation from a majority ` +
     `(the lease time), the server must stop the group within ${measured(stopMs)}.`,
   "not-retimed": ({ group, failure }) =>
-    `The new timing settings in cluster.yaml do not apply to the group ${group} yet. ` +
-    `Baton could not pass them to the group's helper process, and will retry. Error: ${sentence(failure.message)}`,
+    `The new timing settings in cluster.yaml do not apply to the group ${group} yet. A helper process stops the ` +
+    "group if the agent hangs, and needs the new timeouts first. Baton could not update that process, and will " +
+    `retry. Error: ${sentence(failure.message)}`,
   "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
     `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
-  "replaced": ({ peer }) => `${peer} now runs on a new machine.`,
+  "replaced": ({ peer }) => `A replacement machine has joined the cluster under the existing server name ${peer}.`,
   "version-raised": ({ version, by }) =>
     `${by} raised the cluster version to ${version}. ` +
     "Servers can no longer be downgraded to an earlier release.",
@@ -336,7 +337,8 @@ const SENTENCES: Wording<Happenings> = {
     `The emergency stop of ${group} is no longer urgent: a majority has confirmed that no other server runs the ` +
     "group. Baton finishes stopping the group with the normal stop timeouts.",
   "emergency-stop-resumed": ({ group, why }) =>
-    `Emergency stop (self-fencing) of ${group}: ${clause(why)}. Another server is waiting to take over.`,
+    `Emergency stop (self-fencing) of ${group}: ${clause(why)}. Another server is waiting to take over, ` +
+    "so Baton now forces the group's resources to stop.",
   "group-yielded": ({ group, me, is }) => `Stopping ${group} immediately, because ${me} ${predicate(is)}.`,
   "drain-moves": ({ group, drained, to }) =>
     to === null
@@ -359,7 +361,7 @@ const SENTENCES: Wording<Happenings> = {
     `The agent has started and found ${group} running in maintenance mode (frozen), so it leaves the group up.`,
   "adoption-waits": ({ group, resource, failure }) =>
     `${group} is in maintenance mode (frozen) and is left untouched, but the agent can't determine whether ` +
-    `the resource ${resource} is running. ` +
+    `the resource "${resource}" is running. ` +
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
     thawed
@@ -372,9 +374,9 @@ const SENTENCES: Wording<Happenings> = {
     `${group} can't leave maintenance mode (frozen) yet, because a required helper process is not ready. ` +
     quoted(failure),
   "freeze-not-noted": ({ group, message }) =>
-    `The agent can't save the resource settings of ${group} for maintenance mode (${message}). Do not change ` +
-    "them in cluster.yaml before you run baton thaw: a restarted agent would assume that the running " +
-    "resources already use the new settings.",
+    `Do not edit the resources of the group ${group} in cluster.yaml until you end maintenance mode (baton thaw). ` +
+    `The agent could not save a snapshot of their current settings (${message}). After a restart, the agent would ` +
+    "wrongly assume that the running resources already use the edited settings.",
   "thawed": ({ group, me }) => `${group} is no longer frozen on ${me}.`,
   "pin-ended": ({ group, peer, by }) =>
     `${by} has confirmed that ${peer} is off, so another server may now take over ${group}. ` +
@@ -424,12 +426,12 @@ const SENTENCES: Wording<Happenings> = {
   "recovery-unreachable": ({ monitor, skipped }) =>
     skipped === null
       ? `Skipped recovery for monitor ${monitor}: the group or resource to recover is not active on this server.`
-      : `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: ` +
+      : `Skipped a recovery step (${STEPS[skipped]}) for monitor "${monitor}": ` +
         "the group or resource to recover is no longer active on this server.",
   "recovery-not-needed": ({ monitor, skipped }) =>
-    `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: the monitor is normal again.`,
+    `Monitor "${monitor}" is normal again, so Baton skipped the recovery step that was due (${STEPS[skipped]}).`,
   "recovery-suspended": ({ monitor, skipped }) =>
-    `Skipped the ${STEPS[skipped]} that monitor ${monitor} triggered: the monitor is suspended.`,
+    `Monitor "${monitor}" is suspended, so Baton skipped the recovery step that was due (${STEPS[skipped]}).`,
   "recovery-frozen": ({ monitor, group }) =>
     `Skipped recovery for monitor ${monitor}: ${group} is in maintenance mode (frozen).`,
   "failover-skipped": ({ group, why }) => `Skipped the failover of ${group}: ${clause(why)}.`,
@@ -441,9 +443,9 @@ const SENTENCES: Wording<Happenings> = {
       : `Taking the final recovery action "${action}" instead of the configured "${instead}", ` +
         `because no other server is known to be able to take over. The action is needed because ${clause(why)}.`,
   "final-action-suppressed": ({ action, because, why }) =>
-    `Baton skipped the final action "${action}", although ${clause(why)}. Reason for skipping: ${clause(because)}.`,
+    `Baton skipped the final action "${action}": ${clause(because)}. The action was due because ${clause(why)}.`,
   "final-action-withheld": ({ action, why }) =>
-    `Baton skipped the final action "${action}" because of --no-power, although ${clause(why)}.`,
+    `Baton skipped the final action "${action}" because of --no-power. The action was due because ${clause(why)}.`,
   "power-allowed": () =>
     "This server is below its maxPowerActions limit again, so Baton may again shut it down or reboot it " +
     "as a last resort.",
@@ -453,14 +455,15 @@ const SENTENCES: Wording<Happenings> = {
     "a failover that requires fencing waits for an operator.",
 
   // The agent around the engine.
-  "fence-ready": ({ fence, peer, found }) => `The fence ${fence} is able to power off ${peer}${foundText(found)}`,
+  "fence-ready": ({ fence, peer, found }) =>
+    `The fence "${fence}" passed its readiness check for powering off ${peer}${foundText(found)}`,
   "fence-unready": ({ fence, peer, status, found }) => {
     const could = {
-      warning: `is able to power off ${peer}, with a warning`,
+      warning: `can power off ${peer}, but its readiness check reported a warning`,
       error: `can't power off ${peer}`,
       unknown: `may be unable to power off ${peer}`,
     }[status];
-    return `The fence ${fence} ${could}${foundText(found)}`;
+    return `The fence "${fence}" ${could}${foundText(found)}`;
   },
   "preflight-ready": ({ message }) => `${message} again.`,
   "preflight-unready": ({ message }) => `Preflight: ${message}.`,
@@ -535,8 +538,9 @@ const SENTENCES: Wording<Happenings> = {
     `${path} ${message}. The file records how the local server (${me}) last voted in each group's election. ` +
     "That record may be outdated, so Baton does not rely on it.",
   "wishes-forgotten": ({ path, names }) =>
-    `${path}: the saved operator requests for ${list(names)} are corrupt, so this server ignores them. ` +
-    "It will get them from the other servers if they have them.",
+    `${path}: the record of operator commands (such as stop or drain) is corrupt for ` +
+    `${list(names.map((name) => `"${name}"`))}. The local server ignores that record, ` +
+    "and will fetch a copy if another server has one.",
 
   // Watchdog and dead man's switches.
   "watchdog-not-set": ({ device, message }) => `The timeout of the watchdog ${device} could not be set: ${message}.`,

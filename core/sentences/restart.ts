@@ -3,7 +3,7 @@ import { measured } from "../base/durations.ts";
 import type { RestartHappenings, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
 import type { Wording } from "./words.ts";
 
-const INSTEAD = "To avoid this, use `baton restart` instead of the service manager";
+const INSTEAD = "To keep the groups running, use `baton restart` instead of the service manager";
 
 const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
   "earlier-release": "another server runs an older Baton release that would treat the restart as a failure. " + INSTEAD,

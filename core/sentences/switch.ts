@@ -10,9 +10,9 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `Emergency stop (self-fencing) of ${group}: Baton's helper process got no keepalive signal from the agent in ` +
     "time, and stopped the group. The agent is still running, so find out what delayed or blocked its signals.",
   "switch-tied": ({ group, message }) =>
-    `Baton could not separate a helper process from the agent, so both could be killed together. The helper's job ` +
-    `is to stop the group ${group} if the agent dies. If both are killed, the group keeps running here while ` +
-    `another server takes over. Cause: ${sentence(message)} On Linux, run the agent as root. ` +
+    `If the agent is killed, its helper process might be killed too. That helper must survive to stop the group ` +
+    `${group}. Otherwise, the group keeps running here while another server takes over. Baton tried to detach ` +
+    `the helper from the agent, but failed. Cause: ${sentence(message)} On Linux, run the agent as root. ` +
     "For details, run: baton check --here",
   "switch-lost": ({ group, message }) =>
     `Baton's helper process for ${group} was killed, and an attempt to restart it failed (${message}). ` +
@@ -22,12 +22,14 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `If the agent dies, a helper process stops ${group}, verifies the stop and notifies the other servers, ` +
     "so a standby can take over without waiting for the heartbeat timeout.",
   "switch-blind": ({ group, resource, blindness }) =>
-    `If the agent dies, Baton can't verify that ${group} has stopped here, so a standby must wait for the full ` +
-    `heartbeat timeout before it takes over. Cause: ${blindnessClause(resource, blindness)}.`,
+    `Failover of the group ${group} will be slower if the agent dies. A standby must then wait for the full ` +
+    "heartbeat timeout, because Baton can't verify that all of the group's processes have exited. " +
+    `Cause: ${blindnessClause(resource, blindness)}.`,
   "lease-shortened": ({ group, resource, blindness }) =>
-    `The group ${group} now has less tolerance for network outages. Cause: ${blindnessClause(resource, blindness)}. ` +
-    "If quorum is lost, Baton therefore can't kill the group instantly, and must begin stopping it earlier. " +
-    "To keep the usual tolerance, set `stopTime` on the group. A standby then waits longer before it takes over.",
+    `Baton will now stop the group ${group} sooner after losing contact with the other servers. Baton can't kill ` +
+    "this group instantly, and needs the extra time to finish before a standby takes over. " +
+    `Cause: ${blindnessClause(resource, blindness)}. To ride out longer network outages, set \`stopTime\` on the ` +
+    "group. That setting provides the extra time by making the standby wait longer instead.",
   "members-awaited": ({ resource, processes }) =>
     `The stop of ${resource} has finished, and Baton is waiting for its processes to exit: ${processes}. ` +
     "If they are meant to keep running, set `leftovers: keep` on the resource.",
@@ -58,9 +60,9 @@ function blindnessClause(resource: string, blindness: Blindness): string {
         `and Baton can track only that manager's client process ${blindness.process}`;
     case "escaped":
       return `${blindness.process} runs outside the cgroup of the resource "${resource}", ` +
-        "so other processes may have escaped tracking too";
+        "so the resource may have more processes that Baton does not know about";
     case "unpausable":
-      return `not all processes of the resource "${resource}" can be halted reliably (${blindness.why})`;
+      return `Baton has no reliable way to halt all processes of the resource "${resource}" at once (${blindness.why})`;
     case "login":
       return `processes of the resource "${resource}" may have moved into the login session ${blindness.login}, ` +
         "where Baton can't track them; to switch users, use setpriv, which unlike su opens no session";

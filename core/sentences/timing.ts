@@ -13,16 +13,18 @@ export function timingText(problem: TimingProblem): string {
       return `\`timing.${problem.key.replace(/Ms$/, "")}\` is ${problem.value} ms, but must be greater than 0`;
     case "two-carriers": {
       const { timing: { leaseMs, pauseMs, stopMs, detectionMs }, neededMs } = problem;
-      return `this timing allows a split brain: (lease ${duration(leaseMs)} + tolerated pause ` +
-        `${duration(pauseMs)} + stop time ${about(stopMs)}) ` +
-        `* ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} for clock drift exceeds the detection time ` +
-        `${duration(detectionMs)}; a detection time of ${noLess(neededMs)} would be safe`;
+      return `this timing allows a split brain: a standby may take over after ${duration(detectionMs)} ` +
+        `(the detection time), before an isolated server has stopped its groups. That server needs up to ` +
+        `${duration(leaseMs)} for its lease to expire, ${duration(pauseMs)} to react (\`timing.pause\`) and ` +
+        `${about(stopMs)} to stop. With ${CLOCK_DRIFT * 100}% drift on each clock, ` +
+        `a detection time of ${noLess(neededMs)} would be safe`;
     }
     case "lease-too-short": {
       const { timing: { intervalMs, leaseMs }, worstMs, enoughMs } = problem;
-      return `a healthy server would lose its lease: heartbeat interval ${duration(intervalMs)} * ` +
-        `${2 + LOST_HEARTBEATS} + round trip ${duration(ROUND_TRIP_MS)} = ${duration(worstMs)} is not less than the ` +
-        `lease ${duration(leaseMs)}; an interval of ${noMore(enoughMs)} would be short enough`;
+      return `a healthy server would lose its lease: the lease lasts ${duration(leaseMs)}, but renewing it can take ` +
+        `${duration(worstMs)}. A renewal needs 2 heartbeat intervals of ${duration(intervalMs)} each, ` +
+        `${LOST_HEARTBEATS} more if heartbeats are lost, and a round trip of ${duration(ROUND_TRIP_MS)}. ` +
+        `An interval of ${noMore(enoughMs)} would be short enough`;
     }
   }
 }

@@ -143,7 +143,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: ["finish the upgrade on all servers"],
   }),
   "version-can-rise": ({ uses, couldUse }) => ({
-    what: `the cluster version is ${uses}, but all servers support version ${couldUse}`,
+    what: `the cluster version (the protocol between servers) is ${uses}, but all servers support version ${couldUse}`,
     why: "Until you raise it, each server can be downgraded to its previous release, " +
       "and features that need the new version are disabled.",
     todo: ["when you are sure that you will not downgrade: baton raise-version"],
@@ -173,10 +173,11 @@ export const SERVER_WORDS: Words<Kinds> = {
   "not-seen-down": ({ blocks }, { name }) => ({
     what: `${name} may still be running somewhere under a previous configuration`,
     why: blocks
-      ? `Resources were removed from ${name} in cluster.yaml, and resources were added to other groups. ` +
-        "To make sure that no resource runs twice, " +
-        `those groups can't start until Baton has confirmed that ${name} has stopped.`
-      : `Until ${name} is known to have stopped under that configuration, you can't add or remove servers.`,
+      ? `A change to cluster.yaml may have moved resources from the group ${name} to other groups. ` +
+        "A moved resource must not run twice, " +
+        `so the groups that gained resources can't start until Baton has confirmed that ${name} has stopped.`
+      : `You can't add or remove servers until Baton has confirmed that no server still runs the group ${name} ` +
+        "with its old settings.",
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
       `and stop ${name} on any server that still uses the previous configuration`,
