@@ -246,8 +246,8 @@ export async function reportedPid(
   }
   throw new Fault(
     FAULT_CODES.internal,
-    `the helper process that guards the group did not start ` +
-      `within ${duration(ARM_TIMEOUT_MS)}`,
+    `a helper process did not start within ${duration(ARM_TIMEOUT_MS)}. ` +
+      "Baton needs that process to stop the group if the agent dies",
     {
       symptom: "safeguard-failed",
       remedy: "check that this server can start new processes (memory, process limits)",

@@ -107,8 +107,9 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
 /** Checks the members that depend on the kind of vote. */
 function voteProblem(plugin: Record<string, unknown>): string | undefined {
   if (plugin.vote !== "weak" && plugin.vote !== "sound") {
-    return `the property \`vote\` is ${show(plugin.vote)}: if the plugin only checks reachability (like ping), ` +
-      'set `vote: "weak"`. If the plugin stores a vote that only one server can hold (like S3), set `vote: "sound"`';
+    return `the property \`vote\` is ${show(plugin.vote)}: it must be "weak" or "sound". ` +
+      'Use "weak" if the plugin only checks reachability (like ping). ' +
+      'Use "sound" if the plugin works as a lock in shared storage (like S3)';
   }
   const [needed, others] = plugin.vote === "weak"
     ? [["probe"], ["read", "write", "prepare"]]
@@ -144,8 +145,8 @@ function optionsProblem(options: unknown): string | undefined {
     }
     if (spec.distinct !== undefined && typeof spec.distinct !== "boolean" && typeof spec.distinct !== "string") {
       return `${at}.distinct is ${show(spec.distinct)}: it must be a boolean or a string. Use \`true\` if each ` +
-        'server needs its own value for this option. Use a category name, such as "network interface", if the ' +
-        "value must also differ from other options in that category";
+        'server needs its own value for this option. A string, such as "network interface", does the same, ' +
+        "and also forbids equal values in any two options that set `distinct` to that string";
     }
     if (spec.oneOf !== undefined && !Array.isArray(spec.oneOf)) return `${at}.oneOf must be a list of values`;
     for (const limit of ["min", "max", "deactivationRestMs"] as const) {
@@ -155,7 +156,7 @@ function optionsProblem(options: unknown): string | undefined {
   return undefined;
 }
 
-const CLAIMS = "The `claims` property lists items that two resources must not share";
+const CLAIMS = "Baton uses `claims` to detect conflicts, such as two resources with the same IP address";
 
 /** Checks the claims. A claim that can't be compared would let two resources take the same thing. */
 function claimsProblem(claims: unknown, options: unknown): string | undefined {
@@ -164,25 +165,26 @@ function claimsProblem(claims: unknown, options: unknown): string | undefined {
   for (const [index, claim] of claims.entries()) {
     const at = `claims[${index}]`;
     if (!isRecord(claim)) {
-      return `${at} is ${show(claim)}: it must be an object with the keys \`what\`, \`options\` and \`within\`. ` +
-        CLAIMS;
+      return `${at} is ${show(claim)}: it must be an object such as ` +
+        `{ what: "IP address", options: ["ip"], within: "cluster" }. ${CLAIMS}`;
     }
     if (typeof claim.what !== "string" || claim.what === "") {
-      return `\`${at}.what\` is ${show(claim.what)}: it must name the type of item, such as "IP address". ` +
+      return `\`${at}.what\` is ${
+        show(claim.what)
+      }: it must say what two resources cannot share, such as "IP address". ` +
         CLAIMS;
     }
     if (!Array.isArray(claim.options) || claim.options.length === 0) {
-      return `\`${at}.options\` is ${show(claim.options)}: it must list at least one option name, such as "ip". ` +
-        "Baton then rejects two resources that have the same values for the listed options";
+      return `\`${at}.options\` is ${show(claim.options)}: it must list at least one option name. ` +
+        'For example, ["ip"] means that no two resources may have the same value for the option `ip`';
     }
     const strange = claim.options.find((name) => typeof name !== "string" || !Object.hasOwn(options as object, name));
     if (strange !== undefined) {
       return `\`${at}.options\` contains ${show(strange)}, but the plugin has no such option. Its options are: ` +
-        `${Object.keys(options as object).map(show).join(", ")}. ${CLAIMS}. ` +
-        "Each entry names the plugin options that identify the item";
+        `${Object.keys(options as object).map(show).join(", ")}. ${CLAIMS}`;
     }
     if (claim.within !== "cluster" && claim.within !== "server") {
-      return `\`${at}.within\` is ${show(claim.within)}: it must be "cluster" (the item is unique in the ` +
+      return `\`${at}.within\` is ${show(claim.within)}: it must be "cluster" (the value must be unique in the ` +
         `cluster) or "server" (unique on each server). ${CLAIMS}`;
     }
   }

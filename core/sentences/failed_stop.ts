@@ -7,7 +7,8 @@ import { list, type Wording } from "./words.ts";
 /** The clauses. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
-    `a resource of ${group} failed to start and then failed to stop on ${server}, so no server may start the group`,
+    `a resource of ${group} failed to start and then failed to stop on ${server}. ` +
+    "No server may start the group until that resource is confirmed stopped",
   "unblocked": () => "the group is no longer blocked by a failed stop",
   "is-blocked": ({ group, server }) =>
     `${group} is blocked on ${server}, because a resource failed to stop there. Run baton status for the next steps.`,
@@ -28,7 +29,8 @@ export function failedStopSentences(
       "The machine is not shut down or rebooted, because the resource has never started successfully, " +
       "which suggests a configuration mistake.",
     "unblocked": ({ group }) => `${group} is no longer blocked.`,
-    "stop-killed": ({ resource, afterMs }) => `${resource} did not stop within ${measured(afterMs)}, and was killed.`,
+    "stop-killed": ({ resource, afterMs }) =>
+      `The resource "${resource}" did not stop within ${measured(afterMs)}, and was killed.`,
     "evacuating": ({ groups, action, withinMs }) =>
       `Before the ${action} of this server, Baton waits up to ${measured(withinMs)} for a graceful stop of ` +
       `${list(groups)}.`,

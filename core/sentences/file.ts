@@ -61,8 +61,8 @@ const waits = (me: string): Wording<FileWaits> => ({
     `${me} is waiting for the other servers to stop ${list(groups)}`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) =>
-    `the new configuration adds ${list(servers)}, which ${me} can't reach yet. If ${me} switched to it now, ` +
-    `running groups would lose quorum. Start Baton on ${list(servers)}`,
+    `the new configuration adds ${list(servers)}, which ${me} can't reach yet. Running groups would lose quorum ` +
+    `if ${me} used the new configuration now. Start Baton on ${list(servers)}`,
   "restarts": () => "the agent is restarting",
   "fetches": ({ server, generation }) => `the agent is fetching configuration generation ${generation} from ${server}`,
   "changed-by-hand": ({ path, message }) =>
@@ -70,11 +70,11 @@ const waits = (me: string): Wording<FileWaits> => ({
       ? `${path} was edited, but the cluster keeps using the previous configuration until you run \`baton reload\``
       : `the edited cluster.yaml can't be used, so the agent keeps using the previous configuration: ${message}`,
   "presented": ({ path, servers, message }) =>
-    `${path} was edited before the agent started, but the agent keeps using the previous configuration ${
+    `${path} was edited on ${me} before Baton started there. ${me} keeps using the previous configuration ${
       message !== undefined
         ? `because the change was refused: ${message}`
         : servers.length > 0
-        ? `until ${list(servers)} ${servers.length === 1 ? "starts" : "start"} with the same edited file`
+        ? `until you make the same edit on ${list(servers)} and start or restart Baton there`
         : "until all servers have accepted the change"
     }`,
   "drop-ins-unusable": ({ message }) =>
@@ -143,7 +143,8 @@ const OBSTACLES: Wording<FileObstacles> = {
     `${downText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
     (old.length === 0 ? "" : `, or upgrade Baton on ${list(old)}`),
   "file-behind": ({ generation }) =>
-    `this server does not have configuration generation ${generation}: apply the change on a server that has it`,
+    `the local server has not received the cluster's latest configuration (generation ${generation}) yet. ` +
+    "Apply your change on a server that is up to date",
   "later-file": ({ generation, servers }) =>
     `${list(servers)} ${servers.length === 1 ? "is" : "are"} unreachable, and may have a newer configuration ` +
     `(generation ${generation}) than the local server. ${untilHeard(servers)}`,
@@ -161,13 +162,13 @@ const OBSTACLES: Wording<FileObstacles> = {
     (old.length === 0 ? "" : `upgrade ${list(old)} to a release later than 0.1.0, then `) +
     "run `baton raise-version`, after which you can't downgrade",
   "no-valid-copy": ({ group }) =>
-    `the mirror disk of ${group} has no valid replica on any server, so its resources can't move to other ` +
-    "groups. First recover the mirror disk, as `baton status` describes",
+    `the change moves resources from the group ${group} to another group. Baton can't do that while ${group} ` +
+    "has no valid replica of its mirror disk on any server. First recover the mirror disk, as `baton status` describes",
   "machine-unknown": ({ server }) =>
-    `the change replaces ${server} with a new machine, but the old machine may still be running. The cluster has ` +
-    "not recorded machine IDs, so it can't tell the two apart. " +
+    `the change replaces ${server} with a new machine, but the old machine may still be running. At the current ` +
+    "cluster version, Baton can't tell two machines with the same server name apart. " +
     `If the old machine will never return, add --gone ${server}. Otherwise start Baton on the old machine, ` +
-    "then run `baton raise-version` on any server to record the IDs",
+    "then run `baton raise-version` on any server to raise the cluster version",
   "witness-needed": () =>
     `${WITNESS_STORE} is unreachable. Baton must record the change there, ` +
     "so that the servers that you skip (--without) learn of the change when they return",
@@ -220,9 +221,9 @@ function startFirst(servers: readonly string[]): string {
 
 const REFUSALS: Wording<FileRefusals> = {
   "applying": ({ by }) =>
-    `this server is already applying a configuration at the request of ${by}; ` +
+    `the agent is already applying a configuration at the request of ${by}; ` +
     "wait until that has finished, and apply again",
-  "no-majority": () => "this server has no quorum, so it can't change the configuration",
+  "no-majority": () => "the agent has no quorum, so it can't change the configuration",
   "generations-ended": ({ generation }) =>
     `the configuration generation has reached its maximum (${generation}), so the counter must be corrupt; ` +
     "stop all agents, and remove applied.json from the state directory on each server",

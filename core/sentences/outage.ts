@@ -74,11 +74,14 @@ function outageText({ began, outageMs, from, without }: Titled): string {
     ? `Clients were without it for ${exactly(outageMs)}.`
     : `The outage lasted between ${exactly(outageMs - laterMs)} and ${exactly(outageMs)}.`;
   const less = how === "silent"
-    ? ` The outage was shorter if ${from.server} kept serving clients while cut off from the cluster.`
+    ? ` This estimate assumes that ${from.server} stopped serving clients when it became unreachable. ` +
+      "The real outage may have been shorter."
     : "";
   const more = cutOffMs === 0
     ? ""
     : ` However, ${from.server} lost contact with the cluster before the group went down. ` +
-      `If clients also lost access to ${from.server} then, the outage lasted up to ${exactly(outageMs + cutOffMs)}.`;
+      `Clients may have lost access at that earlier time, so the real outage may have lasted up to ${
+        exactly(outageMs + cutOffMs)
+      }.`;
   return `${lasted}${less}${more}`;
 }

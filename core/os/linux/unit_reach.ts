@@ -67,7 +67,7 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   const mayStart = isStarting || unit.Job !== "" || unit.TriggeredBy.length + unit.UpheldBy.length > 0;
   if (isDown(unit) && !mayStart) return undefined;
   if (!canBar(unit) && (mayStart || restartsItself(unit))) {
-    return "might be restarted by systemd, and Baton can't prevent that";
+    return "might be restarted by systemd and then run without quorum";
   }
   const programs = [...`${unit.ExecStart} ${unit.ExecStop}`.matchAll(/\bpath=(?:\S*\/)?(\S+)/g)].map(([, name]) =>
     name!
@@ -78,7 +78,9 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   if (!["active", "reloading", "refreshing"].includes(unit.ActiveState) || pids.length === 0) {
     // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
     const onlyGroups = unit.ConsistsOf.length > 0 && unit.ExecStop + unit.ExecStopPost === "";
-    if (unit.RemainAfterExit === "yes" && !onlyGroups) return "stays active without a process of its own";
+    if (unit.RemainAfterExit === "yes" && !onlyGroups) {
+      return "has `RemainAfterExit=yes`, so its work may continue outside the unit's processes";
+    }
     if (unit.PAMName !== "" || programs.some((name) => LOGIN_PROGRAMS.includes(name))) {
       return "might start processes in a login session, outside its cgroup";
     }

@@ -92,7 +92,7 @@ async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<
     void Promise.allSettled([pipe.write(new TextEncoder().encode(LINES.disarm())), pipe.close(), output.cancel()]);
     throw new Fault(
       FAULT_CODES.internal,
-      "the helper process that guards the group did not start",
+      "a helper process did not start. Baton needs that process to stop the group if the agent dies",
       {
         symptom: "safeguard-failed",
         remedy: `check that this server can start ${program ?? "new processes"} (memory, virus scanner, AppLocker)`,

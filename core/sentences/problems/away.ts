@@ -117,7 +117,7 @@ export const MAINTENANCE_WORDS: Words<Kinds> = {
         : left.map(({ group, why }) =>
           why === null
             ? `${group} is moving to another server.`
-            : `The group ${group} stays on ${name} for now: ${clause(why)}.`
+            : `The group ${group} stays on ${name} for now, because ${clause(why)}.`
         ).join(" ")
     }`,
     todo: [

@@ -80,8 +80,8 @@ export const GROUP_WORDS: Words<Kinds> = {
     what: `${server} could not stop ${name}`,
     why: `Part of ${name} may still be running there, so no other server may start it.`,
     todo: [
-      `manually stop what is left of ${name} on ${server} (baton explain ${name} there lists it); ` +
-      `then run baton stop ${name} to retry the stop, or baton start ${name} to start the whole group again`,
+      `on ${server}, run \`baton explain ${name}\` to see what is still running, and stop that manually; ` +
+      `then run \`baton stop ${name}\` to retry the stop, or \`baton start ${name}\` to start the whole group again`,
     ],
   }),
   "group-blocked": ({ server, why, away }, { name }) => ({
@@ -101,12 +101,12 @@ export const GROUP_WORDS: Words<Kinds> = {
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
     what: `${group} is online, but its resource "${name}" is not running`,
-    why: `${server} could not start ${name}${failure === null ? "" : ` ${quoted(failure)}`}, or has stopped it.` +
+    why: `The resource is down on ${server}${failure === null ? "" : ` after an error ${quoted(failure)}`}.` +
       (optional ? "" : ` Clients of ${group} may not be served.`),
-    todo: [`fix the resource (see baton explain ${name} on ${server}), then run: baton start ${group}`],
+    todo: [`fix the resource (on ${server}, see \`baton explain ${name}\`), then run: baton start ${group}`],
   }),
   "resource-stray": ({ server, is }, { name, group = "its group" }) => ({
-    what: `the resource "${name}" is running on ${server}, which is not the active server for ${group}`,
+    what: `the resource "${name}" of ${group} is running on ${server}, but its group is not active there`,
     why: "Baton did not start it there, and will not stop it. It may serve clients or write data at the same time " +
       "as the active server.",
     todo: [strayRemedy(name, server, is)],
@@ -114,8 +114,9 @@ export const GROUP_WORDS: Words<Kinds> = {
   "group-frozen": (facts, { name }) => frozenWords(facts, name),
   "agent-restarting": ({ server, leftMs }, { name }) => ({
     what: `${name} is not monitored while the agent of ${server} restarts`,
-    why: `If the agent does not return in time, ${name} is stopped there, and fails over in ${measured(leftMs)}.`,
-    todo: [`wait a moment; if the agent does not return, find out why: journalctl -u baton on ${server}`],
+    why: `Unless the agent returns first, ${name} will be stopped on ${server} and will fail over. ` +
+      `The failover is due ${measured(leftMs)} from now.`,
+    todo: [`wait a moment; if the agent does not return, find out why on ${server}: journalctl -u baton`],
   }),
   "group-stopped": ({ by }, { name }) => ({
     what: by === null ? `${name} has not been started yet` : `${by} has stopped ${name}`,

@@ -19,9 +19,9 @@ export function outageWords(cause: Outage, group: string): Told {
       const inTime = leftMs === null ? "in time" : `within ${measured(leftMs)}`;
       return {
         what: `${group} is paused on ${server}`,
-        why: `Its lease has expired. It resumes if ${server} regains quorum ${inTime}, unless another server has ` +
-          `taken it over.${votes ? ` ${votesText(votes)}` : ""}`,
-        todo: votes ? votesTodo(votes) : [`wait a moment; if this persists: baton status on ${server}`],
+        why: `${server} lost quorum, so Baton suspended the group's processes. They resume if ${server} regains ` +
+          `quorum ${inTime}, unless another server has taken over the group.${votes ? ` ${votesText(votes)}` : ""}`,
+        todo: votes ? votesTodo(votes) : [`wait a moment; if this persists, run on ${server}: baton status`],
       };
     }
     case "first-start":
@@ -158,7 +158,7 @@ function onItsWay(
     return {
       what: `${group} is down`,
       why: `Part of ${group} failed to stop on ${server}, so Baton will not start the group automatically.`,
-      todo: [`find out what is still running: baton explain ${group} on ${server}`],
+      todo: [`to see what is still running, log in to ${server} and run: baton explain ${group}`],
     };
   }
   if (server !== null && checks.length > 0) {
@@ -168,7 +168,7 @@ function onItsWay(
     return {
       what: `${group} is starting on ${server}`,
       why: results.join(" "),
-      todo: [`if the service should be up by now: baton explain ${checks[0]!.monitor} on ${server}`],
+      todo: [`if the service should be up by now, run on ${server}: baton explain ${checks[0]!.monitor}`],
     };
   }
   if (server !== null) {
@@ -178,7 +178,7 @@ function onItsWay(
       why: stops
         ? "Once it has stopped, a server will start it again."
         : "Clients are served when all of its resources are up.",
-      todo: [`wait a moment; ${later} on ${server}`],
+      todo: [`wait a moment; ${later} (run it on ${server})`],
     };
   }
   const empty = waiting?.kind === "too-few-agree"
@@ -196,8 +196,8 @@ function onItsWay(
     };
   }
   return {
-    what: `${group} is down, and will start automatically`,
-    why: waiting === null ? "A server is about to start it." : `It is waiting: ${clause(waiting)}.`,
+    what: `${group} is down, and is waiting to start`,
+    why: waiting === null ? "A server is about to start it." : `Reason: ${clause(waiting)}.`,
     todo: [
       `wait a moment; ${later} (run it on each server to see what that server is waiting for)`,
       ...away.map((one) => bringBack(one, "the other servers")),
