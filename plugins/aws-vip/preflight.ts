@@ -206,8 +206,8 @@ async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: b
       return [broken(
         name,
         FAULT_CODES.requestFailed,
-        `none of the route tables that ${role} has access to has a route for ${block}`,
-        `add the route ${block} -> ${options.eni} to those tables, or set createRoute: true`,
+        `there is no route for ${block} in the route tables accessible to the role ${role}`,
+        `add the route ${block} -> ${options.eni} to those tables, or set \`createRoute: true\``,
       )];
     }),
   );

@@ -78,7 +78,11 @@ export async function installedRoute(context: PluginContext<{ ip: string }>, id:
   const verdict = await withDeadline(signal, ASK_MS, (within) => ec2.learntRoutes(query, { signal: within }))
     .then(
       (routes) => verdictOf(id, ip, routes, own),
-      (thrown) => normal(`the VPC Route Server ${id} could not be read: ${unknownVerdict(thrown).message}`),
+      (thrown) =>
+        normal(
+          `the monitor passes, although it could not verify the route on the VPC Route Server ${id}: ` +
+            unknownVerdict(thrown).message,
+        ),
     );
   signal.throwIfAborted();
   // A route that is just being installed is looked at again soon.

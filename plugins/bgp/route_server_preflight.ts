@@ -52,7 +52,12 @@ export async function routeServerFindings(context: Context, id: string): Promise
   // Several endpoints share the interface, and what is wrong with it.
   const wrong = new Map(findings.filter(({ status }) => status !== "ok").map((one) => [one.message, one]));
   if (wrong.size > 0) return [...wrong.values()];
-  return [fine(name, `${id} accepts this server as a peer, and propagates routes to ${server.tableIds.join(", ")}`)];
+  return [
+    fine(
+      name,
+      `the route server ${id} accepts this server as a peer, and propagates routes to ${server.tableIds.join(", ")}`,
+    ),
+  ];
 }
 
 function error({ name }: Context, message: string, remedy: string): Finding {
@@ -72,14 +77,23 @@ function serverFindings(context: Context, { id, state, asn, persistsRoutes, tabl
       `the route server ${id} is ${state}`,
       "wait until the route server is available, or create a new one",
     ),
-    asn !== peerAsn && error(context, `${id} has the ASN ${asn}, but peerAsn is ${peerAsn}`, `set peerAsn to ${asn}`),
+    asn !== peerAsn &&
+    error(
+      context,
+      `the route server ${id} has the ASN ${asn}, but \`peerAsn\` is ${peerAsn}`,
+      `set \`peerAsn\` to ${asn}`,
+    ),
     persistsRoutes && warning(
       context,
       `the route server ${id} has route persistence enabled, so it may keep the route to a failed server`,
       `to disable persistence, run: aws ec2 modify-route-server --route-server-id ${id} --persist-routes disable`,
     ),
     tableIds.length === 0 &&
-    error(context, `${id} does not propagate routes to any route table`, `run: ${propagate(id, "TABLE")}`),
+    error(
+      context,
+      `the route server ${id} does not propagate routes to any route table`,
+      `run: ${propagate(id, "TABLE")}`,
+    ),
   ].filter((finding) => finding !== false);
 }
 
@@ -87,7 +101,7 @@ function noEndpoint(context: Context, { id, endpoints }: RouteServer, ip: string
   const others = endpoints.map((one) => `${one.ip} (${one.subnetId})`).join(", ");
   return error(
     context,
-    `${id} has no available endpoint with the address ${ip}`,
+    `the VPC Route Server ${id} has no available BGP endpoint with the address ${ip}`,
     others === ""
       ? "create a route server endpoint in the subnet of this server"
       : `set \`peers\` to one or more of ${others}`,
@@ -168,11 +182,12 @@ function tableFindings(context: Context, { id, tableIds }: RouteServer, tables: 
   const block = hostBlock(context.options.ip);
   return tables.flatMap((table) => {
     if (table.routes.some(({ destination, advertised }) => destination === block && !advertised)) {
-      const message = `${table.id} has a static route for ${block}, which takes precedence over the route from ${id}`;
-      return [error(context, message, `delete that route from ${table.id}`)];
+      const message = `the route table ${table.id} has a static route for ${block}, which overrides the BGP route ` +
+        `from the VPC Route Server ${id}`;
+      return [error(context, message, `delete the static route from ${table.id}`)];
     }
     if (tableIds.length === 0 || tableIds.includes(table.id) || table.subnetIds.length === 0) return [];
-    const message = `${id} does not propagate to ${table.id}, so clients in ${
+    const message = `the route server ${id} does not propagate to ${table.id}, so clients in ${
       table.subnetIds.join(", ")
     } have no route`;
     return [warning(context, message, `if those subnets contain clients, run: ${propagate(id, table.id)}`)];

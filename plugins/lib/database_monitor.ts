@@ -116,8 +116,8 @@ export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptio
       tls: {
         type: "string",
         oneOf: ["none", "unverified", "verify"],
-        description: "whether to use TLS and verify the server's certificate and host name; default: verify if " +
-          "caFile is set, otherwise none",
+        description: "whether to use TLS and verify the server's certificate and host name; the default is " +
+          "`verify` when `caFile` is set, and `none` (no TLS) otherwise",
       },
       caFile: {
         type: "path",
@@ -145,7 +145,7 @@ function validate(options: DatabaseOptions): string[] {
     .filter((name) => user === undefined && options[name] !== undefined)
     .map((name) => `${name}: requires a login; set \`user\`, or remove \`${name}\``);
   if (caFile !== undefined && tls !== "verify") {
-    problems.push("caFile: has no effect in this tls mode; set tls to verify, or remove caFile");
+    problems.push("caFile: is used only with `tls: verify`; set `tls: verify`, or remove `caFile`");
   }
   return problems;
 }

@@ -71,19 +71,21 @@ export function localNic(nics: readonly Nic[], options: NicOptions, eni: Network
     if (named !== undefined) return named;
     throw new Fault(FAULT_CODES.requestFailed, `this server has no network interface ${options.nic}`, {
       symptom: "interface-elsewhere",
-      remedy: `set the option nic to one of ${names}, or remove the option`,
+      remedy: `set the option \`nic\` to one of ${names}, or remove the option`,
     });
   }
   const found = nics.find((nic) => nic.mac !== "" && nic.mac === eni.mac);
   if (found !== undefined) return found;
-  const instance = eni.instanceId === undefined ? "not attached to any instance" : `attached to ${eni.instanceId}`;
+  const instance = eni.instanceId === undefined
+    ? "not attached to any instance"
+    : `attached to the instance ${eni.instanceId}`;
   throw new Fault(
     FAULT_CODES.requestFailed,
-    `no network interface of this server has the MAC address ${eni.mac} of ${options.eni}, which is ${instance}`,
+    `${options.eni} was not found on the local server: no local network interface has its MAC address ${eni.mac}. ` +
+      `According to EC2, the ENI is ${instance}`,
     {
       symptom: "interface-elsewhere",
-      remedy: "set the option eni to an ENI of this server, or specify the interface with the option nic (this " +
-        `server has ${names})`,
+      remedy: `set \`eni\` to an ENI of the local server, or set \`nic\` to a local interface (${names})`,
     },
   );
 }

@@ -48,7 +48,7 @@ const SERVED = /^(?:nfs4?|cifs|smb3)$/;
 /** Returns the volumes of this machine. */
 export function volumesOf({ os }: Pick<PluginContext, "os">): Volumes {
   if (os.volumes !== undefined) return os.volumes;
-  throw new Fault(FAULT_CODES.internal, "Baton can't mount file systems on this system", {
+  throw new Fault(FAULT_CODES.internal, "Baton can mount file systems only on Linux and Windows", {
     symptom: "system-unsupported",
   });
 }

@@ -18,15 +18,22 @@ export async function witnessPreflight<Options>(
   try {
     if (!context.thorough) {
       await plugin.read(context, NO_RECORD);
-      return [fine(name, "the witness store is reachable")];
+      return [fine(name, "the witness (a quorum vote stored outside the cluster) is reachable")];
     }
     const { honoured, message } = await probeConditions(plugin, context);
-    if (honoured) return [fine(name, `the witness store is reachable and enforces conditional writes: ${message}`)];
+    if (honoured) {
+      return [fine(
+        name,
+        "the witness (a quorum vote stored outside the cluster) is reachable. " +
+          `Its store enforces conditional writes: ${message}`,
+      )];
+    }
     return [broken(
       name,
       FAULT_CODES.conditions,
-      `the witness store failed a test of conditional writes: ${message}. Without reliable conditional writes, ` +
-        "both sides of a network partition could count the witness toward their quorum",
+      "the witness (a quorum vote stored outside the cluster) is unsafe. " +
+        `Its store failed a test of conditional writes: ${message}. ` +
+        "In a network partition, both sides could obtain this vote",
       "use a store that supports conditional writes: Amazon S3, DynamoDB, or etcd 3.4 or later",
     )];
   } catch (thrown) {

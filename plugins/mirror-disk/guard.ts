@@ -72,12 +72,13 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
-  const milder = "to keep using the existing replica, make sure that the installed DRBD version matches the " +
-    "replica's format, and start the agent. To reattach the replica after a disk failure, run baton mirror recover";
+  const milder = "you can keep the existing replica instead. If its disk had failed, run `baton mirror recover` " +
+    "to reattach it. Otherwise, check that the installed DRBD supports the replica's format, and start the agent";
   if (keepData) refuse(has, milder);
   if (!await otherHasAll?.()) {
     refuse(
-      `${has}. Overwriting it could lose data, because the other server's replica is not confirmed to be current`,
+      `${has}. This replica may hold the only copy of the latest writes, because Baton could not confirm ` +
+        "that the remote server has them",
       milder,
     );
   }

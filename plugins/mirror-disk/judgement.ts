@@ -74,8 +74,8 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   if (state.suspended.length > 0) {
     return [
       "abnormal",
-      "the other server is unreachable; writes are blocked until a majority of the cluster has recorded that " +
-      "server's replica as outdated",
+      "the remote server is unreachable. Writes are blocked until a majority of the cluster marks the " +
+      "remote replica as outdated",
     ];
   }
   if (peer.connection !== "Connected") {

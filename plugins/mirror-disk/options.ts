@@ -39,12 +39,13 @@ export const MAX_VOLUMES = 8;
 /** A device file; on Windows the GUID of a volume, or a drive letter. Nothing in it means anything to DRBD's parser. */
 const PARTITION = {
   test: /^(?:\/[\w./:@+=-]+|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Z]:)$/,
-  expected: "an absolute path of letters, digits and ./:@+=_-; on Windows the GUID of a volume, or a drive such as F:",
+  expected: "an absolute path that contains only letters, digits and the characters `./:@+=_-`. " +
+    "On Windows, use a volume GUID or a drive such as `F:`",
 } as const;
 const MOUNT_POINT = {
   test: /^(?:\/[\w./:@+=-]+|[A-Z]:(?:\\[\w\\.-]*)?)$/,
-  expected:
-    "an absolute path of letters, digits and ./:@+=_-; on Windows a drive such as D:, or a directory on a drive",
+  expected: "an absolute path that contains only letters, digits and the characters `./:@+=_-`. " +
+    "On Windows, use a drive such as `D:` or a directory on a drive",
 } as const;
 
 export const MIRROR_DISK_OPTIONS: OptionSpecs = {

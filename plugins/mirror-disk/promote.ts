@@ -121,7 +121,7 @@ function refuseBad(state: MirrorState, name: string): void {
     : ["disk-failed", `its disk is ${disk}`] as const;
   throw new Fault(FAULT_CODES.mirror, `this server's replica of the mirror "${name}" can't be used: ${why}`, {
     symptom,
-    remedy: "start the server that has the current replica, or wait until the synchronization has finished; see " +
-      "baton mirror status",
+    remedy: "if a synchronization is running, wait until it finishes. Otherwise, start the server that has the " +
+      "up-to-date data. See `baton mirror status`",
   });
 }

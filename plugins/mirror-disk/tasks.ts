@@ -68,8 +68,8 @@ export const MIRROR_TASKS: Readonly<
   recover: {
     will: () =>
       "Baton will reattach this server's disk and reconnect the two replicas. The outdated replica will receive the " +
-      "missing writes, and any blocks that a verification found to differ. This does not resolve a split brain: " +
-      "for that, use --discard with the server whose writes you want to discard.",
+      "missing writes. If a verification found differing blocks, they will be copied too. This does not resolve a " +
+      "split brain. For that, use --discard with the server whose writes you want to discard.",
     async run(context) {
       await forget(context, DISK_FAILED_FILE);
       await forget(context, TWO_HISTORIES_FILE);
@@ -168,10 +168,11 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
   if (role !== "Primary" && peer.role !== "Primary") {
     throw new Fault(
       FAULT_CODES.mirror,
-      `the replicas differ by ${peer.differingKiB} KiB, and neither server is using the mirror`,
+      `the replicas differ by ${peer.differingKiB} KiB. The repair copies data from the active server, ` +
+        "but neither server is active",
       {
         symptom: "mirror-down",
-        remedy: "start the group first; the active server's replica is the source for the repair",
+        remedy: "start the group that contains this mirror, then run the command again",
       },
     );
   }

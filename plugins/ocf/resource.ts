@@ -93,7 +93,12 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
   }
   const remedy = `run the OCF agent's validate-all action manually, as the user that runs the Baton agent`;
   if (result.status === OCF.unimplemented || couldNotLook(result.status)) {
-    return unclear(subject, FAULT_CODES.internal, `the OCF agent ${name} can't check its parameters: ${said}`);
+    return unclear(
+      subject,
+      FAULT_CODES.internal,
+      `the parameters of the resource "${subject}" were not checked, because the OCF agent ${name} ` +
+        `can't validate them: ${said}`,
+    );
   }
   const finding = broken(
     subject,

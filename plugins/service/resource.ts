@@ -82,7 +82,8 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
       name,
       FAULT_CODES.autostart,
       `the service ${unit} starts automatically ${when}, even when the group is not active on this server`,
-      `${command} (Baton starts the service on the active server)`,
+      `only Baton should start the service of the resource "${name}". To turn off the automatic start, ` +
+        `run: ${command}`,
     );
   try {
     const state = await os.serviceState(unit, signal);

@@ -144,8 +144,9 @@ export async function mount(context: VolumeContext): Promise<void> {
   if (await mountedAt(context) !== mountPoint) {
     throw new Fault(FAULT_CODES.mirror, `${device} can't be mounted on ${mountPoint}: ${stderr.trim().slice(0, 300)}`, {
       symptom: "command-failed",
-      remedy: `see dmesg, and check that ${mountPoint} exists and that fileSystem and mountOptions are correct; ` +
-        "set fsck: true to repair a damaged file system",
+      remedy:
+        `see dmesg, and check that ${mountPoint} exists and that \`fileSystem\` and \`mountOptions\` are correct; ` +
+        "set `fsck: true` to repair a damaged file system",
     });
   }
   log.info(`${device} is mounted on ${mountPoint}`);
@@ -167,7 +168,8 @@ async function mountedAtBoot({ name, files, options }: VolumeContext): Promise<F
   const { device, dataPartition, mountPoint } = options;
   const table = (await files.read("/etc/fstab") ?? "").split("\n").map((line) => line.trim().split(/\s+/));
   if (!table.some(([what, at]) => what === device || what === dataPartition || at === mountPoint)) return [];
-  const message = `/etc/fstab mounts ${mountPoint || device} at boot, even when the group is not active on this server`;
+  const message = `/etc/fstab mounts the mirror "${name}" (${mountPoint || device}) at boot, ` +
+    "even when the group is not active on this server";
   return [
     doubtful(
       name,

@@ -124,16 +124,16 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   }
   if (await files.stat("/proc/drbd") === null && (await exec(["modprobe", "--dry-run", "drbd"])).status !== 0) {
     found.push([
-      "the DRBD kernel module is not available on this server",
+      `the mirror "${context.name}" needs the DRBD kernel module, which is not available on this server`,
       "install the kernel module drbd; see docs/mirror.md",
     ]);
   }
   const helper = (await files.read("/sys/module/drbd/parameters/usermode_helper") ?? "").trim();
   if (helper !== "" && !/\/drbdadm$/.test(helper)) {
     found.push([
-      `DRBD's usermode helper is ${helper} instead of drbdadm, so DRBD can't ask the agent whether writes may ` +
-      "continue without the other server",
-      "remove the option usermode_helper of the kernel module drbd from /etc/modprobe.d, and reload the module",
+      `DRBD's usermode helper is ${helper} instead of drbdadm, so DRBD can't ask the agent whether writes to ` +
+      `the mirror "${context.name}" may continue without the remote server`,
+      "remove the option `usermode_helper` of the kernel module drbd from /etc/modprobe.d, and reload the module",
     ]);
   }
   // It reads all files for each command, also when the kernel calls it.

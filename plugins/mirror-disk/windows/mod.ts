@@ -92,7 +92,8 @@ function doubts(context: MirrorContext): Finding[] {
   const doubt = (message: string, remedy: string) =>
     doubtful(context.name, FAULT_CODES.mirror, message, remedy, "system-unsupported");
   const untried = doubt(
-    "Baton's support for WinDRBD is based on its documentation, and has never been run with the real driver",
+    `the mirror "${context.name}" uses WinDRBD. Baton's support for WinDRBD is based on documentation, ` +
+      "and has never been run with the real driver",
     "test each failure listed in docs/mirror.md before you store important data",
   );
   const hurried = doubt(
@@ -158,7 +159,9 @@ async function isInstalled(context: MirrorContext): Promise<boolean> {
 
 async function lacks(context: MirrorContext): Promise<[string, string][]> {
   const { os, options, signal } = context;
-  if (!await isInstalled(context)) return [["WinDRBD is not installed on this server", INSTALL]];
+  if (!await isInstalled(context)) {
+    return [[`the mirror "${context.name}" needs WinDRBD, which is not installed on this server`, INSTALL]];
+  }
   const found: [string, string][] = [];
   // The mirror has a folder of its name.
   if (RESERVED.test(context.name)) {
