@@ -233,8 +233,8 @@ start, stop or move the group.`,
     summary: "discard the writes that exist only on one server's replica",
     description: "Use this when a group with mirrored data can't start because the server given in `server` might " +
       "have newer data. Any writes that exist only on that server are lost. Send the request to the server whose " +
-      "data you want to keep. The receiving server may then start the group from its own replica. This permission " +
-      "is valid for one start only.",
+      "data you want to keep. That server is then allowed to start the group from its own replica, for one " +
+      "start only.",
     fields: { group, server: server("the server whose writes are discarded") },
     dryRun: false,
     request: ({ group, server }, by) => ({ op: "discard", group, server, by }),
@@ -389,7 +389,8 @@ then takes the final action. Use this command only if that is acceptable.
 The forced failure lasts until --clear, or until the agent on that server exits.
 It appears in the journal and in \`baton status\` on that server.`,
       opposite: { name: "clear", help: "end the forced failure; use the real check results again" },
-      on: "the server on which the monitor should fail; default: this\nserver, or the server on which the monitor runs",
+      on: "the server on which the monitor should fail; default: the\nlocal server if the monitor runs there, " +
+        "otherwise another\nserver that runs the monitor",
       accepted({ monitor }, on, clear) {
         const where = on === undefined ? "" : ` on ${on}`;
         return clear
@@ -401,7 +402,7 @@ It appears in the journal and in \`baton status\` on that server.`,
 
   "clear": operation({
     id: "clearMonitor",
-    summary: "end the forced failure of a monitor",
+    summary: "end a monitor failure that was injected with `baton fail`",
     fields: { monitor },
     dryRun: false,
     request: ({ monitor }, by) => ({ op: "fail-monitor", monitor, clear: true, by }),
@@ -458,14 +459,16 @@ unblocks the group when the stop succeeds. If the stop cannot succeed, verify
 that no part of the group is running on that server, and confirm that with this
 command. The group then starts again, unless you have stopped it.`,
       consent: {
-        help: "confirm that you have verified that no part of the group\nis running on that server",
+        help:
+          "confirm that you have verified that no part of the group\nis running on the server where it failed to stop",
         refusal: ({ group }) =>
           `Baton cannot verify that ${group} has stopped. Any part that is still running may become active on ` +
           "two servers at once. Make sure that the group has completely stopped, then repeat the command with --yes",
       },
       on: "the server that handles the request; default: the server\non which the group is blocked",
       accepted: ({ group }) =>
-        `group ${group} will be unblocked when Baton's automatic retry of the stop ends, even if the stop fails again`,
+        `Baton is trying again to stop group ${group}. After this attempt, the group will be unblocked, even if ` +
+        "the attempt fails",
       exit: "0 accepted; 1 refused (the reason is printed); 2 --yes is missing.",
     },
     journal: {
@@ -477,7 +480,8 @@ command. The group then starts again, unless you have stopped it.`,
   "raise-version": operation({
     id: "raiseVersion",
     summary: "finish an upgrade: switch all servers to the newest cluster version",
-    description: "Every server must support that version. Afterwards, no server can be downgraded to an earlier " +
+    description: "Switches the cluster to the newest protocol version (the cluster version) that this agent " +
+      "supports. Every server must support that version. Afterwards, no server can be downgraded to an earlier " +
       "release.",
     fields: {},
     dryRun: true,
@@ -489,7 +493,7 @@ command. The group then starts again, unless you have stopped it.`,
 Every server must run a release that supports it. No group stops or moves.
 
 Afterwards, no server can be downgraded to an earlier release.`,
-      dryRun: "change nothing; show whether the cluster can switch to\nthe newest cluster version",
+      dryRun: "change nothing; show whether the cluster can switch to\nthe newest cluster version (protocol version)",
       on: null,
       waitsFor: "version",
       exit: `0 accepted, or the cluster already uses that version;

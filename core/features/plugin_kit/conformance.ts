@@ -71,8 +71,8 @@ export async function conformance(
       if (plugin.vote === "sound") {
         return [
           leftOut(
-            "the witness stores its records reliably",
-            "a witness backend that the test may write to and disconnect",
+            "the plugin must store quorum votes reliably",
+            "a storage service that the test may write to and disconnect",
           ),
         ];
       }

@@ -89,10 +89,10 @@ async function dropInTypes(configPath: string): Promise<Listed[]> {
 /** Returns what is wrong with the name of a drop-in, or null. */
 function nameProblem(type: string, kind: PluginKind): string | null {
   const takes = (each: PluginKind) => Object.hasOwn(builtIns[each], type) && !yieldsToDropIn(each, type);
-  if (takes(kind)) return `${type} is a built-in type, so this file is never used: rename it`;
+  if (takes(kind)) return `this file is never used, because "${type}" is the name of a built-in type: rename the file`;
   const other = (Object.keys(builtIns) as PluginKind[]).find(takes);
   if (other === undefined) return null;
-  return `this file hides the built-in ${other} type ${type}, which has the same name: rename the file`;
+  return `this file hides the built-in ${other} type "${type}", which has the same name: rename the file`;
 }
 
 /**

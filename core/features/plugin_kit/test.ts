@@ -48,7 +48,10 @@ export async function testPlugin(argv: string[]): Promise<number> {
       const results = await waiting.for("the tests", () => conformance(bench, written, handsOf(options)));
       const lines = [...results.map((each) => caseLine(each, style)), summary(results)];
       if (plugin.kind === "resource" && options.string("active") === undefined) {
-        lines.push("The tests did not verify that the resource was really active; use --active PROGRAM for that.");
+        lines.push(
+          "The tests did not verify that the resource was really active. To verify that, write a program that " +
+            "exits with 0 if the resource is active, and pass it with `--active PROGRAM`.",
+        );
       }
       show({ results, log: bench.logged }, lines);
       return results.some(({ status }) => status === "broken") ? 1 : 0;

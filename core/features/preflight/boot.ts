@@ -31,8 +31,8 @@ export function bootFindings(server: string, { detectionMs }: Timing, bootMs: nu
     return [
       fine(
         server,
-        `the server takes ${measured(bootMs)} to boot, so the other servers detect a crash (which takes ` +
-          `${duration(detectionMs)}) before it is back up`,
+        `the server takes ${measured(bootMs)} to boot, and the other servers detect a crash in ` +
+          `${duration(detectionMs)}, so a quick reboot can't hide a crash`,
       ),
     ];
   }

@@ -137,7 +137,7 @@ async function readRecords({ path, witness }: ClusterConfig, server: string): Pr
   try {
     return await withParts(path, server, witnessRecordFindings);
   } catch (thrown) {
-    const message = `can't check whether this version of Baton can read the votes that are stored in the witness: ${
+    const message = `can't check whether this version of Baton can read the quorum data in S3, DynamoDB or etcd: ${
       (thrown as Error).message
     }`;
     const remedy = "run the command again as the user that runs the agent";

@@ -79,10 +79,10 @@ async function stateFindings(folder: string, limitMs: number, running: boolean):
 }
 
 async function writtenFindings(folder: string, limitMs: number, makes: boolean): Promise<Finding[]> {
-  const open = await exposedFinding(`state ${folder}`, folder, FAULT_CODES.stateFolder);
+  const open = await exposedFinding(`state directory ${folder}`, folder, FAULT_CODES.stateFolder);
   if (open !== undefined) return [open];
   const probe = join(folder, `.preflight-${crypto.randomUUID()}`);
-  const what = `state ${folder}`;
+  const what = `state directory ${folder}`;
   const startedMs = performance.now();
   let tookMs = 0;
   try {
@@ -121,11 +121,11 @@ async function spaceFinding(what: string, folder: string): Promise<Finding> {
   try {
     const { bavail, bsize } = await promisify(statfs)(folder);
     const free = Number(bavail) * Number(bsize);
-    const shown = `${Math.floor(free / 1024 / 1024)} MiB are free`;
+    const shown = `the file system has ${Math.floor(free / 1024 / 1024)} MiB free`;
     const remedy = "free up space, or set `state` in cluster.yaml to a directory on another file system";
     if (free < NEEDED_BYTES) return broken(what, FAULT_CODES.stateFolder, shown, remedy);
     if (free < WANTED_BYTES) return doubtful(what, FAULT_CODES.stateFolder, shown, remedy);
-    return fine(what, `the state directory is writable, ${shown}`);
+    return fine(what, `the state directory is writable, and ${shown}`);
   } catch (error) {
     return unclear(
       what,

@@ -71,7 +71,10 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
   try {
     const findings: unknown = await parts.bounded(withinMs, work);
     if (!Array.isArray(findings) || !findings.every(isFinding)) {
-      throw new TypeError("the plugin's preflight must return a list of findings with a status, subject and message");
+      throw new TypeError(
+        `can't check "${name}": its plugin's preflight must return a list of findings with a status, subject and ` +
+          "message",
+      );
     }
     return findings.slice(0, MAX_FINDINGS).map(({ missing: _, ...finding }) => ({ ...finding, group }));
   } catch (thrown) {

@@ -52,7 +52,8 @@ export function readinessOf(group: string, server: string, report: PreflightRepo
       group,
       server,
       ready: null,
-      message: `can't determine whether ${server} could run ${group}: ${unclear.subject} (${unclear.message})`,
+      message: `can't determine whether ${server} could run ${group}: ` +
+        `no result for "${unclear.subject}" (${unclear.message})`,
     };
   }
   return { group, server, ready: true, message: `${server} is ready to run ${group}` };

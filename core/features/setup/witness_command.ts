@@ -144,8 +144,8 @@ function nextSteps(
   return [
     folded(`Wrote ${out}: the same configuration with an S3 witness. Nothing else was changed or created.`),
     "",
-    "The witness needs an S3 bucket, a VPC endpoint (so that no NAT is required) and",
-    "an IAM policy. To create them, run:",
+    "The witness is an extra quorum vote, stored in S3. It needs a bucket, a VPC",
+    "endpoint (so that no NAT is required) and an IAM policy. To create them, run:",
     ...script,
     "",
     "Then check on each server that it can use the witness:",

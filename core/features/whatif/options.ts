@@ -117,8 +117,8 @@ function faultsOf(option: string, value: string, config: ClusterConfig): Fault[]
       if (!config.witness) {
         throw new UsageError(
           "--witness-outage requires a witness (a vote stored in S3, DynamoDB or etcd), but cluster.yaml has none. " +
-            "If the cluster gets a vote from a ping, TCP or HTTP check, use `--third-vote all`, which makes that " +
-            "check fail on all servers",
+            "To simulate the outage of a tie-breaker (a ping, TCP or HTTP check) for all servers, use " +
+            "`--third-vote all`",
         );
       }
       return [{ kind: "witness-outage" }];

@@ -41,7 +41,7 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
   const push = (...more: string[]) => lines.push(...more.map((line) => folded(line)));
   for (const [group, why] of outcome.startedByHand) {
     push(
-      `before the fault: the simulation started ${group} manually, because it did not start by itself: ${
+      `before the fault: group ${group} did not start automatically, so the simulation started it. Cause: ${
         why === null ? "" : clause(why)
       }`,
     );

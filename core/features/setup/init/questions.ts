@@ -60,8 +60,8 @@ export async function askPlan(prompter: Prompter, survey: Survey, show: (text: s
     : { allocation: await askAllocation(prompter, survey, show) };
   const finalAction = quorum.type !== "ping" ? "none" : await prompter.ask({
     option: "final-action",
-    text: "Action when a server can't ping any of the configured addresses outside its subnet: none, stop-service " +
-      "(stop the Baton agent), shutdown, reboot",
+    text: "Each server tests its network by pinging the addresses that you chose for quorum. Action when no " +
+      "address responds: none, stop-service (stop the Baton agent), shutdown, reboot",
     suggestion: "shutdown",
     problem: (answer) =>
       ["none", "stop-service", "shutdown", "reboot"].includes(answer)
@@ -234,7 +234,12 @@ async function askVip(
   show: (text: string) => void,
 ): Promise<string> {
   const routed = survey.routedAddresses(vpc.id);
-  if (routed.length > 0) show(`  Possible virtual IPs, already in the route tables of ${vpc.id}: ${routed.join(", ")}`);
+  if (routed.length > 0) {
+    show(
+      `  ${vpc.id} already routes these addresses to an instance: ${routed.join(", ")}. ` +
+        "Choose one only if it is meant for this cluster.",
+    );
+  }
   return await prompter.ask({
     option: "ip",
     text: `Virtual IP address, outside ${vpc.blocks.join(", ")}`,

@@ -102,8 +102,9 @@ async function askAddress(
 async function askVote(prompter: Prompter, cluster: string, servers: number): Promise<string | undefined> {
   const how = await prompter.ask({
     option: "quorum",
-    text: "Additional vote for quorum: s3 or etcd:URL (prevents split brain), ping:ADDRESS (split brain is possible " +
-      "if both sides of a network partition can ping the address), or none (for an odd number of servers)",
+    text: "Additional vote for quorum: `s3`, `etcd:URL`, `ping:ADDRESS`, or `none` (for an odd number of servers). " +
+      "Both S3 and etcd prevent split brain. With ping, split brain is possible if both sides of a network " +
+      "partition can reach the address",
     suggestion: servers % 2 === 1 ? "none" : "s3",
     problem: (answer) =>
       /^(?:s3|none|etcd:https?:\/\/[\w.:[\]-]+\/?)$/.test(answer) || (/^ping:/.test(answer) && isIPv4(answer.slice(5)))

@@ -160,7 +160,6 @@ function twoCarriers(spans: readonly Both[], group: string, { trace, runMs }: To
   };
 }
 
-
 type Base = Pick<GroupOutcome, "group" | "before" | "after" | "stopped" | "two" | "waits" | "down">;
 
 function decision(
@@ -188,7 +187,7 @@ function decision(
     ? `${keeper} keeps running ${group}. ${keeper} has ${votes.visible.length} of ${votes.total} quorum votes, from ${
       list(voters(votes.visible.map((vote) => vote === WITNESS_VOTE ? WITNESS : vote)))
     }.`
-    : `${keeper} still serves ${group}, although its agent is not running.`;
+    : `${keeper} still serves group ${group}, although the Baton agent on ${keeper} is not running.`;
 }
 
 function is({ reason }: Line, group: string): boolean {

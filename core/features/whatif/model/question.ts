@@ -122,8 +122,8 @@ export function wordsOf(fault: Fault): string {
       return `the agent on ${fault.server} hangs for ${duration(fault.forMs)}`;
     case "tie-breaker":
       return fault.servers
-        ? `${list(fault.servers)} can't reach the external quorum vote`
-        : "no server can reach the external quorum vote";
+        ? `${list(fault.servers)} can't reach the external service used for quorum`
+        : "no server can reach the external service used for quorum";
     case "witness-outage":
       return "witness is down";
     case "fence-fails":

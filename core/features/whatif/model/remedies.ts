@@ -30,7 +30,7 @@ export function witness(question: Question): Remedy {
 /** Adds a weak vote. */
 export function tieBreaker(question: Question): Remedy {
   return {
-    label: "with a tie-breaker (a ping, TCP or HTTP check, which both sides of a partition might pass)",
+    label: "with a tie-breaker (a ping, TCP or HTTP check; unlike a witness, it can allow split brain)",
     question: withSpec(question, { tieBreaker: true }),
   };
 }
@@ -56,7 +56,10 @@ export function anotherServer(question: Question): Remedy {
 export function secondServer(question: Question): Remedy {
   const servers = [...question.spec.servers, `${question.spec.servers[0]}-2`];
   const spec = { ...withServers(question.spec, servers), tieBreaker: false, witness: true };
-  return { label: "with a second server and a witness", question: { ...question, spec } };
+  return {
+    label: "with a second server and a witness (a vote stored in S3, DynamoDB or etcd)",
+    question: { ...question, spec },
+  };
 }
 
 /** Adds a fence. */
@@ -96,7 +99,10 @@ export function normalExclusion(question: Question, rule: string): Remedy {
   const exclusions = (question.spec.exclusions ?? []).map((each) =>
     each.name === rule ? { ...each, kind: "normal" as const } : each
   );
-  return { label: "with `kind: normal`", question: withSpec(question, { exclusions }) };
+  return {
+    label: "with `kind: normal`, which lets the groups share a server as a last resort",
+    question: withSpec(question, { exclusions }),
+  };
 }
 
 /** Moves one server of a zone to another zone. Only for zones with more than one server. */

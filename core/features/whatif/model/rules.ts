@@ -102,14 +102,16 @@ const standstill: Rule = (question, _outcome, { two }) => {
     ? [remedies.withTiming(
       question,
       timingFor(10 * longestMs),
-      `with \`timing: { detection: ${10 * longestMs / 1_000}s }\`, which tolerates a stall of ${duration(longestMs)}`,
+      `with \`timing: { detection: ${10 * longestMs / 1_000}s }\`, which delays takeover enough for this ` +
+        `stall of ${duration(longestMs)}`,
     )]
     : [];
   return {
     keyPath: ["fence"],
     near: ["timing"],
-    text: `a machine that stalls for more than ${duration(pauseMs)} resumes with its groups still running, ` +
-      "even if a standby has taken over; only fencing can prevent that",
+    text: `the current timing tolerates a stall of up to ${duration(pauseMs)}. After a longer stall, a machine ` +
+      "resumes with its groups still running, even if a standby has taken over. Only fencing protects against " +
+      "stalls of any length",
     remedies: [remedies.fence(question, "always"), ...longer],
   };
 };
@@ -195,8 +197,8 @@ const excluded: Rule = (question, _outcome, group) => {
   return {
     keyPath: ["exclusions", rule, "kind"],
     near: ["exclusions", rule],
-    text: "an exclusion rule with `kind: absolute` forbids the group to share a server with certain other groups, " +
-      "and no other server is available",
+    text: `the groups in exclusion rule "${rule}" must never share a server (\`kind: absolute\`), and there are ` +
+      "too few servers left to keep them apart",
     remedies: [remedies.normalExclusion(question, rule)],
   };
 };
@@ -273,8 +275,8 @@ const staysOff: Rule = (question, { trace }, group) => {
   return {
     keyPath: ["emergencyStop"],
     near: ["timing"],
-    text: "a server that cannot stop its groups in time during self-fencing takes itself down (`emergencyStop`), " +
-      "and stays down until an operator starts it",
+    text: "a server could not stop its groups in time, so Baton shut down the machine (or only the agent, " +
+      "depending on `emergencyStop`). The server stays out of the cluster until an operator starts it again",
     remedies: [{
       label: "with `emergencyStop: reboot`",
       question: remedies.withSpec(question, { emergencyStop: "reboot" }),
