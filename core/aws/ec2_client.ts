@@ -327,7 +327,7 @@ class BoundEc2 implements Ec2 {
           }),
       );
       const type = answer.SpotInstanceRequests?.[0]?.Type;
-      if (type === undefined) return { unknown: `EC2 did not return the type of ${id}` };
+      if (type === undefined) return { unknown: `EC2 returned no type for the Spot request ${id}` };
       this.sdk.spotKinds.set(id, type);
       return { type };
     } catch (error) {

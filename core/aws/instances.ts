@@ -39,7 +39,8 @@ function stoppable(instance: Instance, spot: SpotKind | undefined): Pick<Instanc
   if (spot === undefined) return {};
   if ("unknown" in spot) {
     return {
-      doubt: `the target is a Spot instance, and its request type (one-time or persistent) is unknown: ${spot.unknown}`,
+      doubt: "fencing may still fail. The instance is a Spot instance, which EC2 can stop only if its Spot request " +
+        `is persistent. Baton could not check the request type: ${spot.unknown}`,
     };
   }
   if (spot.type === "persistent") return {};

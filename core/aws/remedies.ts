@@ -31,13 +31,13 @@ export function remedyOf(failure: AwsFailure, call: AwsCall): string {
     case "taken":
       return takenRemedy(failure, call);
     case "foreign":
-      return `a resource in this request (${call.subject}) has another owner, such as a NAT gateway, a load ` +
-        "balancer or another account: release it there first, or specify a different one in cluster.yaml";
+      return `check who owns each AWS resource named here (${call.subject}). One belongs to another account or to a ` +
+        "service such as a NAT gateway or load balancer. Release that resource from its owner, or specify a " +
+        "different one in cluster.yaml";
     case "detached":
       return failure.code === "Gateway.NotAttached"
         ? "attach an internet gateway to the VPC of the network interface: an Elastic IP requires one"
-        : `attach the resource that AWS reports as not attached, such as a network interface to its instance ` +
-          `(request: ${call.subject})`;
+        : `check the AWS resources named here (${call.subject}), and attach the one that is detached`;
     case "passing":
       return "Baton retries until the timeout; if the failure persists, check the state of the resources in this " +
         `request (${call.subject})`;
@@ -84,8 +84,8 @@ function refusedRemedy({ code, message }: AwsFailure, call: AwsCall): string {
     return `disable stop protection on ${call.subject} (the attribute disableApiStop)`;
   }
   if (code === "UnsupportedOperation" || code === "Unsupported") {
-    return `a resource in this request (${call.subject}) does not support ${call.action}: use another resource ` +
-      "type or instance type (see the AWS error message)";
+    return `AWS does not support ${call.action} for ${call.subject}. Use an instance or other AWS resource that ` +
+      "does not have the limitation in the AWS error message";
   }
   return `check the resources in this request (${call.subject}): their current state does not allow ${call.action}`;
 }
@@ -98,8 +98,8 @@ function limitRemedy({ code }: AwsFailure, call: AwsCall): string {
   if (code === "PrivateIpAddressLimitExceeded") {
     return "remove addresses from the network interface, or use an instance type that supports more of them";
   }
-  return `remove unused AWS resources, or ask AWS for a higher quota (Service Quotas, ${code}), so that ` +
-    `${call.action} can succeed`;
+  return `${call.action} has reached an AWS limit (error ${code}). Remove unused AWS resources, or request a ` +
+    "higher limit in the AWS Service Quotas console";
 }
 
 function takenRemedy({ code }: AwsFailure, call: AwsCall): string {
@@ -108,7 +108,7 @@ function takenRemedy({ code }: AwsFailure, call: AwsCall): string {
     return `check the requested association (${call.subject}): either the private address has another Elastic IP, ` +
       "or the Elastic IP is in use elsewhere; set a different privateIp for each aws-eip resource";
   }
-  return `a resource in this request (${call.subject}) is already in use: find out where and release it there, or ` +
+  return `check the AWS resources named here (${call.subject}). Release the one that is already in use, or ` +
     "specify a different one in cluster.yaml";
 }
 

@@ -36,7 +36,7 @@ export function interpreterProblem(
       said: "its first line ends with a carriage return (a Windows line ending), " +
         (option === undefined
           ? `so its interpreter ${interpreter} is not found`
-          : `which ${interpreter} reads as part of ${option}`),
+          : `so ${interpreter} receives "${option}\\r" instead of "${option}"`),
       remedy: `convert it to Unix line endings: sed -i 's/\\r$//' ${path}`,
     };
   }

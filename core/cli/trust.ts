@@ -56,8 +56,8 @@ export function lookingWith(load: DropInLoader): DropInLoader {
       return await load(type, kind, file, { allow: NOTHING_ALLOWED, memoryMb: settings.memoryMb });
     } catch (error) {
       if (error instanceof Error) {
-        error.message = `the drop-in plugin ${type} failed to load: ${error.message}. Baton withheld the permissions ` +
-          `that cluster.yaml grants the plugin, because other users could modify its code. ${theirs}`;
+        error.message = `other users could modify the code of the drop-in plugin "${type}", so Baton withheld the ` +
+          `permissions that cluster.yaml grants it. The plugin then failed to load: ${error.message}. ${theirs}`;
       }
       throw error;
     }

@@ -15,7 +15,8 @@ export const CLUSTER_KEYS = {
     oneOf: ["stop-service", "shutdown", "reboot"],
     default: "shutdown",
     description: "what a server does if it must stop its groups (for example, after losing quorum) but can't stop " +
-      "them in time; `stop-service` stops the Baton agent",
+      "them in time. Values: `shutdown` (the default) shuts down the machine, `reboot` reboots it, and " +
+      "`stop-service` stops only the Baton agent",
   },
   maxPowerActions: {
     type: "integer",
@@ -27,8 +28,9 @@ export const CLUSTER_KEYS = {
   },
   survivor: {
     type: "string",
-    description: "for clusters with a tie-breaker: the server on which a group restarts after a split brain; " +
-      "default: the group stays down until an operator starts it",
+    description: "the server on which a group restarts after a split brain. If not set, the group stays down until " +
+      "an operator starts it. Applies only if quorum relies on a ping, TCP or HTTP check (a tie-breaker), because " +
+      "such a check can succeed on both sides of a network partition",
   },
 } as const;
 
@@ -75,8 +77,8 @@ export const RECOVERY_KEYS = {
     type: "string",
     oneOf: ["none", "stop-resource", "stop-group", "stop-service", "shutdown", "reboot"],
     default: "none",
-    description: "action to take when all other recovery steps have failed; " +
-      "`stop-resource` also stops the resources listed after it; `stop-service` stops the Baton agent",
+    description: "action to take when all other recovery steps have failed. The value `stop-resource` stops the " +
+      "resource being recovered and all later resources in its group. The value `stop-service` stops the Baton agent",
   },
   onUnknown: {
     type: "string",
@@ -121,7 +123,7 @@ export const HEALTHY_KEYS = {
     oneOf: ["none", "any"],
     default: "none",
     description: "what to do if the group's required monitors fail on every server. " +
-      "none: the group stays down; any: ignore the monitors",
+      "With `none`, no server runs the group. With `any`, the group may run on any of its servers despite the failures",
   },
 } as const;
 

@@ -46,9 +46,9 @@ const STOP_KEYS = {
   at: {
     type: "strings",
     single: true,
-    description: "the kinds of stop in which this group waits for the listed groups: `group` (an operator stops " +
-      "this group), `server` (the agent on its server shuts down), `cluster` (the whole cluster shuts down); " +
-      "default: `cluster`",
+    description: "when this group waits for the groups in `stopAfter.groups` to stop first. Values: `group` (when an " +
+      "operator stops this group), `server` (when the agent on its server shuts down), `cluster` (when the whole " +
+      "cluster shuts down); default: `cluster`",
   },
   timeout: {
     ...TIMEOUT,

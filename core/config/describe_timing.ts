@@ -41,9 +41,10 @@ export function describeTiming(config: ClusterConfig): string[] {
     `action (${config.emergencyStop})`,
     `safety: (${holder}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift) = ` +
     `${duration(safeDetectionMs(config.timing))} <= detection ${duration(detectionMs)}`,
-    `lease renewal: the active server renews its ${duration(leaseMs)} lease within ` +
-    `${duration(worstConfirmationMs(config.timing))}, even if ${LOST_HEARTBEATS} heartbeats are lost ` +
-    `(${duration(intervalMs)} until the next heartbeat + ${duration(intervalMs)} until its acknowledgment + ` +
+    `lease renewal: the active server's lease (permission to run a group) lasts ${duration(leaseMs)}. Renewing it ` +
+    `takes at most ${duration(worstConfirmationMs(config.timing))}, even if ${LOST_HEARTBEATS} heartbeats are lost ` +
+    `(${duration(intervalMs)} until the next heartbeat + ${duration(intervalMs)} until the other servers reply ` +
+    "with their own next heartbeat + " +
     `${duration(LOST_HEARTBEATS * intervalMs)} for the lost heartbeats + round trip ${duration(ROUND_TRIP_MS)})`,
     ...config.quorum.map((tieBreaker) =>
       `tie-breaker "${tieBreaker.name}" (a ping, TCP or HTTP check): a result takes at most ` +
@@ -77,13 +78,14 @@ function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: Cl
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
   const rest = action === "stop-service"
-    ? `a helper process takes over (\`emergencyStop: ${action}\`). The agent has ${noMore(endMs(stopMs))} to exit, ` +
-      `and the helper has ${noMore(switchMs(stopMs, action))} to stop the resource`
+    ? `the agent gives up and exits within ${noMore(endMs(stopMs))} (\`emergencyStop: ${action}\`). A helper ` +
+      `process then has ${noMore(switchMs(stopMs, action))} to stop the resource`
     : `Baton ${action === "reboot" ? "reboots" : "shuts down"} the machine (\`emergencyStop: ${action}\`), and ` +
       `allows ${noMore(powerMs(stopMs))} for that`;
   return [
     `stop time: a server has ${duration(stopMs)} to stop its groups after its lease expires. The agent tries first, ` +
-    `for up to ${noMore(wholeMs)}. If a resource is still running after that, ${rest}`,
+    `for up to ${noMore(wholeMs)}. If a resource is still running after that, ${rest}. ` +
+    "The times of these steps are rounded down",
     `stop steps: in an emergency stop, the agent has ${noMore(addressesMs)} to remove IP addresses, ` +
     `${noMore(stopsMs)} to run stop commands, ${noMore(killMs)} to kill processes, and ${noMore(againMs)} to retry ` +
     "the stop commands",

@@ -78,5 +78,5 @@ function onNetworkOutage(config: ClusterConfig, group: GroupConfig, isWindows: b
   const failover = group.servers.length > 1 && survivesLoss(config, group)
     ? `; a standby with quorum takes over after ${duration(times.detectionMs)}`
     : "";
-  return `runs for ${noMore(blipMs(times))} without quorum, then ${fencing}${failover}`;
+  return `the group runs for ${noMore(blipMs(times))} without quorum, then ${fencing}${failover}`;
 }

@@ -22,9 +22,9 @@ export const STOP_TIME_SHAPE = {
   type: "duration",
   min: 100,
   max: MAX_DETECTION_MS,
-  description: "time that the group's stop commands get for a graceful stop after a loss of quorum; a failover of " +
-    "this group from an unreachable server waits that much longer. If not set, the group gets no extra time, and " +
-    "is paused, killed or stopped within timing.stop",
+  description: "extra time for the group to stop gracefully when its server loses quorum. This time also delays a " +
+    "failover from an unreachable server. If not set, Baton suspends the group's processes where possible (see " +
+    "`maxPause`), and otherwise kills or stops them within `timing.stop`",
 } as const;
 
 export const MAX_PAUSE_SHAPE = {
@@ -144,17 +144,17 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     : killsFirst
     ? [
       "kill the group's processes",
-      ". For a graceful stop, set `stopTime`. These times do not apply if a systemd unit in the group starts a " +
-      "container, which Baton can't kill. Baton then shortens the lease to leave more time for stopping the unit",
+      ". For a graceful stop, set `stopTime`. If a systemd unit in the group starts a container, Baton must stop " +
+      "the unit instead of killing it, and uses a shorter lease to allow for that",
     ]
     : [
       "stop the group",
       `. To allow more time for a graceful stop, set the group's \`stopTime\`${gain(config, times)}`,
     ];
-  return `group ${group.name}: the group tolerates ${noMore(blipMs(times))} without quorum. In a longer outage, ` +
-    `its lease (permission to run) can expire. The active server then has ${duration(stopMs)} to ${halt}. Counted ` +
-    `from that server's last acknowledged heartbeat, the lease expires after ${duration(leaseMs)}, and a standby ` +
-    `may take over after ${duration(detectionMs)}${more}`;
+  return `group ${group.name}: the group tolerates ${noMore(blipMs(times))} without quorum: its ` +
+    `${duration(leaseMs)} lease (permission to run), minus the time needed to renew it. A longer outage can lead to ` +
+    `these steps, timed from the last renewal. (1) At ${duration(leaseMs)}, the lease expires, and the active server ` +
+    `gets ${duration(stopMs)} to ${halt}. (2) At ${duration(detectionMs)}, a standby may take over${more}`;
 }
 
 /** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
@@ -183,7 +183,8 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
   const checked = namesOf(having(group.resources, ({ probed }) => probed));
   const seen = programs &&
     `. The stop can't be confirmed if a process of ${programs} has left its cgroup (through a container or su)`;
-  const said = checked && `. After the stop, the monitor action of ${checked} must report "not running"`;
+  const said = checked &&
+    `. To confirm the stop, the helper runs the monitor action of ${checked} and expects "not running"`;
   return `${head} a helper process that Baton runs on that server stops the group. A standby takes over as soon as ` +
     `the stop is confirmed, or else after ${wait}${seen}${said}`;
 }
@@ -191,8 +192,8 @@ export function describeRelease(config: ClusterConfig, group: GroupConfig): stri
 function gain(config: ClusterConfig, now: Timing): string {
   const then = groupTiming(config, { stopTimeMs: 1 });
   return then.leaseMs > now.leaseMs
-    ? `. Setting \`stopTime\` also lengthens the lease. The group then tolerates ${noMore(blipMs(then))} without ` +
-      `quorum instead of ${noMore(blipMs(now))}`
+    ? `. That setting also raises the tolerated time without quorum from ${noMore(blipMs(now))} to ` +
+      noMore(blipMs(then))
     : "";
 }
 

@@ -102,7 +102,7 @@ export class GroupFences {
    */
   resume(): (signal: AbortSignal) => Promise<void> {
     if (this.#wasKilled) {
-      throw new Error("it was too late, because an emergency stop can't be undone once it has begun");
+      throw new Error("Baton had already begun to kill the group's processes");
     }
     const dropped = [...this.#dropped];
     for (const [, address] of dropped) address.restore();

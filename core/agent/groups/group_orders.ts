@@ -620,11 +620,11 @@ export class GroupOrders {
     signal.throwIfAborted();
     if (!(this.contexts.leaseLeftMs(name) > 0)) {
       throw new Error(
-        `${this.contexts.server}'s permission to run the group expired again before the group could resume`,
+        `${this.contexts.server} regained quorum only briefly, and lost it before the group could resume`,
       );
     }
     if (!this.#guard.resume()) {
-      throw new Error("the agent seemed to hang, so a helper process has already begun to stop the group");
+      throw new Error("the group is already being stopped by Baton's helper process, which acts when the agent hangs");
     }
     this.#letGo();
     this.extras.watchdog?.fenced(name, false);

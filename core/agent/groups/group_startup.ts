@@ -167,7 +167,11 @@ async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Fa
     if (!bad && silent) {
       if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
       if (unknown >= UNKNOWNS && thawed()) {
-        return failureOf(silent, `Baton can't check the resource "${resource.name}", so it counts as down. Cause: `);
+        return failureOf(
+          silent,
+          `The resource "${resource.name}" may still be running, but Baton can't verify that and assumes ` +
+            "that the resource has stopped. Cause: ",
+        );
       }
     }
     if (!await elapsed(AGAIN_MS, signal)) signal.throwIfAborted();

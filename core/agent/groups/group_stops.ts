@@ -237,7 +237,7 @@ export class GroupStops {
         if (why !== undefined) return `resource "${resource.name}": ${why}`;
       }
     }
-    return "the agent seemed to hang, so a helper process has already begun to stop the group";
+    return "the group is already being stopped by Baton's helper process, which acts when the agent hangs";
   }
 
   #resource(name: string): ResourceConfig {

@@ -236,12 +236,12 @@ export class Watchdog {
     const [problem] = watchdogProblems(this.timing, timeoutMs);
     if (problem === undefined) return;
     const remedy = noWayOut
-      ? "Set the device's timeout when you load its driver (softdog: `soft_margin=SECONDS`), because the driver's " +
-        "`nowayout` option is on"
+      ? "The driver's `nowayout` option is on, so set the timeout when you load the driver (softdog: " +
+        "`soft_margin=SECONDS`)"
       : "Set the device's timeout with `wdctl -s SECONDS`, or use another device";
     throw new WatchdogError(
       `watchdog: cluster.yaml specifies a timeout of ${duration(writtenMs)}, but the device ${device} is actually ` +
-        `set to ${duration(timeoutMs)}. ${remedy}. With the device's current timeout, ${problem}`,
+        `set to ${duration(timeoutMs)}. As a result, ${problem}. ${remedy}`,
     );
   }
 }

@@ -357,7 +357,8 @@ export function elsewhere(then: MachineFacts, here: MachineFacts): string | unde
   }
   const known = Object.keys(then).length > 0;
   if (known && !kind && (before.length === 0 || now.length === 0)) {
-    return "may have been written on another machine (this machine's identifiers can't be read for comparison)";
+    return "could be an old copy from an image or snapshot. Baton can't rule that out, because this machine's " +
+      "identifiers can't be read";
   }
   return undefined;
 }

@@ -122,7 +122,9 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
   const { left, known } = server.drained;
   const isFrozen = (name: string) => groups.some((group) => group.name === name && group.frozen?.ending === false);
   const lines = left.map(({ group, why }) => {
-    if (isFrozen(group)) return `${group} stays on ${name} while it is frozen: run baton thaw ${group}`;
+    if (isFrozen(group)) {
+      return `${group} stays on ${name} while the group is in maintenance mode: run baton thaw ${group}`;
+    }
     if (why === null) return `${group} is moving to another server`;
     const reset = resetAfter(group, why);
     return `${group} stays on ${name}: ${why.text}${reset === undefined ? "" : `; ${reset}`}`;
