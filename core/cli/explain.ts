@@ -253,7 +253,8 @@ export function renderCode(
     "",
     `Useful commands: ${entry.commands.join("; ")}`,
     ...(entry.guide.length === 0 ? [] : [
-      "For users migrating from NEC EXPRESSCLUSTER, chapter 7 of Baton's docs/guide.md lists this failure as: " +
+      "If you are migrating from NEC EXPRESSCLUSTER, see chapter 7 of Baton's docs/guide.md. " +
+      "It compares this error code with the following EXPRESSCLUSTER problems: " +
       entry.guide.map((id) => `"${guideRow(id).symptom}"`).join(", "),
     ]),
   ].join("\n");

@@ -42,7 +42,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "peer-left": {
     meaning: "Another server has left the cluster gracefully. A planned stop should not cost the cluster its " +
-      "quorum. So, if necessary, Baton counts one remaining server's vote twice until the stopped server returns.",
+      "quorum. So, if necessary, a remaining server casts an extra vote on behalf of the stopped server until that server returns.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
@@ -324,15 +324,15 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "leaving": { meaning: "This server's agent is shutting down gracefully." },
   "vote-given": {
     meaning: "A server is shutting down gracefully. A planned stop should not cost the cluster its quorum. So " +
-      "Baton counts one remaining server's vote twice until the stopped server returns.",
+      "a remaining server casts an extra vote on behalf of the stopped server until that server returns.",
   },
   "vote-held": {
-    meaning: "Another server stopped gracefully. A planned stop should not cost the cluster its quorum. So Baton " +
-      "counts the local server's vote twice until the stopped server returns.",
+    meaning: "Another server stopped gracefully. A planned stop should not cost the cluster its quorum. So the " +
+      "local server casts an extra vote on behalf of the stopped server until that server returns.",
   },
   "vote-returned": {
     meaning: "A server has rejoined the cluster and casts its own quorum vote again. During the planned stop, " +
-      "Baton counted another server's vote twice so that the cluster kept quorum.",
+      "another server cast an extra vote on behalf of the stopped server to keep quorum.",
   },
   "broken": {
     meaning: "The agent has hit an internal error, caused by a bug in Baton or by a problem with the machine. The " +

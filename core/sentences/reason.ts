@@ -365,7 +365,8 @@ const SENTENCES: Wording<Happenings> = {
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
     thawed
-      ? `Maintenance mode (baton freeze) has ended for the group ${group}, but the group is only partly running. ` +
+      ? `Maintenance mode (baton freeze) has ended for the group ${group}, ` +
+        "but Baton can't confirm that all its resources are running. " +
         `Baton is stopping the remaining resources, and will then start the group again. ${quoted(failure)}`
       : `The agent restarted during maintenance mode (frozen), and found the group ${group} only partly running. ` +
         `${quoted(failure)} Baton is stopping the remaining resources. ` +
@@ -500,7 +501,7 @@ const SENTENCES: Wording<Happenings> = {
     `The checks of monitor ${monitor} have left ${count === 1 ? "a process" : `${count} processes`} running: ` +
     `${processes}. Make the check program stop the processes that it starts, or every check will add more.`,
   "file-in-place": ({ digest, generation, by }) =>
-    `Configuration ${short(digest)} (generation ${generation}) is in place on this server, applied by ${by}.`,
+    `Configuration ${short(digest)} (generation ${generation}) is in place. It was applied by ${by}.`,
   "file-fetched": ({ generation, peer }) =>
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
   "file-goes-on": ({ digest, changes }) =>

@@ -180,7 +180,7 @@ const CLAUSES: Wording<Whys> = {
   "no-other-able": ({ before }) =>
     before.length === 0
       ? "no other server is configured for the group"
-      : `no other server can take over the group: ${passedText(before)}`,
+      : `no other server can take over the group (${passedText(before)})`,
 
   // The servers that placement names.
   "asked-for": ({ by, server }) =>
@@ -244,7 +244,7 @@ const CLAUSES: Wording<Whys> = {
     `the group can't start until ${server} either communicates normally or is fenced. ${server} is up, but sends ` +
     `unreadable packets (${unclearText(unclear)}). Baton does not fence in this case, so you must fix the cause`,
   "no-witness": () => "there is no witness",
-  "witness-lost": ({ message }) => `Baton can't use the witness: ${message}`,
+  "witness-lost": ({ message }) => `Baton can't use ${WITNESS}: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
     `${WITNESS} does not count yet, because that storage has no record of this group. ` +
     (differs
@@ -394,7 +394,7 @@ const CONDITIONS: Wording<Conditions> = {
   "unchecked": ({ monitor }) => `has not passed the checks of its monitor "${monitor}" yet`,
   "drained": ({ by, reason }) => `was drained by ${by}${reason === null ? "" : ` (${reason})`}`,
   "unfit": ({ obstacle }) => obstacleText(obstacle),
-  "has-errors": ({ count }) => `has ${count} recorded error${count === 1 ? "" : "s"}`,
+  "has-errors": ({ count }) => `has ${count} uncleared failure${count === 1 ? "" : "s"} of this group on record`,
   "yields": ({ to }) =>
     `must not run any group, to avoid a split brain with ${to}. ${to} runs an old Baton release that can't read ` +
     `heartbeats from newer releases. Upgrade ${to}, or stop the agent there`,

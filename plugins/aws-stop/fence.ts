@@ -99,8 +99,9 @@ function cannotBeStopped({ id, unstoppable }: InstanceState, target: string): Ve
     status: "error",
     code: FAULT_CODES.requestFailed,
     symptom: "not-stoppable",
-    message: `this server has permission to stop ${id} (server ${target}), but EC2 can't stop that instance: ` +
-      `${unstoppable}; use an On-Demand Instance, a persistent Spot request, or another fence type`,
+    message: `EC2 can't stop ${id} (server ${target}): ` +
+      `${unstoppable}. Use another fence type, or an instance that EC2 can stop ` +
+      "(EBS root volume, and either On-Demand or persistent Spot)",
   };
 }
 
@@ -120,9 +121,9 @@ function dryRunVerdict(answer: StopAnswer, { id, name, instanceType }: InstanceS
     case "would-stop":
       return normal(
         slow
-          ? `${id} is ${name} and this server is allowed to stop it; the instance type ${instanceType} can't skip ` +
-            "the operating system's shutdown, which may take minutes"
-          : `${id} is ${name} and this server is allowed to stop it`,
+          ? `the target instance ${id} is ${name}, and Baton has permission to stop it; the instance type ` +
+            `${instanceType} can't skip the operating system's shutdown, which may take minutes`
+          : `the target instance ${id} is ${name}, and Baton has permission to stop it`,
       );
     case "skip-refused":
       return {

@@ -34,7 +34,7 @@ const OPTIONS_HELP = `${CONFIG_HELP}
   --without SERVER   skip servers that are down; they fetch the configuration
                      when they return
   --gone SERVER      skip servers that are down and will never return
-  --allow-restart    allow the change to move groups, each at most once
+  --allow-restart    let Baton move groups (none more than once)
   --dry-run          only show what would be done, or why it would be refused
   --wait SECONDS     how long to wait until all servers use the configuration
                      and all groups are online; 0: do not wait; default 300

@@ -82,7 +82,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       },
     ),
     one(
-      "stop() fails promptly at its deadline if the target server keeps running",
+      "stop() must throw an error if the target server is still running at the deadline",
       ["neverStops"],
       async (subject, stop) => {
         await subject.neverStops!();
@@ -100,7 +100,7 @@ export function fenceCases(plugin: FencePlugin<any>): ConformanceCase<FenceSubje
       },
     ),
     one(
-      "without permission, stop() must throw an error (class Fault) that suggests a fix",
+      "stop() must throw an error (class Fault) that suggests a fix if the plugin lacks permission to stop the server",
       ["forbid"],
       async (subject, stop) => {
         await subject.forbid!();

@@ -74,7 +74,8 @@ export function votesText({ me, visible, total, majority, alone, voteless, away 
       away.length === 1 ? `${away[0]!.server} is` : "all of them are"
     } down.`
     : "";
-  return `${me} can reach ${visible.length} of ${total} votes, and needs ${majority} for quorum.${own}${cut}`;
+  return `${me} has ${visible.length} of the ${majority} votes required for quorum (${total} votes in total).` +
+    `${own}${cut}`;
 }
 
 /** Returns why a server could not take a group: "server2 has been silent for 12 s". */
