@@ -42,7 +42,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
   "peer-left": {
     meaning: "Another server has left the cluster gracefully. A planned stop should not cost the cluster its " +
-      "quorum. So, if necessary, a remaining server casts an extra vote on behalf of the stopped server until that server returns.",
+      "quorum. So, if necessary, a remaining server casts an extra vote on behalf of the stopped server " +
+      "until that server returns.",
   },
   "peer-died": {
     meaning: "The agent on another server has died. That server's dead man's switch (a helper process that outlives " +
