@@ -22,7 +22,9 @@ export function runNamed(place: string, work: () => void): void {
   } catch (thrown) {
     const said = thrown instanceof Error ? thrown.message : String(thrown);
     reportError(
-      new CallbackError(`internal error, please report it as a bug (debug label "${place}"): ${said}`, { cause: thrown }),
+      new CallbackError(`internal error, please report it as a bug (debug label "${place}"): ${said}`, {
+        cause: thrown,
+      }),
     );
   }
   const endedMs = performance.now();

@@ -79,10 +79,10 @@ async function stateFindings(folder: string, limitMs: number, running: boolean):
 }
 
 async function writtenFindings(folder: string, limitMs: number, makes: boolean): Promise<Finding[]> {
-  const open = await exposedFinding(`state directory ${folder}`, folder, FAULT_CODES.stateFolder);
+  const open = await exposedFinding(`state ${folder}`, folder, FAULT_CODES.stateFolder);
   if (open !== undefined) return [open];
   const probe = join(folder, `.preflight-${crypto.randomUUID()}`);
-  const what = `state directory ${folder}`;
+  const what = `state ${folder}`;
   const startedMs = performance.now();
   let tookMs = 0;
   try {

@@ -42,7 +42,7 @@ export async function withStoredFiles(
 /** Returns what keeps an agent of this version from going on with the whole state of `server`. */
 export async function stateFindings(config: ClusterConfig, server: string, version: string): Promise<Finding[]> {
   const { stateDir, cluster } = config;
-  const subject = `state directory ${stateDir}`;
+  const subject = `state ${stateDir}`;
   try {
     const { state, damage } = await storedState(stateDir, { cluster, server });
     // An agent that starts under a frozen group has to find the same resources.
@@ -60,7 +60,7 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
 
 /** An agent works without its history. */
 function historyFindings(stateDir: string, version: string): Finding[] {
-  const subject = `history file in ${stateDir}`;
+  const subject = `history ${stateDir}`;
   try {
     const strange = strangeVersionIn(stateDir);
     if (strange === undefined) return [];
