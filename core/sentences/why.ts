@@ -22,7 +22,7 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { capital, inSentences, list, quoted, worded, type Wording } from "./words.ts";
+import { inSentences, list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
 const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
