@@ -42,7 +42,8 @@ const withMirror = (here: number, there: number, message: string) => ({
   },
 });
 const WELL = withMirror(3, 3, "both replicas are in sync");
-const APART = "split brain: each replica has writes that the other lacks";
+const APART = "a split brain has left each replica with writes that the other lacks. The replicas stay disconnected " +
+  "until you discard one server's writes";
 const ONE_COPY = "the other server is not responding, so writes are not replicated";
 const ALONE = withMirror(3, 0, ONE_COPY);
 const LOSS = ["crash server2", `verdict server1 mdw warning 25 "${ONE_COPY}"`];

@@ -101,7 +101,10 @@ Deno.test("one that changes what its neighbours inherit loses their company", as
     const [a, bad] = [await agent.load("a", "monitor"), await agent.load("polluter", "monitor")];
     await agent.check(bad, 2_000);
     await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
-    assert.match(agent.dropIns.states()[1]!.misdeed!.reason, /it modified the shared object Array\.prototype\.map/);
+    assert.match(
+      agent.dropIns.states()[1]!.misdeed!.reason,
+      /it modified Array\.prototype\.map, a JavaScript built-in that plugins must not change/,
+    );
     assert.equal((await agent.check(a, 30_000)).status, "normal");
   });
 });

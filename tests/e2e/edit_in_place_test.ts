@@ -123,7 +123,10 @@ story(
     standby.start();
     await site.all(
       "it says why",
-      ({ view }) => /only once shop is in the configuration of \S+ too/.test(view.groups[0].waiting?.text),
+      ({ view }) =>
+        /The configuration on \S+ does not contain shop yet\. Baton creates the record when it does/.test(
+          view.groups[0].waiting?.text,
+        ),
       [standby],
     );
     assert.deepEqual([site.active, site.starts], [active, 1]);

@@ -57,7 +57,7 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     await until(
       "the fence is known to work",
       async () =>
-        /normal\s+server1\s+i-\w+ is running and this server is allowed to stop it/.test(
+        /normal\s+server1\s+the target instance i-\w+ is running, and Baton has permission to stop it/.test(
           (await server2.baton("status", "-o", "wide")).text,
         ),
     );

@@ -59,7 +59,7 @@ Deno.test("who changes what all inherit while it is loaded is refused, and nobod
     const honest = await agent.load("honest", "monitor");
     await assert.rejects(
       agent.load("changes", "monitor"),
-      /it modified the shared object Array\.prototype while loading/,
+      /while loading, it modified Array\.prototype, a JavaScript built-in that plugins must not change/,
     );
     assert.equal((await agent.check(honest, 5_000)).message, "broken");
     assert.deepEqual(agent.dropIns.states().map(({ type, misdeed }) => [type, misdeed]), [["honest", null]]);

@@ -56,7 +56,7 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     await says(two, /can't move to server1, which was drained by .* \(kernel\)/, "move", name, one.name);
 
     // The second one has to wait for the first, and then goes on by itself.
-    const stays = /stays on server2: no other server can take over the group: server1 was drained by .* \(kernel\)/;
+    const stays = /stays on server2: no other server can take over the group \(server1 was drained by .* \(kernel\)\)/;
     await says(one, stays, "drain", two.name);
     await until("server2 still carries", () => online(two));
     await says(two, /server1 may run groups again/, "undrain", one.name);

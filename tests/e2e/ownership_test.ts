@@ -110,7 +110,7 @@ Deno.test({
       const refused = (await baton("check")).said;
       assert.match(
         refused,
-        /the drop-in plugin is not allowed to run .*\. Baton withheld the permissions that cluster\.yaml grants the plugin, because other users could modify its code\. .*mine\.js is owned by/,
+        /other users could modify the code of the drop-in plugin "mine", so Baton withheld the permissions that cluster\.yaml grants it\. The plugin then failed to load: .*the drop-in plugin is not allowed to run .*\. .*mine\.js is owned by/,
       );
       // One that nobody else may change has what the file allows it.
       await Deno.chmod(join(folder, "plugins", "mine.js"), 0o644);

@@ -128,7 +128,7 @@ Deno.test("baton plugin: Baton's own source is no drop-in, names stay apart from
     const { out } = await baton(folder, "plugin", "list");
     assert.match(
       out,
-      /this\s+file\s+hides\s+the\s+built-in\s+resource\s+type\s+service,\s+which\s+has\s+the\s+same\s+name/,
+      /this\s+file\s+hides\s+the\s+built-in\s+resource\s+type\s+"service",\s+which\s+has\s+the\s+same\s+name/,
     );
   });
 });

@@ -48,7 +48,10 @@ Deno.test("restart: no group stops; one that can't be frozen, or an agent that s
     await Deno.rename(join(pair.folder, "away"), join(pair.folder, carrier, "baton.key"));
 
     const fails = () => Promise.reject(new Error("It does not start."));
-    await assert.rejects(restartFrozen({ ...parts, restartAgent: fails }), /start\.\nWhen .* baton thaw for orders/);
+    await assert.rejects(
+      restartFrozen({ ...parts, restartAgent: fails }),
+      /start\.\nThe restart may have left orders in maintenance mode\. .* `baton thaw GROUP`/,
+    );
     assert.deepEqual(await restartFrozen({ ...parts, restartAgent: () => Promise.resolve() }), []);
     assert.notEqual((await group()).frozen, undefined, "a group that was frozen before stays so");
   } finally {

@@ -71,7 +71,7 @@ Deno.test("truth: both servers know of a broken service, of its outage, and of a
     assert.equal(await active(), true);
     assert.match(
       (await pair.ask(carrier, "status")).text,
-      new RegExp(`CRITICAL: the resource "db" is running on ${standby}`),
+      new RegExp(`CRITICAL: the resource "db" of orders is running on ${standby}`),
     );
   } finally {
     await pair.close();

@@ -17,7 +17,7 @@ Deno.test("witness: two servers that no longer hear each other have one carrier,
     const group = (await cluster.other(cluster.machine(carrier)).status())?.view.groups[0];
     const promised = "[Tt]he witness \\(a vote stored in S3, DynamoDB or etcd\\) " +
       `(is still assigned to ${carrier}, the last active server \\(|` +
-      `has meanwhile been claimed by ${carrier} to take over the group \\(election )epoch \\d+\\)`;
+      `now votes for ${carrier} to run the group \\(election )epoch \\d+\\)`;
     return new RegExp(promised).test(group?.waiting?.text ?? "");
   };
   // Preflight leaves small records of its own there.
