@@ -33,7 +33,7 @@ Deno.test("systemd: a hung service that outlasts its stop is killed and restarte
     await active.run(": >/run/hung");
     await active.up("[ ! -e /run/hung ] && systemctl -q is-active deaf", SLOW_MS);
     const journal = await active.run("journalctl -u baton");
-    assert.match(journal, /deaf did not stop within 15 s, and was killed/);
-    assert.doesNotMatch(journal, /final (?:recovery )?action|recovery has reached its last step/i);
+    assert.match(journal, /The resource "deaf" did not stop within 15 s, and was killed/);
+    assert.doesNotMatch(journal, /final (?:recovery )?action|no recovery attempts are left/i);
   });
 });

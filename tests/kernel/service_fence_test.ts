@@ -131,7 +131,7 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ),
     ...does("activate job.timer", awaits(job), "kill job.timer", awaits(`! ${job}`), "stop job.timer"),
     ...does("start helper", "activate kernel"),
-    ["pause kernel", /^threw .*without a process/],
+    ["pause kernel", /^threw .*has `RemainAfterExit=yes`, so its work may continue outside the unit's processes/],
     ["kill kernel", /^false$/],
     ["switchKill kernel", /^1 .*: kernel.service$/],
     ...does(NO_TRACE),

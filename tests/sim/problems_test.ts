@@ -81,7 +81,7 @@ function requests(view: View): { step: string; request: OperatorRequest }[] {
       if (server !== undefined) found.push({ step, request: { op: "confirm-stopped", server, by } });
       const [, frozen] = /baton thaw (\S+)/.exec(step) ?? [];
       if (frozen !== undefined) found.push({ step, request: { op: "thaw", group: frozen, by } });
-      const [, group] = /baton start (\S+)/.exec(step) ?? [];
+      const [, group] = /baton start ([^\s`]+)/.exec(step) ?? [];
       if (group !== undefined) found.push({ step, request: { op: "start", group: group.replace(",", ""), by } });
     }
   }

@@ -69,7 +69,7 @@ Deno.test("the service", async (test) => {
     for (const server of ["linux", "windows"]) {
       assert.match(await succeed(EXE, "install", "--server", server, "--json"), /"state": ?"done"/);
     }
-    assert.match(await succeed(EXE, "install", "--server", "windows", "--now"), /the service baton is running with /);
+    assert.match(await succeed(EXE, "install", "--server", "windows", "--now"), /the service "baton" is running with /);
     await pair.moveToWindows();
     await probeIs("normal");
     assert.match(await succeed(EXE, "status"), /shop +online +windows/);

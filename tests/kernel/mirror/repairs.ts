@@ -58,7 +58,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await standby.run("systemctl stop baton && drbdadm down md && rm /var/lib/baton/mirrors/md/created");
     await assert.rejects(
       create(standby, "--overwrite"),
-      /other\s+server's\s+replica\s+is\s+not\s+confirmed\s+to\s+be\s+current/,
+      /only\s+copy\s+of\s+the\s+latest\s+writes,\s+because\s+Baton\s+could\s+not\s+confirm\s+that\s+the\s+remote\s+server\s+has\s+them/,
     );
     await standby.run("systemctl start baton");
     await cluster.recover();
