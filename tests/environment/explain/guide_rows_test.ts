@@ -247,7 +247,7 @@ for (const [id, cases] of Object.entries(CASES)) {
         assert.match(text.slice(text.indexOf("What to do now:")), remedy, text);
         assert.match(
           text,
-          /\bFor users migrating from NEC EXPRESSCLUSTER, chapter 7 of Baton's docs\/guide\.md lists this failure as: /,
+          /\bIf you are migrating from NEC EXPRESSCLUSTER, see chapter 7 of Baton's docs\/guide\.md\. It compares this error code with the following EXPRESSCLUSTER problems: /,
         );
         const code = Number(/\((\d+) : /.exec(message.exec(text)![0])![1]);
         assert.equal(bench.explanation(name).failures[0]?.code, code);

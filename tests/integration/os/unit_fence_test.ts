@@ -155,13 +155,18 @@ test("a unit that is still starting is fenced by a kill", async ({ fence, main, 
 
 for (
   const [what, properties, program, reason] of [
-    ["restarts and has no bar", "Restart=always", "cat", /restarted by systemd, and Baton can't prevent that/],
-    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /restarted by systemd, and Baton can't prevent that/],
+    ["restarts and has no bar", "Restart=always", "cat", /restarted by systemd and then run without quorum/],
+    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /restarted by systemd and then run without quorum/],
     ["runs a container", DROP_INS, "docker", /through docker/],
     ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
     ["has lost the child of su", DROP_INS, "su", /through su/],
     ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /main process outside its cgroup/],
-    ["may hand its work on", "ActiveState=activating\nRemainAfterExit=yes", "cat", /without a process/],
+    [
+      "may hand its work on",
+      "ActiveState=activating\nRemainAfterExit=yes",
+      "cat",
+      /may continue outside the unit's processes/,
+    ],
   ] as const
 ) {
   test(

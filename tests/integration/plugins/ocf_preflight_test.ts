@@ -43,7 +43,7 @@ Deno.test("preflight of an OCF agent: what does not run yet is well, what it ref
   for (const unclear of [3, 127, 137]) {
     assert.match(
       await said(unclear),
-      /^(?:warning|unknown): the OCF agent \S*Door can't check its parameters: /,
+      /^(?:warning|unknown): the parameters of the resource "[^"]+" were not checked, because the OCF agent \S*Door can't validate them: /,
       `${unclear}`,
     );
   }

@@ -23,7 +23,7 @@ Deno.test("checks: options that contradict each other are rejected, and a passwo
   const wrong: [string, Values, RegExp][] = [
     ["postgresql", { user: "a", password: "hunter2" }, /^must be the location of the password.*Manager$/],
     ["postgresql", { role: "primary" }, /^role: requires a login/],
-    ["mysql", { caFile: "ca.pem", tls: "none" }, /^caFile: has no effect in this tls mode/],
+    ["mysql", { caFile: "ca.pem", tls: "none" }, /^caFile: is used only with `tls: verify`/],
     ["tcp", { ...place, send: "PING" }, /^expect: is required with `send` or `sendHex`/],
     ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }, /can't be combined with `send`/],
     ["tcp", { ...place, sendHex: "abc", expect: "b" }, /pairs of hexadecimal digits/],

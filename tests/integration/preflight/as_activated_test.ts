@@ -109,7 +109,7 @@ Deno.test("preflight of an Elastic IP finds that the standby's own one would be 
       "error",
       47,
       "awseip1",
-      /will lose its own Elastic IP 203\.0\.113\.9 \(eipalloc-0000000e\) when the group starts here, and Baton will not restore it\. The group's Elastic IP \(eipalloc-1234abcd\) uses the same private address, [\d.]+ on eni-\w+; associate one of the two/,
+      /will lose its own Elastic IP 203\.0\.113\.9 \(eipalloc-0000000e\) when the group starts here, and Baton will not restore it\. The private address [\d.]+ on eni-\w+ can have only one Elastic IP, and the group's Elastic IP \(eipalloc-1234abcd\) will take that place; associate one of the two/,
     ])));
 
 Deno.test("preflight of an Elastic IP tries the very association that is wanted, with its private address", async () => {
@@ -163,13 +163,13 @@ for (
       "error",
       5,
       "fence of server1",
-      /but EC2 can't stop that instance: a Spot instance with a one-time request .*; use an On-Demand Instance/,
+      /EC2 can't stop i-\w+ \(server server1\): a Spot instance with a one-time request .*\. Use another fence type, or an instance that EC2 can stop \(EBS root volume, and either On-Demand or persistent Spot\)/,
     ]],
     ["a Spot instance of which nothing may be asked", "one-time", ["ec2:DescribeSpot*"], [
       "warning",
       5,
       "fence of server1",
-      /is allowed to stop it, but the target is a Spot instance, and its request type \(one-time or persistent\) is unknown: .*allow the action ec2:DescribeSpotInstanceRequests/,
+      /has permission to stop it, but fencing may still fail\. The instance is a Spot instance, which EC2 can stop only if its Spot request is persistent\. Baton could not check the request type: .*allow the action ec2:DescribeSpotInstanceRequests/,
     ]],
     ["a persistent one", "persistent", undefined, undefined],
   ] as const
@@ -215,7 +215,7 @@ Deno.test("a script that Windows wrote is told by preflight and by its start: it
     );
     await Deno.writeTextFile(path(folder), "#!/bin/sh -e\r\nexit 0\r\n");
     const passed = notWell(await run()).map(({ message }) => message).join();
-    assert.match(passed, /ends with a carriage return \(.*\), which \/bin\/sh reads as part of -e/);
+    assert.match(passed, /ends with a carriage return \(.*\), so \/bin\/sh receives "-e\\r" instead of "-e"/);
     await Deno.writeTextFile(path(folder), "#!/opt/nosuch/interpreter -x\n");
     const missing = notWell(await run()).map(({ message }) => message).join();
     assert.match(missing, /start\.sh exists, but its interpreter \/opt\/nosuch\/interpreter does not exist/);

@@ -6,7 +6,7 @@ const ACCOUNT = "222233334444";
 const ROLE = `arn:aws:iam::${ACCOUNT}:role/baton-routes`;
 const THEIRS = "rtb-0000a002";
 const NO_ROUTE =
-  /none of the route tables that arn:\S+ has access to has a route for 10\.1\.0\.20\/32; add the route .*createRoute: true/;
+  /there is no route for 10\.1\.0\.20\/32 in the route tables accessible to the role arn:\S+; add the route .*createRoute: true/;
 
 /** A cluster whose file has `options` at its VIP, and a table of another account with or without a route for it. */
 function withTheirs(

@@ -39,11 +39,14 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
     networkInterfaces.unshift({ ...own, id: "eni-0000cafe", vpcId: "vpc-0000cafe", sourceDestCheck: true });
   }],
   [/^error: the route server \S+ does not exist/, (server) => server.id = "rs-1"],
-  [/^error: .* has the ASN 64512.*set peerAsn to 64512$/, (server) => server.asn = 64_512],
+  [/^error: .* has the ASN 64512.*set `peerAsn` to 64512$/, (server) => server.asn = 64_512],
   [/^warning: .* has route persistence enabled/, (server) => server.persistsRoutes = true],
   [/^error: .* does not propagate routes to any route table/, (server) => server.tableIds = []],
   [/^warning: .* does not propagate to rtb-0000b002, so clients in subnet-0000002b/, (server) => server.tableIds.pop()],
-  [/^error: .* no available endpoint .*one or more of 10.0.120.9 /, (server) => server.endpoints[0]!.ip = "10.0.120.9"],
+  [
+    /^error: .* no available BGP endpoint .*one or more of 10.0.120.9 /,
+    (server) => server.endpoints[0]!.ip = "10.0.120.9",
+  ],
   [
     /^error: .* is not an available BGP peer .*create-route-server-peer/,
     (server) => server.peers[0]!.ip = "10.0.110.100",
@@ -54,7 +57,7 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
     endpoints[0]!.subnetId = "subnet-0000002a";
   }],
   [/^error: .* no inbound rule that allows UDP 3784 from/, (_, region) => region.securityGroups[0]!.rules.pop()],
-  [/^error: rtb-0000ab01 has a static route/, (_, region) => tableOf(region).routes.push(staticRoute)],
+  [/^error: the route table rtb-0000ab01 has a static route/, (_, region) => tableOf(region).routes.push(staticRoute)],
   [/^error: the source.destination check of eni-5a3a7902 is on/, (_, { networkInterfaces }) => {
     networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!.sourceDestCheck = true;
   }],
@@ -105,5 +108,8 @@ Deno.test("route server: the monitor says what is installed, and never reports a
   server.tableIds = [];
   assert.match(await look(), /^warning: .* has not installed the route .* in any route table/);
   faults.add({ kind: "hang" });
-  assert.match(await look(), /^normal: .* could not be read: GetRouteServerRoutingDatabase/);
+  assert.match(
+    await look(),
+    /^normal: the monitor passes, although it could not verify the route on the VPC Route Server \S+: GetRouteServerRoutingDatabase/,
+  );
 });
