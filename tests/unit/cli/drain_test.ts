@@ -35,7 +35,7 @@ Deno.test("drain: what no other server can take is said, with the reason, and go
   assert.equal(is, "over");
   assert.match(
     text,
-    /^failover1 stays on server1: no other server can take over the group: server2 has been unreachable for 5\.\d s\n/,
+    /^failover1 stays on server1: no other server can take over the group \(server2 has been unreachable for 5\.\d s\)\n/,
   );
   assert.match(text, /The drain continues as soon as another server can take over$/);
   assert.equal(fate(true).is, "in progress", "somebody who wants to wait does");

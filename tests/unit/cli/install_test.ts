@@ -73,7 +73,10 @@ Deno.test("uninstall: it names the unit of a package, and says how to remove it"
   assert.match(removalText(false, foreignUnitIn(shown(packaged, "inactive"))), /not removed, because.*apt remove/);
   assert.equal(foreignUnitIn(shown("/etc/systemd/system/baton.service", "active")), undefined);
   assert.equal(foreignUnitIn(shown("/dev/null", "inactive", "masked")), undefined);
-  assert.match(removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))), /there is no service baton/);
+  assert.match(
+    removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))),
+    /there is no service named "baton"/,
+  );
   assert.match(removalText(true, undefined), /stopped and removed/);
 });
 
@@ -83,7 +86,10 @@ Deno.test("uninstall: it warns that a frozen group's synchronous mirror needs th
     const groups = [{ name: "db", carrier: "a", servers: [], frozen: {}, ...more }];
     return removalNotes({ me: "a", groups }, [{ name: "db", resources }]).join("\n");
   };
-  assert.match(notes("sync"), /all writes to the synchronous mirror md will block.*uninstalled on the standby/);
+  assert.match(
+    notes("sync"),
+    /all writes to the synchronous mirror disk "md" will block.*Uninstalling Baton on the standby also disconnects/,
+  );
   for (const text of [notes("async"), notes("sync", { frozen: undefined }), notes("sync", { carrier: "b" })]) {
     assert.doesNotMatch(text, /mirror/);
   }

@@ -134,14 +134,16 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "timing that is not safe": [
     yaml({ top: "timing: { detection: 8s, lease: 7s }" }),
-    "2:22: timing.detection: this timing allows a split brain: (lease 7 s + tolerated pause 800 ms + " +
-    "stop time 3.2 s) * 1.001 / 0.999 for clock drift exceeds the detection time 8 s; " +
-    "a detection time of 11.1 s would be safe",
+    "2:22: timing.detection: this timing allows a split brain: a standby may take over after 8 s (the " +
+    "detection time), before an isolated server has stopped its groups. That server needs up to 7 s for its " +
+    "lease to expire, 800 ms to react (`timing.pause`) and 3.2 s to stop. With 0.1% drift on each clock, a " +
+    "detection time of 11.1 s would be safe",
   ],
   "timing that is not live": [
     yaml({ top: "timing:\n  interval: 3s", quorum: "" }),
-    "3:13: timing.interval: a healthy server would lose its lease: heartbeat interval 3 s * 4 + round trip 50 ms = 12.05 s " +
-    "is not less than the lease 5 s; an interval of 1.2 s would be short enough",
+    "3:13: timing.interval: a healthy server would lose its lease: the lease lasts 5 s, but renewing it can " +
+    "take 12.05 s. A renewal needs 2 heartbeat intervals of 3 s each, 2 more if heartbeats are lost, and a " +
+    "round trip of 50 ms. An interval of 1.2 s would be short enough",
   ],
   "timing that is no preset": [
     yaml({ top: "timing: fats" }),
@@ -194,8 +196,9 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a witness that is waited for too long": [
     yaml({ quorum: "quorum:\n  s: { type: store, bucket: b, timeout: 2500ms }" }),
-    "5:41: quorum.s.timeout: the lease could expire during one read and one write of the witness: 2 * timeout 2.5 s " +
-    "must be less than the lease of 5 s; set timeout to 1.25 s",
+    "5:41: quorum.s.timeout: the timeout of 2.5 s is too long. A server renews its lease (permission to run) " +
+    "with two requests to this quorum store. So the timeout must be less than half of the lease of 5 s. Set " +
+    "`timeout` to 1.25 s",
   ],
   "a witness without its options": [
     yaml({ quorum: "quorum:\n  s: { type: store }" }),
@@ -255,8 +258,8 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "a reserved name": [
     group(`LocalServer: { ${SCRIPT} }`),
-    "8:7: groups.g.resources.LocalServer: the name LocalServer is reserved for the server itself as a recovery " +
-    "target; choose another name",
+    "8:7: groups.g.resources.LocalServer: the name LocalServer is reserved, because it is a keyword in a " +
+    "monitor's `recovery.target` setting; choose another name",
   ],
   "no type": [
     group("a: { start: [a] }"),

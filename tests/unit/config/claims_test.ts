@@ -268,7 +268,7 @@ Deno.test("claims: a drop-in that claims what nobody can compare is refused with
     [`[{ what: "disk", options: [], within: "server" }]`, /`claims\[0\]\.options` is \[\]/],
     [
       `[{ what: "disk", options: ["disk"] }]`,
-      /`claims\[0\]\.within` is missing: it must be "cluster" \(the item is unique in the cluster\) or "server"/,
+      /`claims\[0\]\.within` is missing: it must be "cluster" \(the value must be unique in the cluster\) or "server"/,
     ],
     [`[{ options: ["disk"], within: "server" }]`, /`claims\[0\]\.what` is missing/],
   ];

@@ -19,7 +19,7 @@ Deno.test("failure summary: a checked service restarts, fails over and pauses", 
     crash: "a restart; if that fails, failover within 8 s of the crash (14 s if the service hangs)",
     powerLoss: "failover after 10 s",
     networkOutage:
-      "runs for 6.1 s without quorum, then is paused for up to 60 s; a standby with quorum takes over after 10 s",
+      "the group runs for 6.1 s without quorum, then is paused for up to 60 s; a standby with quorum takes over after 10 s",
   });
 });
 

@@ -35,7 +35,7 @@ Deno.test("filesystem: the time to deactivate must leave some for ending those w
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
     assert.match(
       problem ?? "",
-      /data1\.patience: this option adds up to .* s to the time needed to stop the resource, and the other steps take 5 s\. The total must be less than the deactivation timeout of/,
+      /data1\.patience: stopping the resource could time out\. This option lets Baton wait for .* s, and Baton needs another 5 s to finish stopping the resource\. The total must be less than `deactivation\.timeout` \(/,
     );
     assert.deepEqual(others, []);
   }

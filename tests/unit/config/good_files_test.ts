@@ -383,24 +383,25 @@ Deno.test("config: every derived time is printed with its formula", async () => 
     "emergencyStop action (shutdown)",
     "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 (margin for clock " +
     "drift) = 9.99 s <= detection 10 s",
-    "lease renewal: the active server renews its 5 s lease within 4.05 s, even if 2 heartbeats are lost (1 s " +
-    "until the next heartbeat + 1 s until its acknowledgment + 2 s for the lost heartbeats + round trip 50 " +
-    "ms)",
+    "lease renewal: the active server's lease (permission to run a group) lasts 5 s. Renewing it takes at " +
+    "most 4.05 s, even if 2 heartbeats are lost (1 s until the next heartbeat + 1 s until the other servers " +
+    "reply with their own next heartbeat + 2 s for the lost heartbeats + round trip 50 ms)",
     'tie-breaker "nat" (a ping, TCP or HTTP check): a result takes at most 3 s (check interval 1 s + timeout ' +
     "1 s + heartbeat interval 1 s). That is fast enough: an active server that relies on this check for " +
     "quorum needs a result every 5 s",
     "stop time: a server has 3.97 s to stop its groups after its lease expires. The agent tries first, for up " +
     "to 2.9 s. If a resource is still running after that, Baton shuts down the machine (`emergencyStop: " +
-    "shutdown`), and allows 993 ms for that",
+    "shutdown`), and allows 993 ms for that. The times of these steps are rounded down",
     "stop steps: in an emergency stop, the agent has 372 ms to remove IP addresses, 1.7 s to run stop " +
     "commands, 297 ms to kill processes, and 446 ms to retry the stop commands",
-    "stop commands after a loss of quorum: server1 may have to run 1 stop command for 1 group. That takes 50 ms on " +
-    "a busy machine (50 ms each). The stop time (timing.stop) leaves 1.7 s for them, enough for 34 commands",
-    "group g: the group tolerates 1.9 s without quorum. In a longer outage, its lease (permission to run) can " +
-    "expire. The active server then has 3.97 s to stop the group. Counted from that server's last " +
-    "acknowledged heartbeat, the lease expires after 5 s, and a standby may take over after 10 s. To allow " +
-    "more time for a graceful stop, set the group's `stopTime`. Setting `stopTime` also lengthens the lease. " +
-    "The group then tolerates 6.1 s without quorum instead of 1.9 s",
+    "stop commands after a loss of quorum: server1 may have to stop its resources with 1 stop command for 1 " +
+    "group. Launching the commands takes about 50 ms on a busy machine (50 ms each). `timing.stop` leaves 1.7" +
+    " s for them, which is enough to launch 34 commands",
+    "group g: the group tolerates 1.9 s without quorum: its 5 s lease (permission to run), minus the time " +
+    "needed to renew it. A longer outage can lead to these steps, timed from the last renewal. (1) At 5 s, " +
+    "the lease expires, and the active server gets 3.97 s to stop the group. (2) At 10 s, a standby may take " +
+    "over. To allow more time for a graceful stop, set the group's `stopTime`. That setting also raises the " +
+    "tolerated time without quorum from 1.9 s to 6.1 s",
     "group g: if the agent on the active server dies, a standby takes over only after 10 s. This cluster does not " +
     "meet all three conditions for a faster takeover: (1) at least three servers, or a witness (a vote stored in " +
     "S3, DynamoDB or etcd); (2) no tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence " +

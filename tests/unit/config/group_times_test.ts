@@ -34,7 +34,7 @@ Deno.test("group times: check prints them, and refuses a wait that no voter woul
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
   assert.match(
     lines,
-    /group g: the group tolerates 6\.1 s without quorum\. .* its lease .* can expire\. .* gracefully, including 20 s for the stop commands\. .* last acknowledged heartbeat, the lease expires after 8\.29 s, .* take over after 30\.03 s/,
+    /group g: the group tolerates 6\.1 s without quorum: its 8\.29 s lease .* timed from the last renewal\. \(1\) At 8\.29 s, the lease expires, .* gracefully, including 20 s for the stop commands\. \(2\) At 30\.03 s, a standby may take over/,
   );
   assert.match(lines, /if the active server fails: detection 31 s/);
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);

@@ -21,9 +21,9 @@ Deno.test("check counts what one server may have to stop against the stop time, 
   );
   assert.ok(
     describeTiming(crowded).includes(
-      "stop commands after a loss of quorum: server1 may have to run 20 stop commands for 20 groups. That takes " +
-        "1 s on a busy machine (50 ms each). The stop time (timing.stop) leaves 642 ms for them, enough for 12 " +
-        "commands",
+      "stop commands after a loss of quorum: server1 may have to stop its resources with 20 stop commands for " +
+        "20 groups. Launching the commands takes about 1 s on a busy machine (50 ms each). `timing.stop` leaves " +
+        "642 ms for them, which is enough to launch 12 commands",
     ),
   );
   // What is asked for is enough.

@@ -30,8 +30,9 @@ Deno.test("watchdog: left out there is none; otherwise it is required and has th
 Deno.test("watchdog: check prints the sum that makes it sound", async () => {
   const lines = describeTiming(await read(file("{ timeout: 4s }")));
   assert.deepEqual(lines.filter((line) => line.startsWith("watchdog")), [
-    "watchdog /dev/watchdog: (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) * 1.001 / 0.999 " +
-    "(margin for clock drift) = 9.52 s <= detection 10 s; keepalive every 500 ms",
+    "watchdog /dev/watchdog: resets a hung server within 9.52 s. That is in time, because a standby waits 10 " +
+    "s before taking over. The reset time is (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) *" +
+    " 1.001 / 0.999 (margin for clock drift)",
   ]);
 });
 
@@ -40,9 +41,9 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 5s }",
       "standard",
-      /watchdog\.timeout: the watchdog would reset the machine too late: after up to 10\.522 s \(.*\), while a standby may take over after 10 s; use a timeout of 2 s to 4 s/,
+      /watchdog\.timeout: the watchdog would reset the machine too late\. A standby may take over after 10 s, but the reset can take 10\.522 s \(.*\)\. To fix this, use a timeout of 2 s to 4 s/,
     ],
-    ["{ timeout: 4s }", "fast", /the watchdog would reset the machine too late.*; use a timeout of 1 s/],
+    ["{ timeout: 4s }", "fast", /the watchdog would reset the machine too late.*\. To fix this, use a timeout of 1 s/],
     [
       "{ timeout: 1s }",
       "standard",
@@ -51,7 +52,7 @@ Deno.test("watchdog: what can't be sound is refused with the numbers", async () 
     [
       "{ timeout: 1s }",
       "{ detection: 1500ms }",
-      /no watchdog timeout in whole seconds fits these times: raise the detection time/,
+      /raise `timing\.detection` or lower `timing\.lease`\. Changing only the watchdog timeout is not enough/,
     ],
     [
       "{ timeout: 2500ms }",

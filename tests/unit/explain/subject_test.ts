@@ -127,7 +127,9 @@ Deno.test("a group is explained by its resources, its servers and what an operat
   const since = `On server1, the group has been online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
   assert.ok(why[0]!.startsWith(since), why[0]);
   assert.ok(
-    why.includes("server1: online-failure; failed to start it and waits 9 s; 1 recorded error"),
+    why.includes(
+      "server1: online-failure; failed to start it and waits 9 s; 1 uncleared failure of this group on record",
+    ),
     why.join("\n"),
   );
   assert.ok(todo.some((step) => step.startsWith("bring back server2 (unreachable for 12 s)")), todo.join("\n"));

@@ -28,14 +28,16 @@ Deno.test("where nothing is wrong there is nothing to say", () => {
 Deno.test("a single server is told of a second one", () => {
   const spec = specOf("two");
   const one = { ...withGroup(spec, { servers: ["server1"] }), servers: ["server1"] };
-  assert.deepEqual(adviceOn(whatIf(one, [CRASH])), { servers: ["with a second server and a witness"] });
+  assert.deepEqual(adviceOn(whatIf(one, [CRASH])), {
+    servers: ["with a second server and a witness (a vote stored in S3, DynamoDB or etcd)"],
+  });
 });
 
 Deno.test("two servers without a further vote are told of one", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
     quorum: [
       "with a witness (a vote stored in S3, DynamoDB or etcd)",
-      "with a tie-breaker (a ping, TCP or HTTP check, which both sides of a partition might pass)",
+      "with a tie-breaker (a ping, TCP or HTTP check; unlike a witness, it can allow split brain)",
       "with a third server",
       "with fencing, which lets a server take over after it has powered off the other",
     ],
@@ -81,7 +83,7 @@ Deno.test("a machine that stood still: a fence, or a timing that covers it", () 
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
   assert.deepEqual(fence, [
     "with fencing and `fence.wait: always`",
-    "with `timing: { detection: 90s }`, which tolerates a stall of 9 s",
+    "with `timing: { detection: 90s }`, which delays takeover enough for this stall of 9 s",
   ]);
   const suspended = adviceOn(whatIf(specOf("three"), [{ ...still, kind: "suspend" } as Fault]));
   assert.deepEqual(
@@ -125,7 +127,9 @@ Deno.test("who may carry it: servers of the group, exclusions, healthy", () => {
     servers: index === 0 ? ["server1", "server2"] : ["server2", "server1"],
   }));
   const excluded = whatIf({ ...specOf("three"), groups, exclusions: [rule] }, [CRASH]);
-  assert.deepEqual(adviceOn(excluded)["exclusions.apart.kind"], ["with `kind: normal`"]);
+  assert.deepEqual(adviceOn(excluded)["exclusions.apart.kind"], [
+    "with `kind: normal`, which lets the groups share a server as a last resort",
+  ]);
 });
 
 const MONITOR: MonitorSpec = {

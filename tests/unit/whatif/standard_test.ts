@@ -20,8 +20,8 @@ Deno.test("every server, every link, every zone, the further vote alone and with
     "link server1 - server2 is cut",
     "zone a loses power",
     "zone b loses power",
-    "no server can reach the external quorum vote",
-    "no server can reach the external quorum vote, link server1 - server2 is cut",
+    "no server can reach the external service used for quorum",
+    "no server can reach the external service used for quorum, link server1 - server2 is cut",
     "the agent on server1 hangs for 6 s",
     "server1 stalls for 6 s",
   ]);
