@@ -136,26 +136,26 @@ Deno.test("what is full, taken, held by others, attached to nothing or not possi
     return fault.remedy;
   };
   assert.match(said("RouteLimitExceeded"), /remove unused routes .* higher quota of routes per route table/);
-  assert.match(said("AddressLimitExceeded"), /Service Quotas, AddressLimitExceeded/);
+  assert.match(said("AddressLimitExceeded"), /\(error AddressLimitExceeded\).*Service Quotas/);
   assert.match(said("InsufficientFreeAddressesInSubnet"), /larger subnet/);
   assert.match(said("PrivateIpAddressLimitExceeded"), /instance type that supports more/);
   assert.match(said("Gateway.NotAttached"), /attach an internet gateway/);
   assert.match(said("Resource.AlreadyAssociated"), /has another Elastic IP.*privateIp/);
   assert.match(
     said("InvalidIPAddress.InUse"),
-    /a resource in this request \(eipalloc-1 with eni-1\) is already in use: find out where and release it there/,
+    /check the AWS resources named here \(eipalloc-1 with eni-1\)\. Release the one that is already in use/,
   );
   assert.match(said("UnsupportedOperation"), /does not support AssociateAddress/);
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
   const words = "You do not have permission to access the specified resource.";
   assert.match(
     said("AuthFailure", words),
-    /a resource in this request \(eipalloc-1 .*\) has another owner.*NAT gateway/,
+    /check who owns each AWS resource named here \(eipalloc-1 .*\)\. One belongs to another account.*NAT gateway/,
   );
   assert.doesNotMatch(said("AuthFailure", words), /credentials/);
   assert.match(
     said("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
-    /a resource in this request .* has another owner.*load balancer/,
+    /check who owns each AWS resource named here .* One belongs to another account.*load balancer/,
   );
 });
 

@@ -205,11 +205,11 @@ Deno.test("a step whose script outlasts the error, the target or the server is n
   const cases: [(at: ReturnType<typeof bench>) => void, RegExp][] = [
     [
       ({ judge }) => judge("normal"),
-      /Skipped the reactivation that monitor tcpw1 triggered: the monitor is normal again/,
+      /Monitor "tcpw1" is normal again, so Baton skipped the recovery step that was due \(reactivation\)/,
     ],
     [
       ({ state }) => state.active = false,
-      /Skipped the reactivation that monitor tcpw1 triggered: the group or resource to recover is no longer active on this server/,
+      /Skipped a recovery step \(reactivation\) for monitor "tcpw1": the group or resource to recover is no longer active on this server/,
     ],
     [({ state }) => state.moving = true, /is no longer active on this server/],
     [({ state }) => state.leaving = true, /the script before the reactivation succeeded/],

@@ -28,7 +28,7 @@ Deno.test("the next one carries when the first is gone, and the reason says why"
 Deno.test("a server with fewer recorded errors comes before the order (the guide's stable server)", () => {
   const { server, why } = place([candidate("server1", { errors: 1 }), candidate("server2")]);
   assert.equal(server, "server2");
-  assert.match(clause(why), /server1 has 1 recorded error$/);
+  assert.match(clause(why), /server1 has 1 uncleared failure of this group on record$/);
 });
 
 Deno.test("with equal errors the order decides", () => {

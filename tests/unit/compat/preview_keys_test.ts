@@ -29,6 +29,6 @@ Deno.test("preview: a status that other machines can reach is accepted, with a w
   assert.deepEqual(status, { host: "0.0.0.0", port: 7711 });
   assert.match(
     warnings.join("\n"),
-    /^status: other machines can read the status at 0.0.0.0:7711 .*but can't change anything/,
+    /^status: other machines can read the cluster's state at 0.0.0.0:7711 .*but can't change anything/,
   );
 });

@@ -34,7 +34,7 @@ Deno.test("story: a pause that ends with a kill counts from the pause", () => {
   assert.equal(story.resumed, undefined);
   assert.match(
     phases,
-    /Baton is killing the processes of db instead of keeping them paused after the loss of quorum.*maxPause[^]*started app1/,
+    /Baton is killing the processes of db, which it had suspended when quorum was lost.*maxPause[^]*started app1/,
   );
 });
 

@@ -198,7 +198,7 @@ Deno.test("story: a machine that lost its power ended before its next heartbeat;
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
   assert.match(
     title(away),
-    /^between \d\.\d\d s and \d\.\d\d s\. The outage was shorter if server1 kept serving clients while cut off from the cluster$/,
+    /^between \d\.\d\d s and \d\.\d\d s\. This estimate assumes that server1 stopped serving clients when it became unreachable\. The real outage may have been shorter$/,
   );
 
   cluster.play("start server1", "run 20s");
@@ -238,7 +238,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   assert.equal(known.began!.how, "silent");
   assert.match(
     storyTitle(known),
-    /The outage lasted between 2\.\d\d s and 3\.\d\d s\. The outage was shorter if server1 kept serving clients while cut off from the cluster\.$/,
+    /The outage lasted between 2\.\d\d s and 3\.\d\d s\. This estimate assumes that server1 stopped serving clients when it became unreachable\. The real outage may have been shorter\.$/,
   );
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
@@ -253,7 +253,7 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
   // Nobody knows whether clients could reach it meanwhile. Both figures are told.
   assert.match(
     storyTitle(whole),
-    /without it for 2\.0\d s\. However, server1 lost contact with the cluster before the group went down\. If clients also lost access to server1 then, the outage lasted up to 3\.\d\d s\.$/,
+    /without it for 2\.0\d s\. However, server1 lost contact with the cluster before the group went down\. Clients may have lost access at that earlier time, so the real outage may have lasted up to 3\.\d\d s\.$/,
   );
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });

@@ -33,7 +33,7 @@ Deno.test("preflight of a service: the units through which a boot starts it are 
   const os = { selfStarts: () => Promise.resolve({ atBoot: true, by: ["db.socket"] }) };
   assert.match(
     await said("disabled", os),
-    /^warning 50 .*at boot \(through db.socket\).*systemctl disable db.socket \(/,
+    /^warning 50 .*at boot \(through db.socket\).*only Baton should start .*, run: systemctl disable db.socket$/,
   );
 });
 
@@ -51,7 +51,10 @@ Deno.test("preflight of a service: dependents on Windows that start it, or that 
     dependentServices: () => Promise.resolve(["Agent", "Reports"]),
   };
   const [boot, failure, left] = (await said("", os, [{ type: "service", options: { service: "agent" } }])).split("\n");
-  assert.match(boot!, /^warning 50 .*through Agent.*; sc.exe config Agent start= demand \(/);
+  assert.match(
+    boot!,
+    /^warning 50 .*through Agent.*; only Baton should start .*, run: sc.exe config Agent start= demand$/,
+  );
   assert.match(failure!, /after a failure/);
   assert.match(
     left!,

@@ -126,7 +126,7 @@ Deno.test("preflight of a witness finds a store that ignores conditions, when so
   const { plugin, writes } = store(true);
   const [found] = await witnessPreflight(plugin, context(true));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 49, "votes"]);
-  assert.match(found!.message, /both sides of a network partition/);
+  assert.match(found!.message, /In a network partition, both sides could obtain this vote/);
   const before = writes();
   const [quick] = await witnessPreflight(plugin, context(false));
   assert.equal(quick?.status, "ok");

@@ -36,10 +36,14 @@ const CASES: Record<ProblemKind, Case> = {
       group(seen).blocked = { server: "server1", settled: true };
     },
   ],
-  "agent-restarting": ["warning", /the agent of server1 restarts[^]*fails over in 12/, (seen) => {
-    group(seen).restarting = { server: "server1", leftMs: 12_000 };
-  }],
-  "no-majority": ["critical", /server1 can reach 1 of 3 votes, and needs 2 for quorum/, (seen) => {
+  "agent-restarting": [
+    "warning",
+    /the agent of server1 restarts[^]*will fail over\. The failover is due 12/,
+    (seen) => {
+      group(seen).restarting = { server: "server1", leftMs: 12_000 };
+    },
+  ],
+  "no-majority": ["critical", /server1 has 1 of the 2 votes required for quorum \(3 votes in total\)/, (seen) => {
     seen.view = viewAfter(...TWO, "tie-breaker server1 off", "cut server1 server2", "run 5s");
   }],
   "state-folder": ["critical", /server1 can't use its state directory.*no space/s, (seen) => {
@@ -55,10 +59,14 @@ const CASES: Record<ProblemKind, Case> = {
     const is = { kind: "address", name: "10.1.0.20" } as const;
     seen.troubles = [{ server: "server1", kind: "not-listening", group: "failover1", name: "tcp1", is, port: 5432 }];
   }],
-  "resource-stray": ["critical", /the resource "app1" is running on server2.*systemctl disable --now db/s, (seen) => {
-    const is = { kind: "unit", name: "db" } as const;
-    seen.troubles = [{ server: "server2", kind: "stray", group: "failover1", name: "app1", is }];
-  }],
+  "resource-stray": [
+    "critical",
+    /the resource "app1" of failover1 is running on server2.*systemctl disable --now db/s,
+    (seen) => {
+      const is = { kind: "unit", name: "db" } as const;
+      seen.troubles = [{ server: "server2", kind: "stray", group: "failover1", name: "app1", is }];
+    },
+  ],
   "no-reserve": [
     "warning",
     /If server1 fails, no other server can take over failover1\. server2 has no route/,
@@ -219,9 +227,13 @@ const CASES: Record<ProblemKind, Case> = {
   "versions-differ": ["notice", /server2 runs Baton 2, and server1 runs 1/, (seen) => {
     seen.preflight.peers["server2"]!.version = "2";
   }],
-  "version-can-rise": ["notice", /cluster version is 1, but all servers support version 2/, (seen) => {
-    seen.view.version = { uses: 1, couldUse: 2 };
-  }],
+  "version-can-rise": [
+    "notice",
+    /cluster version \(the protocol between servers\) is 1, but all servers support version 2/,
+    (seen) => {
+      seen.view.version = { uses: 1, couldUse: 2 };
+    },
+  ],
   "server-too-old": ["warning", /server2 supports only cluster version 1, but the cluster uses 2/, (seen) => {
     seen.view.servers[1]!.speaks = 1;
   }],
@@ -233,7 +245,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*Resources were removed from old in cluster\.yaml, and resources were added to other groups\. To make sure that no resource runs twice, those groups can't start until Baton has confirmed that old has stopped/,
+    /old may still be running[^]*A change to cluster\.yaml may have moved resources from the group old to other groups\. A moved resource must not run twice, so the groups that gained resources can't start until Baton has confirmed that old has stopped/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },

@@ -38,7 +38,7 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
   ],
   [
     { kind: "fence-ready", fence: "aws", peer: "server2", found: { message: "it may stop i-1" } },
-    "The fence aws is able to power off server2: it may stop i-1.",
+    'The fence "aws" passed its readiness check for powering off server2: it may stop i-1.',
   ],
   [
     {
@@ -48,7 +48,7 @@ const SENTENCES: readonly (readonly [happening: Happening, sentence: string])[] 
       status: "error",
       found: { code: 5, message: "not allowed" },
     },
-    "The fence aws can't power off server2. (5 : not allowed)",
+    `The fence "aws" can't power off server2. (5 : not allowed)`,
   ],
   [
     { kind: "tie-breaker-lost", name: "nat", failure: { message: "is silent" } },

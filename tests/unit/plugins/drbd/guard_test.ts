@@ -30,7 +30,11 @@ Deno.test("guard: a used copy of either format is kept, without any mark, unless
   for (const version of [8, 9]) {
     const server = stopped({ superblock: superblock(version, USED) });
     await refuses(server, {}, new RegExp(`already contains a mirror replica, in the format of DRBD ${version}`));
-    await refuses(server, { overwrite: true }, /the other server's replica is not confirmed to be current/);
+    await refuses(
+      server,
+      { overwrite: true },
+      /may hold the only copy of the latest writes, because Baton could not confirm that the remote server has them/,
+    );
     await refuses(server, { otherHasAll: known }, /already contains a mirror replica/);
     await refuses(server, { keepData: true, overwrite: true, otherHasAll: known }, /already contains a mirror replica/);
     assert.match(

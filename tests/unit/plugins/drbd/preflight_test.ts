@@ -76,7 +76,10 @@ Deno.test("drbd: everything that a server lacks is named", async () => {
     await find("linux"),
     /^.*program fuser.*\n.*vdc.*\n.*directory \/srv does not exist\nthe mirror's option `interconnect` is 2, .*, but server1 .*\nthe mirror's .*, but server2 .*$/,
   );
-  assert.match(await find("windows"), /^WinDRBD is not installed on this server\nthe mirror's .*, but server1 /);
+  assert.match(
+    await find("windows"),
+    /^the mirror "md" needs WinDRBD, which is not installed on this server\nthe mirror's .*, but server1 /,
+  );
 });
 
 Deno.test("drbd: a name that EC2 may change, and SELinux, are warned of", async () => {

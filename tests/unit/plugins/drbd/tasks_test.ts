@@ -42,7 +42,10 @@ Deno.test("drbd: recover lets the copies meet anew after a verification, if one 
   server.becomes({ differingKiB: 8 });
   server.does["drbdadm disconnect md"] = () => server.becomes({ connection: "StandAlone" });
   server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
-  await assert.rejects(MIRROR_TASKS.recover.run(server.context()), /neither server is using the mirror/);
+  await assert.rejects(
+    MIRROR_TASKS.recover.run(server.context()),
+    /The repair copies data from the active server, but neither server is active/,
+  );
   assert.deepEqual(server.did, []);
   server.becomes({ peerRole: "Primary" });
   await MIRROR_TASKS.recover.run(server.context());
