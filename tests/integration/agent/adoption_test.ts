@@ -52,7 +52,11 @@ Deno.test("adoption: a resource is missing when several looks in a row say so", 
 });
 
 Deno.test("adoption: once the group is thawed, a resource that nobody can see counts as missing after some looks", async () => {
-  const failure = { code: 6, message: `Baton can't check the resource "vip1", so it counts as down. Cause: no answer` };
+  const failure = {
+    code: 6,
+    message: `The resource "vip1" may still be running, but Baton can't verify that and assumes ` +
+      "that the resource has stopped. Cause: no answer",
+  };
   assert.deepEqual(await inspectedUntil(2, [silent]), { failure, looks: 10, told: ["vip1"] });
   assert.deepEqual(await inspectedUntil(12, [silent]), { failure, looks: 12, told: ["vip1"] });
 });

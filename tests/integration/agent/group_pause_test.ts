@@ -77,7 +77,7 @@ Deno.test("pause: nothing is thawed without a lease", () =>
     world.leaseMs = 0;
     await order(RESUME);
     assert.deepEqual([answers, state()], [[
-      "resumed: server1's permission to run the group expired again before the group could resume",
+      "resumed: server1 regained quorum only briefly, and lost it before the group could resume",
     ], ["paused", 0]]);
   }));
 
@@ -88,7 +88,7 @@ Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing re
     await order(RESUME);
     assert.match(
       answers.join(),
-      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: it was too late, because an emergency stop can't be undone once it has begun$/,
+      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: Baton had already begun to kill the group's processes$/,
     );
     assert.deepEqual(state(), ["stopped", 0]);
   }));

@@ -294,7 +294,7 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
       [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(the hypervisor UUID differs\)/],
       [{ installation: "m2" }, /on another machine \(the machine-id differs\)/],
       [{ ...old, volumes: ["v3"] }, /on a different volume \(the serial number differs\)/],
-      [{}, /may have been written on another machine/],
+      [{}, /could be an old copy from an image or snapshot\. Baton can't rule that out/],
     ];
     for (const [facts, why] of others) {
       const { state, remembers, complaints } = await recallOn(facts);

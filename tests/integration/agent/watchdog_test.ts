@@ -198,7 +198,7 @@ Deno.test("watchdog: a timeout that could not be set is judged as it is", () =>
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
     await assert.rejects(
       new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare(),
-      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. .*wdctl -s.*\. With the device's current timeout, the watchdog would reset the machine too late: after up to [\d.]+ s \(lease 5 s \+ watchdog timeout 60 s /,
+      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. As a result, the watchdog would reset the machine too late\. A standby may take over after [\d.]+ s, but the reset can take [\d.]+ s \(lease 5 s \+ watchdog timeout 60 s .*\. .*wdctl -s/,
     );
     assert.equal(told[0]!.kind, "watchdog-not-set");
     assert.match(JSON.stringify(told[0]), /no ioctl/);

@@ -38,7 +38,7 @@ Deno.test("two applies on one server: the second says for whom the first is", ()
     const first = server1!.coordinator.apply(request(2, "alice"), AbortSignal.timeout(20_000));
     await assert.rejects(
       server1!.coordinator.apply(request(3, "bob"), AbortSignal.timeout(20_000)),
-      /this server is already applying a configuration at the request of alice; wait until that has finished/,
+      /the agent is already applying a configuration at the request of alice; wait until that has finished/,
     );
     assert.equal((await first).generation, 1);
   }, 20));
