@@ -46,8 +46,8 @@ export function describeStopLoad(config: ClusterConfig): string[] {
   return [
     `stop commands after a loss of quorum: ${load.server} may have to stop its resources with ` +
     `${said(load)}. Launching the commands takes about ${duration(load.commands * STOP_COMMAND_MS)} on a busy ` +
-    `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` allows ${noMore(haveMs)}, which is enough to ` +
-    `launch ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
+    `machine (${duration(STOP_COMMAND_MS)} each). \`timing.stop\` leaves ${noMore(haveMs)} for them, which is ` +
+    `enough to launch ${Math.floor(haveMs / STOP_COMMAND_MS)} commands`,
   ];
 }
 
@@ -67,7 +67,7 @@ export function stopLoadWarnings(config: ClusterConfig): string[] {
     `${said(load)} within ${noMore(haveMs)} after its lease (permission to run) expires. That leaves ` +
     `${noMore(haveMs / load.commands)} per command, but a busy machine needs about ${duration(STOP_COMMAND_MS)}. ` +
     `If the groups stop too late, Baton takes the \`emergencyStop\` action (${config.emergencyStop}). ` +
-    `To fix this, ${remedy}`,
+    `The server that takes over would have just as many groups to stop. To fix this, ${remedy}`,
   ];
 }
 

@@ -100,7 +100,7 @@ export function readTiming(at: Cursor | undefined, context: FileContext): Timing
     return word === undefined ? standard : TIMING_PRESETS[word];
   }
   if (at.form !== "map") {
-    wrongForm(at, "fast, standard, relaxed, or times such as { detection: 8s }", context);
+    wrongForm(at, "a preset (fast, standard or relaxed), or a map such as { detection: 8s }", context);
     return standard;
   }
   const { values, written } = readSection(at, SECTION, context);

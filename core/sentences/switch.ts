@@ -26,10 +26,9 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     "heartbeat timeout, because Baton can't verify that all of the group's processes have exited. " +
     `Cause: ${blindnessClause(resource, blindness)}.`,
   "lease-shortened": ({ group, resource, blindness }) =>
-    `Baton will now stop the group ${group} sooner after losing contact with the other servers. Baton can't kill ` +
-    "this group instantly, and needs the extra time to finish before a standby takes over. " +
-    `Cause: ${blindnessClause(resource, blindness)}. To ride out longer network outages, set \`stopTime\` on the ` +
-    "group. That setting provides the extra time by making the standby wait longer instead.",
+    `Baton can't kill the group ${group} instantly. Cause: ${blindnessClause(resource, blindness)}. ` +
+    "A slow stop must begin early to finish before a standby takes over, so the group now survives only short " +
+    "network outages. To survive longer ones, set `stopTime` on the group, which delays the takeover.",
   "members-awaited": ({ resource, processes }) =>
     `The stop of ${resource} has finished, and Baton is waiting for its processes to exit: ${processes}. ` +
     "If they are meant to keep running, set `leftovers: keep` on the resource.",

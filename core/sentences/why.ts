@@ -248,7 +248,7 @@ const CLAUSES: Wording<Whys> = {
   "witness-empty": ({ group, unseen, differs }) =>
     `${WITNESS} does not count yet, because that storage has no record of this group. ` +
     (differs
-      ? `The configuration on ${list(unseen)} does not contain ${group} yet. Baton creates the record when it does`
+      ? `Baton creates the record once the configuration on ${list(unseen)} also contains ${group}`
       : `Baton creates the record only after contacting ${list(unseen)}, ` +
         "to make sure that the group is not running there"),
   "witness-forgot": ({ group, agoMs }) =>

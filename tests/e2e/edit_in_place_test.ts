@@ -124,7 +124,7 @@ story(
     await site.all(
       "it says why",
       ({ view }) =>
-        /The configuration on \S+ does not contain shop yet\. Baton creates the record when it does/.test(
+        /Baton creates the record once the configuration on \S+ also contains shop/.test(
           view.groups[0].waiting?.text,
         ),
       [standby],

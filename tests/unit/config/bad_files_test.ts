@@ -151,7 +151,7 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
   ],
   "timing as a list": [
     yaml({ top: "timing: [8s]" }),
-    "2:9: timing: is a list; it must be fast, standard, relaxed, or times such as { detection: 8s }",
+    "2:9: timing: is a list; it must be a preset (fast, standard or relaxed), or a map such as { detection: 8s }",
   ],
   "timing out of range": [
     yaml({ top: "timing: { detection: 0.4s }" }),
