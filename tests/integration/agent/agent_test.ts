@@ -272,7 +272,7 @@ Deno.test("a final action that ends the agent has an exit status of its own, wit
     agent.request({ op: "stop", group: "failover1", by: "test" });
     const left = await agent.ended;
     assert.deepEqual([left.status, left.left], [3, true]);
-    assert.match(left.reason, /the resource app failed to stop/);
+    assert.match(left.reason, /the resource "app" failed to stop/);
     assert.equal(os.armed, 1);
     assert.deepEqual(os.powered, []);
   }));

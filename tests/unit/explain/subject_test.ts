@@ -128,7 +128,7 @@ Deno.test("a group is explained by its resources, its servers and what an operat
   assert.ok(why[0]!.startsWith(since), why[0]);
   assert.ok(
     why.includes(
-      "server1: online-failure; failed to start it and waits 9 s; 1 uncleared failure of this group on record",
+      "server1: online-failure; failed to start it and waits 9 s; 1 recorded error",
     ),
     why.join("\n"),
   );
