@@ -13,7 +13,7 @@ import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import { type Ask, type Handler, handler, type Question } from "./channel/question.ts";
+import { type AnyQuestion, type Ask, type Handler, handler } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
 import type { Readiness } from "./readiness/readiness.ts";
 import { clockMs, name, reasonSchema, words } from "./schemas.ts";
@@ -59,31 +59,28 @@ const asked = z.discriminatedUnion(
 ) as z.ZodMiniType<PassedRequest>;
 
 /** "An operator asks this of you." */
-export const operateQuestion: Question<PassedRequest, Why | null> = {
+export const operateQuestion = {
   name: "operate",
   asked,
   answered: z.nullable(reasonSchema<Why>()),
-};
+} satisfies AnyQuestion;
 
 /** "How long did the latest start and stop of this group take on you?" */
-const tookQuestion: Question<{ group: string }, Took> = {
+const tookQuestion = {
   name: "took",
   asked: z.object({ group: name }),
   answered: z.object({ startMs: z.nullable(clockMs), stopMs: z.nullable(clockMs) }),
-};
+} satisfies AnyQuestion;
 
 /** "Test again: would this group work on you?" */
-const recheckQuestion: Question<{ group: string }, boolean> = {
+const recheckQuestion = {
   name: "recheck",
   asked: z.object({ group: name }),
   answered: z.boolean(),
-};
+} satisfies AnyQuestion;
 
 /** How long the latest start and stop of a group took, in milliseconds; null if there was none. */
-export interface Took {
-  startMs: number | null;
-  stopMs: number | null;
-}
+export type Took = z.output<typeof tookQuestion.answered>;
 
 /** The result that a request would have. */
 export interface Rehearsed {
@@ -236,11 +233,11 @@ export interface AllStatuses {
 }
 
 /** "What do you see?" */
-const statusQuestion: Question<null, Record<string, unknown>> = {
+const statusQuestion = {
   name: "status",
   asked: z.null(),
   answered: z.record(z.string(), z.unknown()),
-};
+} satisfies AnyQuestion;
 
 /** Asks for the status of other servers, and gives them that of this one. */
 export class Statuses {

@@ -14,6 +14,9 @@ export interface Question<Asked, Answered> {
   answered: z.ZodMiniType<Answered>;
 }
 
+/** Declare a question with `satisfies AnyQuestion`, so that its types follow from its schemas. */
+export type AnyQuestion = Question<unknown, unknown>;
+
 /** The answer to a question that only asks for an action. */
 export const done: z.ZodMiniType<null> = z.null();
 

@@ -13,24 +13,24 @@ import { editedText, valuesIn } from "../../config/edited_text.ts";
 import { readConfigText } from "../../config/load.ts";
 import { endpointText } from "../../config/servers.ts";
 import type { Endpoint } from "../../plugin/options.ts";
-import type { Question } from "../../agent/channel/question.ts";
+import type { AnyQuestion } from "../../agent/channel/question.ts";
 import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { ConfigStore } from "./config_store.ts";
 import { type FileVersion, versionSchema } from "./questions.ts";
 
 /** The answer: the file with the new address, or why there is none yet. `waits`: that will pass. */
-export type Admission = { file: FileVersion } | { refused: string; waits: boolean };
+export type Admission = z.output<typeof joinQuestion.answered>;
 
 /** "Give me the place of the server with my name, at these addresses." */
-export const joinQuestion: Question<Endpoint[], Admission> = {
+export const joinQuestion = {
   name: "join",
   asked: z.array(z.object({
     host: z.string().check(z.refine((host) => isIP(host) !== 0)),
     port: z.int().check(z.minimum(1), z.maximum(65_535)),
   })).check(z.minLength(1), z.maxLength(8)),
   answered: z.union([z.object({ file: versionSchema }), z.object({ refused: z.string(), waits: z.boolean() })]),
-};
+} satisfies AnyQuestion;
 
 /** A server that has answered has this time to apply the file; one that has not yet has the shorter one. */
 const ANSWER_MS = { first: 3_000, later: 45_000 };

@@ -5,9 +5,9 @@
  */
 import * as z from "zod/mini";
 import type { FileRefusal } from "../../cluster/reasons/file.ts";
-import { done, type Question } from "../../agent/channel/question.ts";
+import { type AnyQuestion, done } from "../../agent/channel/question.ts";
 import { reasonSchema } from "../../agent/schemas.ts";
-import { type Applied, appliedSchema } from "./config_store.ts";
+import { appliedSchema } from "./config_store.ts";
 import { dropInFilesSchema } from "./drop_in_files.ts";
 
 /** The longest `cluster.yaml`, in characters. */
@@ -27,21 +27,21 @@ export const versionSchema = z.object({
 /**
  * Asks a server to check a file and keep it, and to change nothing yet. The answer says why it refuses, if it does.
  */
-export const prepareFile: Question<FileVersion, { refused: FileRefusal | null }> = {
+export const prepareFile = {
   name: "prepare file",
   asked: versionSchema,
   answered: z.object({ refused: z.nullable(reasonSchema<FileRefusal>()) }),
-};
+} satisfies AnyQuestion;
 
 /** Tells a server that the prepared file counts. */
-export const commitFile: Question<Applied, null> = { name: "commit file", asked: appliedSchema, answered: done };
+export const commitFile = { name: "commit file", asked: appliedSchema, answered: done } satisfies AnyQuestion;
 
 /** Tells a server to forget the file with this digest. */
-export const abortFile: Question<string, null> = {
+export const abortFile = {
   name: "abort file",
   asked: z.string().check(z.maxLength(64)),
   answered: done,
-};
+} satisfies AnyQuestion;
 
 /** Asks a server for the file that it has. */
-export const fetchFile: Question<null, FileVersion> = { name: "fetch file", asked: done, answered: versionSchema };
+export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyQuestion;

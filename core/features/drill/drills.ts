@@ -14,7 +14,7 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import type { PassedRequest } from "../../operations/operation.ts";
 import { type DrillHindrance, type DrillPlan, hindranceText, planDrill } from "./refusals.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { type Ask, Declined, done, type Handler, handler, type Question } from "../../agent/channel/question.ts";
+import { type AnyQuestion, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
 import { clockMs, name, words } from "../../agent/schemas.ts";
 import type { Isolation } from "../../agent/interconnect/isolation.ts";
@@ -44,29 +44,22 @@ export interface DrillBegun {
 }
 
 /** The part of one server in a drill. */
-interface Part {
-  group: string;
-  how: DrillHow;
-  by: string;
-  carrier: string;
-  /** The server that has to do something. The others only write the drill down. */
-  actor: string;
-  isolationMs: number;
-}
+type Part = z.output<typeof drillQuestion.asked>;
 
 /** "A drill begins." */
-const drillQuestion: Question<Part, null> = {
+const drillQuestion = {
   name: "drill",
   asked: z.object({
     group: name,
     how: z.enum(["move", "agent", "isolation", "power"]),
     by: words,
     carrier: name,
+    /** The server that has to do something. The others only record the drill. */
     actor: name,
     isolationMs: clockMs,
   }),
   answered: done,
-};
+} satisfies AnyQuestion;
 
 /**
  * The times that other servers have to write the drill down, and to answer that they do their part. In milliseconds.

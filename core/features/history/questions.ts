@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import { done, type Question } from "../../agent/channel/question.ts";
+import { type AnyQuestion, done } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import type { HistoryQuery } from "./store.ts";
 
@@ -12,12 +12,10 @@ import type { HistoryQuery } from "./store.ts";
 export const MOST_RECORDS = 2_000;
 
 /** A query with the time that the wall clock of the asker shows, because that of the other server may differ. */
-export interface AskedQuery extends HistoryQuery {
-  nowMs: number;
-}
+export type AskedQuery = z.output<typeof historyQuestion.asked>;
 
 /** Asks a server for its own records. The answer is checked record by record (`record_schema.ts`). */
-export const historyQuestion: Question<AskedQuery, unknown[]> = {
+export const historyQuestion = {
   name: "history",
   asked: z.object({
     nowMs: clockMs,
@@ -26,10 +24,10 @@ export const historyQuestion: Question<AskedQuery, unknown[]> = {
     limit: count,
   }),
   answered: z.array(z.unknown()),
-};
+} satisfies AnyQuestion;
 
 /** Asks a server to keep the connection open without an answer, so that the asker notices the end of its agent. */
-export const stayQuestion: Question<null, null> = { name: "stay", asked: z.null(), answered: done };
+export const stayQuestion = { name: "stay", asked: z.null(), answered: done } satisfies AnyQuestion;
 
 /** Returns the query in the time of a wall clock that shows `nowMs`. */
 export function inTimeOf(nowMs: number, { nowMs: askedMs, fromMs, toMs, limit }: AskedQuery): HistoryQuery {

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { Question } from "../../agent/channel/question.ts";
+import type { AnyQuestion } from "../../agent/channel/question.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 import type { Alert } from "./alert.ts";
 
@@ -44,8 +44,8 @@ const askedSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
 export type ReceiverAsked = z.output<typeof askedSchema>;
 
 /** Asks about a receiver. Null: the other server has none with this name. */
-export const receiverQuestion: Question<ReceiverAsked, ReceiverState | null> = {
+export const receiverQuestion = {
   name: "receiver",
   asked: askedSchema,
   answered: z.nullable(stateSchema),
-};
+} satisfies AnyQuestion;

@@ -8,7 +8,7 @@ import * as z from "zod/mini";
 import type { PreflightReport } from "../../agent/reports.ts";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { HeardPath } from "./peers.ts";
-import type { Question } from "../../agent/channel/question.ts";
+import type { AnyQuestion } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 
@@ -70,11 +70,11 @@ export type PreflightAnswer = z.output<typeof answerSchema>;
  * Asks an agent for its latest preflight. With `fresh`, somebody waits for a new one: the other agent begins one, and
  * answers with the latest.
  */
-export const preflightQuestion: Question<{ fresh: boolean }, PreflightAnswer> = {
+export const preflightQuestion = {
   name: "preflight",
   asked: z.object({ fresh: z.boolean() }),
   answered: answerSchema,
-};
+} satisfies AnyQuestion;
 
 /** Returns the answer to a question, with the present wall clock time. */
 export function preflightAnswer(state: PeerState): PreflightAnswer {
