@@ -24,7 +24,7 @@ Deno.test("apply: other intervals of a monitor are taken up at once, in agents t
     assert.match(said, /^~ monitors\.awsazw1\.interval: 2s -> 3s$/m);
     assert.match(
       said,
-      /The agents apply the new configuration immediately, without restarting themselves or any group/,
+      /The agents apply the new configuration immediately, without restarting\s+themselves or any group/,
     );
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
@@ -54,7 +54,7 @@ Deno.test("apply: a new group comes into agents that go on; for another last res
     assert.equal(added.status, 0, added.text);
     assert.match(
       added.text,
-      /The agents apply the new configuration immediately, without restarting themselves or any group/,
+      /The agents apply the new configuration immediately, without restarting\s+themselves or any group/,
     );
     // It ends when the new group is up.
     assert.match(added.text, /^failover2 is online on server\d after [\d.]+ m?s$/m);

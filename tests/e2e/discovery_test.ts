@@ -27,7 +27,7 @@ Deno.test("discovery: each server finds its interface, shows it, and leads the r
       await carriesFirst(one, [two], cluster.observer);
       assert.match(
         (await two.baton("check", "--here", "--server", two.name)).text,
-        new RegExp(`detected ${eniId} in vpc-`),
+        new RegExp(`found: this server has ${eniId} in vpc-`),
       );
       assert.equal((await one.baton("move", "failover1", two.name)).status, 0);
       assert.equal(cluster.target(), two.name);
