@@ -17,6 +17,11 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 /** The longest wait for an outcome. In milliseconds. */
 const PATIENCE_MS = 60_000;
 
+/** The preview blocks while it loads the AWS SDK. If a request times out meanwhile, its runtime may crash. */
+const RUNTIME_CRASH = /Uncaught \(in promise\) TypeError: Failed to fetch: request body stream errored/;
+/** The most attempts for a released executable that crashes in this way. */
+const ATTEMPTS = 4;
+
 export const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
 function withService(example, folder, monitors) {
@@ -93,8 +98,10 @@ class Site {
     const isReady = (_, text) => JSON.parse(text).view?.groups[0].servers.every(({ ready }) => ready);
     for (const machine of this.machines) {
       // No route of the status is in all releases.
-      const sees = async () =>
-        await this.#get(machine, "/api/v1/status", isReady) ?? this.#get(machine, "/status", isReady);
+      const sees = async () => {
+        assert.doesNotMatch(await this.kit.logs(), RUNTIME_CRASH);
+        return await this.#get(machine, "/api/v1/status", isReady) ?? this.#get(machine, "/status", isReady);
+      };
       await until(`${machine.name} sees both servers ready`, sees).catch(async (cause) => {
         throw new Error(`${cause.message}, with ${this.executable ?? "today's code"}\n${await this.kit.logs()}`);
       });
@@ -126,8 +133,18 @@ class Site {
   }
 }
 
-/** Plays a story with the example of `release`. `executable`: undefined for today's code. */
-export async function play({ monitors = "", play }, release, executable) {
+/**
+ * Plays a story with the example of `release`. `executable`: undefined for today's code. A released executable whose
+ * runtime crashed gets another attempt; today's code never does.
+ */
+export async function play(story, release, executable, attempts = executable === undefined ? 1 : ATTEMPTS) {
+  let hasCrashed = false;
+  const played = playOnce(story, release, executable, (logs) => hasCrashed = RUNTIME_CRASH.test(logs));
+  await played.catch(() => {});
+  return hasCrashed && attempts > 1 ? play(story, release, executable, attempts - 1) : played;
+}
+
+async function playOnce({ monitors = "", play }, release, executable, readLogs) {
   const example = await run(["git", "-C", ROOT, "show", `${release.commit}:examples/vip.yaml`]);
   const kit = await Cluster.on(loopback);
   const topology = vipTopology();
@@ -156,6 +173,7 @@ export async function play({ monitors = "", play }, release, executable) {
     await Deno.remove(site.flag("server2", "starts")).catch(() => {});
     outcome = await play(site);
   }, async () => {
+    readLogs(await kit.logs());
     await Promise.all(site.machines.map((machine) => machine.stop()));
     await sandbox.close();
   });
