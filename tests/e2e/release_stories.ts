@@ -60,7 +60,8 @@ export const STORIES = [{
   monitors: `  backup:
     { type: script, command: [sh, -c, exit 2], interval: 1s, timeout: 30s, timing: active,
       recovery: { target: app, reactivations: 0, failovers: 0, finalAction: none } }\n`,
-  worse: ["0.2.0"],
+  // 0.1.0 fails over only in some runs.
+  worse: ["0.1.0", "0.2.0"],
   wanted: { served: "server2", active: [null, 200], starts: [1, 1] },
   async play(site) {
     await site.powerOff("server1");
