@@ -13,6 +13,7 @@ import { readKeys } from "../agent/keys/key.ts";
 import { KeyRing } from "../agent/keys/key_ring.ts";
 import { StatusAges } from "../agent/status_ages.ts";
 import { isLoopback } from "../base/ip_address.ts";
+import { warning } from "../cluster/reasons.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import { withAddressesOf } from "../config/servers.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
@@ -215,6 +216,7 @@ async function runAgent(
   const { status, ages } = endpoint!;
   const unkept = await keepOwnProgram(config.stateDir);
   if (unkept !== undefined) printMessage(`warning: ${unkeptText(unkept)}`);
+  if (await stop.manager?.isUnitUnknown?.()) agent.journal.record([warning({ kind: "own-unit-unknown" })]);
   joined.resolve();
   ages.start();
   agent.onChange = () => ages.changed();

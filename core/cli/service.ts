@@ -8,6 +8,7 @@ import type { ServiceManager } from "../os/service_manager.ts";
 import { UsageError } from "./command.ts";
 import { type Level, loosenOutput } from "./output_queue.ts";
 import { onSignals } from "./signals.ts";
+import { unitOf } from "../os/linux/leave_cgroup.ts";
 import { isRestarting } from "../os/linux/own_restart.ts";
 
 /** Is called for each request to stop, with who asks and the number of requests so far. */
@@ -18,10 +19,12 @@ export function inForeground(stop: Stop): ServiceManager {
   loosenOutput();
   const ignore = onSignals(stop);
   const systemd = joinSystemd();
+  // Systemd sets this variable for every kind of unit.
+  const isUnit = Deno.env.has("INVOCATION_ID");
   return {
     ready: () => systemd?.ready(),
-    // Systemd sets this variable for every kind of unit.
-    isRestarting: Deno.env.has("INVOCATION_ID") ? isRestarting : undefined,
+    isRestarting: isUnit ? isRestarting : undefined,
+    isUnitUnknown: isUnit ? async () => await unitOf() === undefined : undefined,
     async ended(status) {
       ignore();
       await systemd?.ended(status);

@@ -67,6 +67,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "restart-stops": "leaving",
   "restart-expired": "peer-silent",
   "inherited": "started",
+  "own-unit-unknown": "started",
   "data-current": "copies",
   "goes-on-without": "copies",
   "operation": "operator",

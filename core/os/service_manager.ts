@@ -4,6 +4,8 @@ export interface ServiceManager {
   ready(): void;
   /** Resolves with whether the stop that has begun is part of a restart. Absent: it can't tell. Never rejects. */
   isRestarting?: (() => Promise<boolean>) | undefined;
+  /** Resolves with true if the agent can't find the unit in which it runs. Never rejects. */
+  isUnitUnknown?: (() => Promise<boolean>) | undefined;
   /** Reports the exit status, just before the process ends. */
   ended(status: number): Promise<void>;
 }

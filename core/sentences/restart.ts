@@ -25,6 +25,10 @@ export const RESTART_SENTENCES: Wording<RestartHappenings> = {
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,
   "restart-stops": ({ cause }) => `The agent must stop its groups before it restarts: ${OBSTACLES[cause]}.`,
+  "own-unit-unknown": () =>
+    "The agent was started by systemd, but can't find its own service unit in /proc/self/cgroup. A restart of the " +
+    "agent will therefore move its groups, and at a shutdown systemd may stop their services before the agent does. " +
+    "Run the agent as the service that baton install creates.",
   "restart-expired": ({ group, peer }) =>
     `The agent of ${peer} began a planned restart and has not reported back in time, so ${group} may fail over.`,
   "inherited": ({ group }) => `${group} kept running while the agent restarted, and is monitored again.`,

@@ -12,6 +12,8 @@ export interface RestartHappenings {
   /** The group fails over unless the next agent has it within this time. The switch stops it after `switchMs`. */
   "restart-keeps": { group: string; epoch: number; withinMs: number; switchMs: number };
   "restart-stops": { cause: RestartObstacle };
+  /** Systemd runs the agent, but its cgroup names no service. */
+  "own-unit-unknown": unknown;
   /** `switchAgoMs`: about when the switch of `peer` began to stop the group. */
   "restart-expired": { group: string; peer: string; switchAgoMs: number };
   "inherited": { group: string; epoch: number };

@@ -13,6 +13,14 @@ import { dirname, join } from "node:path";
 import { pause } from "../../base/deadline.ts";
 import { exec } from "../exec.ts";
 import { SWITCH_NAME } from "../switch_lines.ts";
+import {
+  cgroupIn,
+  type CgroupMount,
+  cgroupMounts,
+  HIERARCHIES,
+  type Hierarchy,
+  systemdCgroup,
+} from "./process_cgroups.ts";
 
 /** Systemd answers within this, or is not waited for. In milliseconds. */
 const SYSTEMD_MS = 2_000;
@@ -38,11 +46,12 @@ export interface CgroupParts {
 
 /** A cgroup in one of the hierarchies that service managers use. */
 interface Place {
+  hierarchy: Hierarchy;
   /** The mount point of the hierarchy. */
   mount: string;
   /** The cgroup as a path below the mount. */
   path: string;
-  /** The kernel's name of the hierarchy. */
+  /** The cgroup as `/proc/PID/cgroup` names it. */
   name: string;
 }
 
@@ -97,43 +106,40 @@ async function movedSoon(pid: number, proc: string): Promise<boolean> {
 
 /** Returns the systemd service of this process, or undefined when it has none. */
 export async function unitOf(proc = "/proc"): Promise<string | undefined> {
-  const rows = await Deno.readTextFile(join(proc, "self", "cgroup")).catch(() => "");
-  const name = rows.split("\n").map((row) => /^\d+:(?:name=systemd)?:(.*)$/.exec(row)?.[1]).find((path) => path);
-  return name?.split("/").findLast((part) => part.endsWith(".service"));
+  const { rows, mounts } = await ownCgroups(proc);
+  return systemdCgroup(rows, mounts)?.split("/").findLast((part) => part.endsWith(".service"));
+}
+
+async function ownCgroups(proc: string): Promise<{ rows: string; mounts: CgroupMount[] }> {
+  const read = (name: string): Promise<string> => Deno.readTextFile(join(proc, "self", name)).catch(() => "");
+  const [rows, mountinfo] = await Promise.all([read("cgroup"), read("mountinfo")]);
+  return { rows, mounts: cgroupMounts(mountinfo) };
 }
 
 /** Returns the cgroups of this process other than the top of what it can see. */
 async function places(proc: string): Promise<Place[]> {
-  const [rows, mounts] = await Promise.all(
-    ["cgroup", "mountinfo"].map((name) => Deno.readTextFile(join(proc, "self", name)).catch(() => "")),
-  );
-  const found: Place[] = [];
-  for (const row of rows!.split("\n")) {
-    const [, hierarchy, name] = /^\d+:(|name=systemd):(\/.*)$/.exec(row) ?? [];
-    if (hierarchy === undefined || name === undefined) continue;
-    for (const line of mounts!.split("\n")) {
-      // For example: 36 25 0:30 / /sys/fs/cgroup rw,nosuid - cgroup2 cgroup2 rw
-      const [before = "", after = ""] = line.split(" - ");
-      const [, , , root = "", mount = ""] = before.split(" ");
-      const [type, , options = ""] = after.split(" ");
-      const right = hierarchy === "" ? type === "cgroup2" : type === "cgroup" && options.split(",").includes(hierarchy);
-      if (!right || !(root === "/" || name === root || name.startsWith(`${root}/`))) continue;
-      const path = root === "/" ? name : name.slice(root.length);
-      // A container sees only its own top; killing that ends the whole container anyway.
-      if (path !== "" && path !== "/" && !path.startsWith("/..")) found.push({ mount, path, name });
-      break;
-    }
-  }
-  return found;
+  const { rows, mounts } = await ownCgroups(proc);
+  return HIERARCHIES.flatMap((hierarchy) => {
+    const name = cgroupIn(rows, hierarchy);
+    if (name === undefined) return [];
+    const found = mounts.find((one) =>
+      one.hierarchy === hierarchy && (one.root === "/" || isAtOrBelow(name, one.root))
+    );
+    if (found === undefined) return [];
+    const path = found.root === "/" ? name : name.slice(found.root.length);
+    // A container sees only its own top; killing that ends the whole container anyway.
+    return path === "" || path === "/" || path.startsWith("/..") ? [] : [{ hierarchy, mount: found.mount, path, name }];
+  });
 }
 
 /** Returns true when `pid` is in this cgroup, or below it. */
-async function isWithin(proc: string, pid: number, { name }: Place): Promise<boolean> {
-  const rows = await Deno.readTextFile(join(proc, String(pid), "cgroup")).catch(() => "");
-  return rows.split("\n").some((row) => {
-    const path = /^\d+:(?:name=systemd)?:(\/.*)$/.exec(row)?.[1];
-    return path === name || path?.startsWith(`${name}/`);
-  });
+async function isWithin(proc: string, pid: number, { hierarchy, name }: Place): Promise<boolean> {
+  const path = cgroupIn(await Deno.readTextFile(join(proc, String(pid), "cgroup")).catch(() => ""), hierarchy);
+  return path !== undefined && isAtOrBelow(path, name);
+}
+
+function isAtOrBelow(path: string, cgroup: string): boolean {
+  return path === cgroup || path.startsWith(`${cgroup}/`);
 }
 
 /**

@@ -8,6 +8,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import { ignoreGone, processesOf, unlessGone } from "./freezer.ts";
+import { cgroupIn } from "./process_cgroups.ts";
 import { canBar, restartsItself } from "./unit_bar.ts";
 import { CGROUP_MOUNTS, cgroupOf, isDown, type Unit } from "./unit_family.ts";
 
@@ -86,8 +87,7 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
     }
   }
   if (Number(unit.MainPID) > 0 && !pids.includes(Number(unit.MainPID))) {
-    const path = /^0::(.*)$/m.exec(await Deno.readTextFile(`/proc/${unit.MainPID}/cgroup`).catch(ignoreGone) ?? "")
-      ?.[1];
+    const path = cgroupIn(await Deno.readTextFile(`/proc/${unit.MainPID}/cgroup`).catch(ignoreGone) ?? "", "unified");
     // One that has just exited is no longer listed, but still names its cgroup.
     if (path !== undefined && !path.startsWith(cgroupOf(unit)!)) return "has its main process outside its cgroup";
   }

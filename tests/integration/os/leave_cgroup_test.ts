@@ -72,6 +72,13 @@ Deno.test("one that has left is not complained about", () =>
     assert.equal(await leaveCgroup(PID, machine.parts), undefined);
   }));
 
+Deno.test("a cgroup of the same name in a hierarchy that is not mounted does not hide the move", () =>
+  withMachine({}, async (machine) => {
+    const rows = "1:name=systemd:/system.slice/baton.service\n0::/\n";
+    await Deno.writeTextFile(join(machine.parts.proc!, String(PID), "cgroup"), rows);
+    assert.equal(await leaveCgroup(PID, machine.parts), undefined);
+  }));
+
 for (const seen of [true, false]) {
   Deno.test(`one that has ended, ${seen ? "and" : "but"} its parent has ${seen ? "" : "not "}seen that, is not complained about`, () =>
     withMachine({}, async (machine) => {
