@@ -109,7 +109,7 @@ export class ServiceWatch {
     note(results, verdict, monitor, this.parts.nowMs());
     this.#erred = undefined;
     judge();
-    if (online && (this.#erred === name || this.#unchecked(group).includes(name))) this.#fails(watched, epoch, name);
+    if (online && this.#erred === name) this.#fails(watched, epoch, name);
   }
 
   /** Follows a step of the engine. */
@@ -122,14 +122,26 @@ export class ServiceWatch {
       for (const [monitor, { missed }] of watched.results) {
         if (missed === null && watched.failing.size === 0) continue;
         const { status = "offline" } = this.#monitor(monitor) ?? {};
-        if (this.#isKept(monitor)) this.#answers(watched, state.epoch, monitor);
         // The end of a grace makes an error without a verdict.
-        else if (status === "error") this.#fails(watched, state.epoch, monitor);
-        else if (status !== "unknown") this.#answers(watched, state.epoch, monitor);
+        if (this.#isFailing(watched, monitor)) this.#fails(watched, state.epoch, monitor);
+        else this.#answers(watched, state.epoch, monitor);
         // A monitor that was suspended begins anew.
         if (status === "offline" && !this.#monitor(monitor)?.running) watched.results.delete(monitor);
       }
     }
+  }
+
+  /**
+   * Returns whether the monitor shows that its online group does not serve. It reads the present state of the engine,
+   * because the heartbeat of a step leaves before `stepped` is called.
+   */
+  #isFailing({ group, results, failing }: Watched, monitor: string): boolean {
+    const { status, forcedBy } = this.#monitor(monitor) ?? {};
+    if ((status !== "error" && status !== "unknown") || this.#isKept(monitor)) return false;
+    if (failing.has(monitor)) return true;
+    const { shown, long } = results.get(monitor)?.missed ?? {};
+    if (!shown || forcedBy) return false;
+    return status === "error" || (long === true && this.#unchecked(group).includes(monitor));
   }
 
   #fails({ group, results, failing }: Watched, epoch: number, monitor: string): void {
@@ -168,7 +180,9 @@ export class ServiceWatch {
         const { target } = this.parts.config().monitors.find((one) => one.name === name)?.recovery ?? {};
         if (!target || !("group" in target) || this.#group(target.group)?.phase !== "online") return [];
         const { group } = target;
-        const unserved = this.#groups.get(group)?.failing.has(name) ? true as const : undefined;
+        const [watched, state] = [this.#groups.get(group), this.#group(group)!];
+        const isFailing = watched && (isOnline(state) ? this.#isFailing(watched, name) : watched.failing.has(name));
+        const unserved = isFailing ? true as const : undefined;
         if (status === "unknown" && !unserved && !this.#unchecked(group).includes(name)) return [];
         const kind = status === "error" ? "monitor-error" : "unchecked";
         return [{

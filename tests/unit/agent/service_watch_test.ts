@@ -161,3 +161,23 @@ Deno.test("service watch: a service that is kept up serves, unless it says that 
   check(FAILS, 1, "check", () => void Object.assign(monitor!, { symptom: "starting" }));
   assert.deepEqual(troubles(), ["monitor-error unserved"]);
 });
+
+Deno.test("service watch: a heartbeat that leaves during a step tells the same as the status after it", () => {
+  const { check, troubles, monitors: [monitor] } = watched();
+  /** The driver sends the heartbeat before it reports the end of the step. */
+  const sent = (verdict: { status: string }, state = {}) => {
+    let during: string[] = [];
+    check(verdict, 1, "check", () => {
+      Object.assign(monitor!, state);
+      during = troubles();
+    });
+    assert.deepEqual(during, troubles());
+    return during;
+  };
+  assert.deepEqual(sent(PASSES), []);
+  assert.deepEqual(sent(FAILS), ["monitor-error unserved"]);
+  assert.deepEqual(sent(FAILS, { kept: "unrecovered" }), ["monitor-error"]);
+  assert.deepEqual(sent(FAILS, { kept: null }), ["monitor-error unserved"]);
+  assert.deepEqual(sent(PASSES), []);
+  assert.deepEqual([1, 2, 3, 4].flatMap(() => sent(HANGS)), ["unchecked unserved"]);
+});
