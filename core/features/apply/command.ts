@@ -17,6 +17,7 @@ import { lacksCommittedConfiguration } from "../../compat/committed_configuratio
 import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { describeChange } from "./change_text.ts";
+import type { Content } from "./config_store.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 import { type DropInFiles, dropInsOf } from "./drop_in_files.ts";
 import { find } from "./startup.ts";
@@ -160,11 +161,19 @@ async function planOf(options: Options, path: string): Promise<Plan> {
 /** Returns the committed configuration of this server. Earlier releases keep none, so it is their file then. */
 async function committedVersion(options: Options): Promise<Version | undefined> {
   const path = await configPath(options.string("config"));
-  const { committed, store: { dropInsDir: dir } } = await find(path);
-  if (committed === undefined) return { config: await openConfig(path), text: await readText(path) };
-  const { text } = committed;
-  const source = { text, staged: existsSync(dir) ? { dir } : undefined };
-  return await openConfig(path, undefined, source).then((config) => ({ config, text }), () => undefined);
+  const { committed, provisional, store: { dropInsDir: dir } } = await find(path);
+  const open = ({ text }: Content): Promise<Version | undefined> => {
+    const source = { text, staged: existsSync(dir) ? { dir } : undefined };
+    return openConfig(path, undefined, source).then((config) => ({ config, text }), () => undefined);
+  };
+  const unstored = provisional && await open(provisional);
+  if (unstored && await agentHas(unstored, options)) return unstored;
+  return committed ? await open(committed) : { config: await openConfig(path), text: await readText(path) };
+}
+
+/** Returns whether the agent is running, and treats this version as its committed one. */
+async function agentHas({ config }: Version, options: Options): Promise<boolean> {
+  return (await answering([AgentClient.of(config, options)]))?.status.file?.digest === config.digest;
 }
 
 /** Prints what differs. Throws if that is not possible in a running cluster. */

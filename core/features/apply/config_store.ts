@@ -5,6 +5,7 @@
  * | ------------------- | ----------------------------------------------------------------------- |
  * | `applied.json`      | the generation, in the layout that earlier releases read                |
  * | `committed.json`    | the text and its drop-ins, and the previous ones for a rollback         |
+ * | `provisional.json`  | what a running agent has yet to store there; only commands read it      |
  * | `applied.json.next` | the generation of a prepared version                                    |
  * | `prepared.json`     | its content, in the layout of `committed.json`                          |
  * | `drop-ins/`         | the committed drop-ins as files, while those in `plugins` are unusable  |
@@ -69,6 +70,9 @@ export interface Committed extends Content {
   previous?: Content | undefined;
 }
 
+/** A configuration in the state folder, with the `cluster.yaml` that it belongs to. */
+export type Stored = Committed & { path: string };
+
 const CONTENT = { text: z.string(), dropIns: dropInFilesSchema };
 const committedSchema = z.object({
   format: z.literal(1),
@@ -85,6 +89,7 @@ export class ConfigStore {
   readonly setAsidePath: string;
   readonly #appliedPath: string;
   readonly #preparedPath: string;
+  readonly #provisionalPath: string;
   #changed: Promise<unknown> = Promise.resolve();
 
   constructor(readonly path: string, readonly stateDir: string) {
@@ -93,6 +98,7 @@ export class ConfigStore {
     this.setAsidePath = join(stateDir, "set-aside.yaml");
     this.#appliedPath = join(stateDir, "applied.json");
     this.#preparedPath = join(stateDir, "prepared.json");
+    this.#provisionalPath = join(stateDir, "provisional.json");
   }
 
   /** Returns what was applied last, with generation 0 if nothing was or if it can't be read. */
@@ -103,9 +109,22 @@ export class ConfigStore {
   }
 
   /** Returns the committed configuration; undefined if there is none that can be read and trusted. */
-  async committed(): Promise<Committed & { path: string } | undefined> {
-    const committed = await read(this.committedPath, committedSchema);
-    return committed && await exposed(this.committedPath) === undefined ? committed : undefined;
+  committed(): Promise<Stored | undefined> {
+    return readTrusted(this.committedPath);
+  }
+
+  /** Returns the configuration that the latest agent has started with, unless it has stored one since. */
+  provisional(): Promise<Stored | undefined> {
+    return readTrusted(this.#provisionalPath);
+  }
+
+  /** Shows commands a configuration that is not stored yet, or none. It binds no later agent, so it is not synced. */
+  setProvisional(committed: Committed | undefined): Promise<void> {
+    return this.#inTurn(async () => {
+      // A leftover may have other access rights.
+      await remove(this.#provisionalPath);
+      if (committed) await writePrivate(this.#provisionalPath, this.#textOf(committed), { synced: false });
+    });
   }
 
   /** Returns the version that was prepared, and neither committed nor dropped. */
@@ -227,6 +246,7 @@ export class ConfigStore {
   }
 
   async #follow({ dropIns }: Content): Promise<void> {
+    await remove(this.#provisionalPath);
     if (existsSync(this.dropInsDir)) await writeDropIns(this.dropInsDir, dropIns);
   }
 
@@ -254,6 +274,11 @@ export class ConfigStore {
 /** Reads a record; undefined if it is missing or torn. */
 function read<Value>(path: string, schema: z.ZodMiniType<Value>): Promise<Value | undefined> {
   return Deno.readTextFile(path).then((text) => schema.safeParse(JSON.parse(text)).data).catch(() => undefined);
+}
+
+async function readTrusted(path: string): Promise<Stored | undefined> {
+  const stored = await read(path, committedSchema);
+  return stored && await exposed(path) === undefined ? stored : undefined;
 }
 
 function remove(path: string, recursive = false): Promise<void> {

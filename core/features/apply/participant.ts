@@ -88,6 +88,8 @@ export class Applying {
   /** The latest complaint. A failure that repeats is reported once. */
   #complaint: string | null = null;
   #notBeforeMs = 0;
+  /** False while a first file has seen no quorum. One that never does must stay easy to correct. */
+  #isBound: boolean;
   readonly #taking: TakeUp;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
@@ -98,6 +100,7 @@ export class Applying {
   readonly #closed = new AbortController();
 
   private constructor(readonly host: ApplyingHost, readonly versions: Versions) {
+    this.#isBound = host.startup.origin !== "first";
     this.#files = new LocalFiles(host, host.startup);
     this.#presenter = new Presenter(host, this.board, host.startup.presented);
     this.#taking = new TakeUp(host, this.board);
@@ -134,6 +137,8 @@ export class Applying {
 
   /** Looks at the files if it is time. Only while a change is under way a timer does so too. */
   look(): void {
+    // Groups may start from now on, and the next step may be a heartbeat interval away.
+    if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lookedMs] = [true, -Infinity];
     if (this.#isLooking || this.#closed.signal.aborted || performance.now() < this.#lookedMs + LOOK_MS / 2) return;
     clearTimeout(this.#timer);
     this.#isLooking = true;
@@ -396,10 +401,7 @@ export class Applying {
     const { versions, versions: { committed } } = this;
     const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
     if (!isIdle()) return;
-    // A first file that never reaches a quorum must stay easy to correct.
-    if (!versions.isStored && (this.host.startup.origin !== "first" || this.host.hasQuorum())) {
-      return await versions.keep();
-    }
+    if (!versions.isStored && this.#isBound) return await versions.keep();
     const found = await this.#files.look(committed);
     if (!isIdle()) return this.#files.replaced();
     if (found) this.#trouble = found.trouble;

@@ -11,7 +11,7 @@ import { lacksCommittedConfiguration } from "../../compat/committed_configuratio
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText, stateDirIn } from "../../config/load.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
-import { type Committed, ConfigStore } from "./config_store.ts";
+import { type Committed, ConfigStore, type Stored } from "./config_store.ts";
 import type { Presented } from "./presented.ts";
 import { type Rejected, Trial } from "./trial.ts";
 
@@ -48,6 +48,8 @@ export interface Found {
   error?: unknown;
   /** Undefined if the server is bound to none. */
   committed: Committed | undefined;
+  /** The configuration that an agent has started with and not stored yet. That agent may have ended. */
+  provisional: Committed | undefined;
   trial: Trial | null;
   /** False if it was taken over from an earlier release. */
   isStored: boolean;
@@ -64,14 +66,16 @@ export async function find(path: string): Promise<Found> {
   }
   const store = new ConfigStore(resolve(path), stateDirIn(readable ?? "", path));
   const text = error === undefined ? readable : undefined;
-  const found = { store, text, error };
-  const stored = await store.committed();
+  // In this order, because an agent removes the first after it has written the second.
+  const [unstored, stored] = [await store.provisional(), await store.committed()];
   // A file that says nothing about its state folder may have led to that of another cluster.
-  const isOwn = stored?.path === store.path ||
-    (stored !== undefined && text !== undefined && await isValid(path, text));
+  const isOwn = async (one: Stored): Promise<boolean> =>
+    one.path === store.path || (text !== undefined && await isValid(path, text));
   // Scripts that the configuration names may be in the same folder.
   const isTrusted = text !== undefined || await trustFile(dirname(store.path)).then(() => true, () => false);
-  if (stored && isOwn && isTrusted && await wasLastRunByThisRelease(store.stateDir)) {
+  const provisional = unstored && isTrusted && await isOwn(unstored) ? unstored : undefined;
+  const found = { store, text, error, provisional };
+  if (stored && isTrusted && await isOwn(stored) && await wasLastRunByThisRelease(store.stateDir)) {
     const trial = await Trial.open(store.stateDir, await digestOf(stored.text));
     return { ...found, committed: stored, trial, isStored: true };
   }

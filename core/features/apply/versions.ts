@@ -53,6 +53,8 @@ export class Versions {
     [versions.applied, versions.prepared] = [await store.recall(), await store.prepared()];
     const isNew = !versions.isStored && !versions.rejected && !host.startup.isUnpacked;
     await versions.#set(isNew ? { ...committed, dropIns: (await dropInsOf(host.running())).files } : committed);
+    // It only improves what commands show, which is no reason to keep a server down.
+    await store.setProvisional(versions.isStored ? undefined : versions.committed).catch(() => {});
     return versions;
   }
 

@@ -4,6 +4,7 @@
 import { dirname, join } from "node:path";
 import { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
+import type { Startup } from "../../../../core/features/apply/startup.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { Editions, newEditions } from "../../../../core/cluster/files/editions.ts";
 import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
@@ -35,7 +36,9 @@ export interface FileServer {
   /** It runs what it has committed from now on. */
   takeUp(): Promise<void>;
   /** Replaces its agent by a new one with the same folder. */
-  restart(): Promise<void>;
+  restart(origin?: Startup["origin"]): Promise<void>;
+  /** Its engine has no quorum. */
+  lacksQuorum?: boolean;
   /** The files and stamps that its engine knows. */
   editions: Editions;
   /** If set, files have editions, and the coordinator asks this how far their stamps are. */
@@ -85,7 +88,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
       let running = await load(path, fileWith(1));
       const journal: Reason[] = [];
       const takeUp = async () => void (running = await load(path, server.applying.versions.committed.text));
-      const restart = async () => {
+      const restart = async (origin = "stored") => {
         await server.applying?.close();
         const local = { me: name, spec: { servers: NAMES }, durable: {}, nowMs: 0, remember() {}, say() {} };
         const peers = { mutual: (peer: string) => !servers.get(peer)!.away };
@@ -95,7 +98,8 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           server: name,
           running: () => running,
           load: ({ text }) => load(path, text!),
-          startup: { committed: { text: fileWith(1), dropIns: {} }, origin: "stored" },
+          startup: { committed: { text: fileWith(1), dropIns: {} }, origin },
+          hasQuorum: () => !server.lacksQuorum,
           view: () => viewOf(name),
           record: (reasons) => void journal.push(...reasons),
           ask: async (server, { name: asking, answered }, asked, signal) => {

@@ -1,0 +1,42 @@
+/** The first configuration of a server binds it from the moment at which it sees a quorum. */
+import assert from "node:assert/strict";
+import { eventually } from "../../../unit/agent/helpers.ts";
+import { fileWith, withServers } from "./servers.ts";
+
+const turn = () => new Promise((resolve) => setTimeout(resolve));
+
+Deno.test("first file: the step that brings the quorum stores it, however recent the latest look is", () =>
+  withServers(async ([server]) => {
+    server.lacksQuorum = true;
+    await server.restart("first");
+    await Deno.writeTextFile(server.path, fileWith(2));
+    const { applying, applying: { versions: { store } } } = server;
+    const { now } = performance, nowMs = performance.now();
+    performance.now = () => nowMs;
+    try {
+      applying.look();
+      // A look without a quorum ends with its findings about the edited file.
+      await eventually("the look has ended", () => applying.view.waits !== null);
+      assert.equal(await store.committed(), undefined);
+      assert.equal((await store.provisional())?.text, fileWith(1));
+      server.lacksQuorum = false;
+      applying.look();
+    } finally {
+      performance.now = now;
+    }
+    // The agent stops before it takes another step.
+    await turn();
+    await applying.close();
+    assert.equal((await store.committed())?.text, fileWith(1));
+    assert.equal(await store.provisional(), undefined);
+  }));
+
+Deno.test("first file: an apply before it is stored keeps it for a rollback", () =>
+  withServers(async ([server]) => {
+    await server.restart("first");
+    const request = { text: fileWith(2), without: [], mayMove: false, by: "test" };
+    await server.coordinator.apply(request, AbortSignal.timeout(20_000));
+    const { store } = server.applying.versions;
+    const { text, previous } = await store.committed();
+    assert.deepEqual([text, previous.text, await store.provisional()], [fileWith(2), fileWith(1), undefined]);
+  }));
