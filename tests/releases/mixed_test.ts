@@ -1,6 +1,6 @@
 /**
- * The executable of each release beside today's, in one cluster: the upgrade of one server after the other,
- * failovers and commands across the versions, and the way back. The service says who carries, not the agents.
+ * The executables of the first and the latest release beside today's, in one cluster: the upgrade of one server after
+ * the other, failovers and commands across the versions, and the way back. The service says who carries, not the agents.
  */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
@@ -201,7 +201,7 @@ const KINDS = [["witness", "two servers and a witness"], ["three", "three server
 for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.map((kind) => [release, ...kind]))) {
   Deno.test(`${release.name} beside today's version: ${title}`, async (t) => {
     released = { path: await executableOf(release), version: release.name };
-    // 0.2.0 has the same cluster version as today's code.
+    // The latest release has the same cluster version as today's code.
     const canRise = release === FIRST;
     const folder = await Deno.makeTempDir({ prefix: "baton-mixed-" });
     const cluster = await DemoCluster.make(kind, folder, released.path, STANDARD);

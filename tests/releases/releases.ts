@@ -23,10 +23,17 @@ export const FIRST: Release = {
   commit: "1ca70a40",
   build: ["--runtime", "registry", "--target", "linux-x64"],
 };
-export const LATEST: Release = { ...FIRST, name: "0.2.0", commit: "9929d76f" };
+export const SECOND: Release = { ...FIRST, name: "0.2.0", commit: "9929d76f" };
+export const THIRD: Release = { ...FIRST, name: "0.3.0", commit: "df2c0bb6" };
+export const LATEST: Release = THIRD;
 
 /** All releases, the oldest first. */
-export const RELEASES: readonly Release[] = [PREVIEW, FIRST, LATEST];
+export const RELEASES: readonly Release[] = [PREVIEW, FIRST, SECOND, THIRD];
+
+/** Returns whether a release is `first` or a later one. */
+export function isSince(release: Release, first: Release): boolean {
+  return RELEASES.indexOf(release) >= RELEASES.indexOf(first);
+}
 
 /** Writes the source of a release into a folder. A shallow clone does not have it. */
 export async function unpack(release: Release, folder: string): Promise<void> {

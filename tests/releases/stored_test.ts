@@ -7,6 +7,14 @@ import { ConfigStore } from "../../core/features/apply/config_store.ts";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
 import { MOST_RECORDS } from "../../core/features/history/questions.ts";
 import { Store, STORE_LIMITS } from "../../core/features/history/store.ts";
+import { Trial } from "../../core/features/apply/trial.ts";
+import { InheritedSwitch } from "../../core/agent/groups/inherited_switch.ts";
+import { NewResources } from "../../core/agent/groups/new_resources.ts";
+import { findPreexisting } from "../../core/agent/groups/preexisting.ts";
+import { SwitchPidFiles } from "../../core/agent/groups/switch_pid_files.ts";
+import { recallStartTimes } from "../../core/agent/monitors/start_times.ts";
+import { PowerReasons } from "../../core/agent/power/power_reasons.ts";
+import { Remembered } from "../../core/agent/state/remembered.ts";
 import { readKeys } from "../../core/agent/keys/key.ts";
 import { PowerLog } from "../../core/agent/power/machine_end.ts";
 import { readRecord, recordText } from "../../core/agent/votes/witness_record.ts";
@@ -14,11 +22,12 @@ import { openConfig } from "../../core/cli/config_file.ts";
 import { journalTail } from "../../core/cli/last_words.ts";
 import { stateFindings } from "../../core/features/preflight/stored_files.ts";
 import { readHashes } from "../../core/http/tokens.ts";
+import { uptimeMs } from "../../core/os/machine_facts.ts";
 import { fileState } from "../../core/plugin/state.ts";
 import { recall, using } from "../integration/agent/state_files.ts";
 import { run } from "../lab/commands.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
-import { PREVIEW, RELEASES } from "./releases.ts";
+import { isSince, PREVIEW, RELEASES, THIRD } from "./releases.ts";
 
 /** Registers a test that gets the unpacked folder of the server, and its state folder. */
 function stored(archive: string, what: string, work: (home: string, dir: string) => Promise<void>): void {
@@ -171,5 +180,86 @@ for (const release of RELEASES) {
     const current = { server1: "volume-of-server1", server2: "volume-of-server2" };
     assert.deepEqual([state.data.mirrored?.current, recordIn(home, "mirrored").data?.current], [current, current]);
     assert.equal(rewritten(home, "mirrored"), textOf(home, "witness", "mirrored"));
+  });
+
+  if (!isSince(release, THIRD)) continue;
+
+  stored(name, "the committed configuration with its drop-in, and the previous one", async (home, dir) => {
+    const committed = await new ConfigStore(join(home, "cluster.yaml"), dir).committed();
+    assert.partialDeepStrictEqual(committed, jsonOf(dir, "committed.json"));
+    const [text, dropIns] = [textOf(home, "cluster.yaml"), { "noting.js": textOf(home, "plugins/noting.js") }];
+    const previous = { text: text.replace("interval: 2s", "interval: 1s"), dropIns };
+    assert.partialDeepStrictEqual(committed, { text, dropIns, previous });
+  });
+
+  stored(name, "the usual start times", async (_, dir) => {
+    const remembered = new Remembered();
+    await remembered.open(dir);
+    const written = Object.entries(jsonOf(dir, "remembered.json").lists)
+      .map(([key, [ms]]) => ({ type: "start-time", monitor: key.replace("start-time ", ""), tookMs: Number(ms) }));
+    assert.ok(written.length > 0);
+    assert.deepEqual(recallStartTimes(written.map(({ monitor }) => ({ name: monitor })), remembered), written);
+  });
+
+  stored(name, "the resources that have been online", async (home, dir) => {
+    const config = await openConfig(join(home, "cluster.yaml"));
+    const spared = async () => {
+      // Without vote records, only the file says that a resource is not new.
+      const resources = await NewResources.open(config, {});
+      await resources.saved();
+      return resources.spared;
+    };
+    assert.deepEqual(await spared(), []);
+    await Deno.remove(join(dir, "resources.json"));
+    assert.equal((await spared()).length, 4);
+  });
+
+  stored(`${name}-power`, "the reasons for the power actions of the agent and of a switch", async (_, dir) => {
+    const reasons = [];
+    await new PowerReasons(dir, "server1").report((found) => reasons.push(...found), AbortSignal.abort());
+    const { action, why } = jsonOf(dir, "power.reason");
+    assert.partialDeepStrictEqual(reasons.sort((a, b) => a.kind.localeCompare(b.kind)), [
+      { kind: "power-action", action, why },
+      { kind: "switch-power-action", group: "stuck", failed: [{ resource: "app", status: 7, stderr: "stuck" }] },
+    ]);
+  });
+
+  stored(`${name}-transient`, "a prepared configuration, which can still be committed", async (home, dir) => {
+    const store = new ConfigStore(join(home, "cluster.yaml"), dir);
+    const [applied, content] = [jsonOf(dir, "applied.json.next"), jsonOf(dir, "prepared.json")];
+    assert.deepEqual(await store.prepared(), applied);
+    await store.commit(applied, false, textOf(home, "cluster.yaml"));
+    assert.partialDeepStrictEqual(await store.committed(), content);
+    assert.deepEqual([(await store.recall()).generation, textOf(home, "cluster.yaml")], [2, content.text]);
+  });
+
+  stored(`${name}-transient`, "a trial with its number of starts and its failure", async (_, dir) => {
+    const { digest } = jsonOf(dir, "applied.json");
+    const trial = await Trial.open(dir, digest);
+    // The release has used one of the three starts.
+    assert.deepEqual([await trial.begin(), await trial.begin(), await trial.begin()], [null, null, {
+      digest,
+      why: { kind: "failed", message: "the port is in use" },
+    }]);
+  });
+
+  stored(`${name}-transient`, "the note of a first installation", async (home) => {
+    const config = await openConfig(join(home, "cluster.yaml"));
+    // A group of scripts asks the operating system nothing.
+    assert.deepEqual(await findPreexisting(config, "server1", {}, {}), { running: "unknown" });
+  });
+
+  stored(`${name}-transient`, "the note of a switch that waits for the next agent", async (_, dir) => {
+    // The note counts only while its process exists, in a session of its own.
+    await using process = new Deno.Command("sleep", { args: ["600"], detached: true }).spawn();
+    const switches = Object.assign(new SwitchPidFiles(dir), { working: () => Promise.resolve(process.pid) });
+    const path = join(dir, "switch.running.restart");
+    const { boot, digest, pid, fencedMs } = jsonOf(path);
+    await Deno.writeTextFile(path, textOf(path).replace(`"pid":${pid}`, `"pid":${process.pid}`));
+    const earliestMs = uptimeMs();
+    const found = await InheritedSwitch.find(switches, "running", { boot, digest });
+    assert.equal(found?.pid, process.pid);
+    const readAtMs = fencedMs - found.fencedInMs;
+    assert.ok(earliestMs - 1 <= readAtMs && readAtMs <= uptimeMs() + 1, String(readAtMs));
   });
 }

@@ -5,7 +5,9 @@
  *
  * Two agents of the release run on loopback, on machines that are folders. The archive `RELEASE.tar.gz` gets the folder
  * of server1 in the midst of its work, and the records of the witness in `witness/`. An archive keeps every byte and
- * mode as it was. `RELEASE-mirror.tar.gz` comes from the source of the release with `mirror_stand_in.ts`.
+ * mode as it was. `RELEASE-mirror.tar.gz` comes from the source of the release with `mirror_stand_in.ts`, and
+ * `RELEASE-transient.tar.gz` from its source with `transient_files.ts`. `RELEASE-power.tar.gz` has the reasons that
+ * the agent and a dead man's switch leave before a power action.
  *
  * Never record a release again to make a test pass: the users' files don't change either.
  *
@@ -17,7 +19,7 @@ import { fileURLToPath } from "node:url";
 import { Etcd } from "../../independent/etcd.ts";
 import { run } from "../../lab/commands.ts";
 import { eventually, freePorts, inFolder } from "../../unit/agent/helpers.ts";
-import { executableOf, PREVIEW, type Release, RELEASES, unpack } from "../releases.ts";
+import { executableOf, isSince, PREVIEW, type Release, RELEASES, THIRD, unpack } from "../releases.ts";
 
 const HERE = fileURLToPath(new URL(".", import.meta.url));
 const WAIT_MS = 60_000;
@@ -36,6 +38,12 @@ monitors:
     recovery: { target: abandoned, reactivations: 0, failovers: 0, finalAction: stop-group }
 `;
 const MIRROR = "groups:\n  mirrored: { resources: { disk: { type: mirror-disk } } }\n";
+const STUCK_STOP = 'if test -e "$BATON_SANDBOX/stuck"; then echo stuck >&2; exit 7; fi';
+const POWER = `groups:
+  stuck: { resources: { app: { type: script, start: ["true"], stop: ${JSON.stringify(["sh", "-c", STUCK_STOP])} } } }
+monitors:
+  machine: { type: noting, interval: 1s, retries: 0, recovery: { target: LocalServer, finalAction: reboot } }
+`;
 
 const DROP_IN = `export default {
   kind: "monitor",
@@ -109,16 +117,32 @@ class Server {
 const carried = (group: string) =>
   new RegExp(`"${group}":\\{"epoch":\\d+,"holder":"server1","won":true,"released":false`);
 
+/** Lets a final action reboot the server, and starts its agent again. */
+async function reboot(server: Server): Promise<void> {
+  await server.ask("fail", "machine");
+  await server.stores("power.json", /reboot/);
+  await server.stop();
+  await Deno.remove(`${server.home}-machine/power`).catch(() => {});
+  server.start();
+}
+
+/** Causes a power action of the agent, and then one of its switch before the reason for the first is removed. */
+async function losePower(one: Server): Promise<void> {
+  await one.stores("state.json", carried("stuck"));
+  await reboot(one);
+  await one.ask("move", "stuck", "server1");
+  await Deno.writeTextFile(`${one.home}-machine/stuck`, "");
+  one.signal("SIGKILL");
+  await one.stores("switch.stuck.reason", /status/);
+  await one.stores("power.reason", /reboot/);
+}
+
 /** Does with a cluster all that leaves something in a file. */
 async function operate(release: Release, one: Server, two: Server): Promise<void> {
   await one.stores("state.json", carried("running"));
   // An agent writes its first records only some seconds after its start.
   if (release !== PREVIEW) await one.stores("history.db-wal", /"kind":"online"/);
-  await one.ask("fail", "machine");
-  await one.stores("power.json", /reboot/);
-  await one.stop();
-  await Deno.remove(`${one.home}-machine/power`).catch(() => {});
-  one.start();
+  await reboot(one);
   for (const group of GROUPS) await one.ask("move", group, "server1");
   const file = await Deno.readTextFile(join(one.home, "cluster.yaml"));
   await Deno.writeTextFile(join(one.home, "new.yaml"), file.replace("interval: 1s", "interval: 2s"));
@@ -134,6 +158,21 @@ async function operate(release: Release, one: Server, two: Server): Promise<void
   await one.ask("freeze", "frozen", "--reason", "an upgrade");
   await one.stores("frozen.frozen.digest", /./);
   await one.stores("history.db-wal", /"kind":"frozen"/);
+  if (isSince(release, THIRD)) await one.stores("remembered.json", /start-time/);
+}
+
+async function pack(name: string, folder: string): Promise<void> {
+  await run([
+    "tar",
+    "-czf",
+    join(HERE, `${name}.tar.gz`),
+    "--owner=0",
+    "--group=0",
+    "--numeric-owner",
+    "-C",
+    folder,
+    ".",
+  ]);
 }
 
 /** Runs a cluster with these `groups` through a `scene`, and writes the archive `name`. */
@@ -174,9 +213,8 @@ ${groups}`;
         await Deno.writeTextFile(join(copy, "witness", atob(key).split("/").at(-1)!), atob(value));
       }
       // The agent keeps its executable under a second name, and makes that anew at each start.
-      const archive = join(HERE, `${name}.tar.gz`);
       await run(["find", copy, "-type", "f", "-size", "+10M", "-delete"]);
-      await run(["tar", "-czf", archive, "--owner=0", "--group=0", "--numeric-owner", "-C", copy, "."]);
+      await pack(name, copy);
     } finally {
       await Promise.all(servers.map((server) => server.stop()));
     }
@@ -199,6 +237,24 @@ function recordMirror(release: Release): Promise<void> {
   });
 }
 
+function recordTransient(release: Release): Promise<void> {
+  return inFolder((source) =>
+    inFolder(async (home) => {
+      await unpack(release, source);
+      const recorded = ["./cluster.yaml", "./plugins", "./state/applied.json", "./state/committed.json"];
+      await run(["tar", "-xzf", join(HERE, `${release.name}.tar.gz`), "--no-same-owner", "-C", home, ...recorded]);
+      const script = join(source, "tests/releases/stored/transient_files.ts");
+      await Deno.copyFile(join(HERE, "transient_files.ts"), script);
+      await run(
+        [Deno.execPath(), "run", "-A", "--config", join(source, "deno.json"), script, home],
+        undefined,
+        WAIT_MS,
+      );
+      await pack(`${release.name}-transient`, home);
+    })
+  );
+}
+
 if (import.meta.main) {
   const [name, executable] = Deno.args;
   const release = RELEASES.find((release) => release.name === name);
@@ -206,4 +262,8 @@ if (import.meta.main) {
   const baton = [executable ?? await executableOf(release)];
   await record(release.name, baton, SERVICES, (one, two) => operate(release, one, two));
   if (release !== PREVIEW) await recordMirror(release);
+  if (isSince(release, THIRD)) {
+    await recordTransient(release);
+    await record(`${release.name}-power`, baton, POWER, losePower);
+  }
 }
