@@ -35,7 +35,11 @@ export function deadExports(sources: ReadonlyMap<string, string>): string[] {
 }
 
 function usedAtHome(code: string, name: string): boolean {
-  return code.split(/[^\w$]+/).filter((word) => word === name).length > 1;
+  let uses = 0;
+  for (let at = code.indexOf(name); at >= 0; at = code.indexOf(name, at + name.length)) {
+    if (!/[\w$]/.test(code.charAt(at - 1) + code.charAt(at + name.length)) && ++uses > 1) return true;
+  }
+  return false;
 }
 
 function usedElsewhere(path: string, name: string, taken: Taken): boolean {

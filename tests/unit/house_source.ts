@@ -15,8 +15,17 @@ export interface Import {
 const STATIC = /^[ \t]*(?:import|export)\b([^;"'`]*?)(?:\bfrom\s*)?["']([^"'\n]+)["']/gm;
 const DYNAMIC = /\bimport\(\s*["']([^"'\n]+)["']/g;
 
+/** The imports of each source that has been read. Many rules and tests ask for those of the same files. */
+const knownImports = new Map<string, readonly Import[]>();
+
 /** All imports of a file. */
-export function importsOf(source: string): Import[] {
+export function importsOf(source: string): readonly Import[] {
+  const imports = knownImports.get(source) ?? readImports(source);
+  knownImports.set(source, imports);
+  return imports;
+}
+
+function readImports(source: string): Import[] {
   const code = blankComments(source);
   const found: Import[] = [];
   for (const match of code.matchAll(STATIC)) {
@@ -42,7 +51,9 @@ function isTypeOnly(clause: string): boolean {
 
 /** The line, counted from 1, of an offset. */
 export function lineAt(source: string, offset: number): number {
-  return source.slice(0, offset).split("\n").length;
+  let line = 1;
+  for (let at = source.indexOf("\n"); at >= 0 && at < offset; at = source.indexOf("\n", at + 1)) line++;
+  return line;
 }
 
 /** The code with comments blanked out. */
@@ -55,14 +66,21 @@ export function bareCode(source: string): string {
   return blank(source, true);
 }
 
+/** A run of characters that neither open nor close a comment, a string, a regular expression or a `${`. */
+const PLAIN = /[^/"'`{}]+/y;
+/** The code before a slash that opens a regular expression, and how many characters of it are examined. */
+const BEFORE_REGEX = /(?:^|[=(,:[!&|?{};>]|\breturn)\s*$/;
+const LOOK_BACK = 12;
+
 function blank(source: string, strings: boolean): string {
-  let out = "";
+  // In pieces, because reading the end of a growing string copies all of it.
+  const out: string[] = [];
   let index = 0;
   // Depth of braces inside each open `${`; a `}` at depth 0 leads back into the template.
   const templates: number[] = [];
-  const hide = (text: string) => text.replace(/[^\n]/g, " ");
+  const hide = (text: string) => text.replace(/[^\n]+/g, (line) => " ".repeat(line.length));
   const take = (end: number, hidden: boolean) => {
-    out += hidden ? hide(source.slice(index, end)) : source.slice(index, end);
+    if (end > index) out.push(hidden ? hide(source.slice(index, end)) : source.slice(index, end));
     index = end;
   };
   const template = () => {
@@ -78,7 +96,9 @@ function blank(source: string, strings: boolean): string {
   };
   while (index < source.length) {
     const character = source[index] ?? "";
-    if (source.startsWith("//", index)) take(endOf(source, "\n", index), true);
+    PLAIN.lastIndex = index;
+    if (PLAIN.test(source)) take(PLAIN.lastIndex, false);
+    else if (source.startsWith("//", index)) take(endOf(source, "\n", index), true);
     else if (source.startsWith("/*", index)) take(Math.min(endOf(source, "*/", index) + 2, source.length), true);
     else if (character === '"' || character === "'") {
       const end = quoteEnd(source, index);
@@ -88,7 +108,7 @@ function blank(source: string, strings: boolean): string {
     } else if (character === "`") {
       take(index + 1, false);
       template();
-    } else if (character === "/" && /(?:^|[=(,:[!&|?{};>]|\breturn)\s*$/.test(out.slice(-12))) {
+    } else if (character === "/" && BEFORE_REGEX.test(out.slice(-LOOK_BACK).join("").slice(-LOOK_BACK))) {
       const end = regexEnd(source, index);
       take(end, strings);
     } else if (character === "{" && templates.length > 0) {
@@ -101,7 +121,7 @@ function blank(source: string, strings: boolean): string {
       else template();
     } else take(index + 1, false);
   }
-  return out;
+  return out.join("");
 }
 
 function endOf(source: string, what: string, from: number): number {

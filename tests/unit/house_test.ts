@@ -31,13 +31,22 @@ async function allSources(): Promise<string[]> {
   return found.sort();
 }
 
+let reading: Promise<ReadonlyMap<string, string>> | undefined;
+
+/** The text of every source file, by path. The files are read once for all tests. */
+function allTexts(): Promise<ReadonlyMap<string, string>> {
+  return reading ??= allSources().then((paths) =>
+    new Map(paths.map((path) => [path, Deno.readTextFileSync(join(ROOT, path))]))
+  );
+}
+
 Deno.test("house: every file keeps the rules", async () => {
-  const paths = await allSources();
+  const texts = await allTexts();
   for (const known of ["main.ts", "core/cluster/timing.ts", "bench/drop_ins.ts", "tests/unit/house_test.ts"]) {
-    assert.ok(paths.includes(known), known);
+    assert.ok(texts.has(known), known);
   }
   const broken: string[] = [];
-  for (const path of paths) broken.push(...violations(path, await Deno.readTextFile(join(ROOT, path))));
+  for (const [path, text] of texts) broken.push(...violations(path, text));
   assert.deepEqual(broken, [], broken.join("\n"));
 });
 
@@ -53,8 +62,8 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
     assert.match(target, /^(?:npm:\/?(?:@[\w-]+\/)?[\w-]+@\d+\.\d+\.\d+(?:\/\w*)?$|\.\/)/, `${name} is not pinned`);
   }
   const specifiers = new Set<string>();
-  for (const path of await allSources()) {
-    for (const { specifier } of importsOf(await Deno.readTextFile(join(ROOT, path)))) specifiers.add(specifier);
+  for (const text of (await allTexts()).values()) {
+    for (const { specifier } of importsOf(text)) specifiers.add(specifier);
   }
   const idle = Object.keys(imports).filter((name) =>
     ![...specifiers].some((one) => one === name || one.startsWith(name.endsWith("/") ? name : `${name}/`))
@@ -64,7 +73,7 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
 
 Deno.test("house: docs/architecture.md has a row for every room, and names files that exist", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
-  const paths = await allSources();
+  const paths = [...(await allTexts()).keys()];
   const rooms = new Set(paths.filter((path) => path !== "main.ts").map(packageOf));
   const rows = [...page.matchAll(/^\| `([\w/]+)`/gm)].map((row) => row[1] ?? "");
   assert.deepEqual(rows.toSorted(), [...rooms].toSorted());
@@ -74,23 +83,16 @@ Deno.test("house: docs/architecture.md has a row for every room, and names files
 });
 
 Deno.test("house: what is exported is used by somebody, and not by tests alone", async () => {
-  const sources = new Map<string, string>();
-  for (const path of await allSources()) sources.set(path, await Deno.readTextFile(join(ROOT, path)));
-  const dead = deadExports(sources);
+  const dead = deadExports(await allTexts());
   assert.deepEqual(dead, [], dead.join("\n"));
 });
 
 Deno.test("house: no two files import each other, not even for types", async () => {
-  const sources = new Map<string, string>();
-  for (const path of await allSources()) sources.set(path, await Deno.readTextFile(join(ROOT, path)));
-  assert.deepEqual(circles(sources), []);
+  assert.deepEqual(circles(await allTexts()), []);
 });
 
 Deno.test("house: no two packages import each other, and no two features", async () => {
-  const sources = new Map<string, string>();
-  for (const path of await allSources()) {
-    if (!/^(?:tests|bench)\//.test(path)) sources.set(path, await Deno.readTextFile(join(ROOT, path)));
-  }
+  const sources = new Map([...await allTexts()].filter(([path]) => !/^(?:tests|bench)\//.test(path)));
   assert.deepEqual(circles(sources, packageOf), []);
   const features = [...sources].filter(([path]) => /^core\/features\/\w+\//.test(path));
   assert.deepEqual(circles(new Map(features), (path) => path.split("/")[2]!), []);
@@ -105,10 +107,10 @@ Deno.test("house: each package imports only from the layers that docs/architectu
     ),
   );
   const wrong = new Set();
-  for (const path of await allSources()) {
+  for (const [path, text] of await allTexts()) {
     const from = packageOf(path);
     if (!from.startsWith("core/") || from === "core/console") continue;
-    for (const { specifier } of importsOf(await Deno.readTextFile(join(ROOT, path)))) {
+    for (const { specifier } of importsOf(text)) {
       const to = packageOf(posix.join(posix.dirname(path), specifier));
       if (!specifier.startsWith(".") || to === from || !to.startsWith("core/")) continue;
       if (!(depth.get(to) > depth.get(from))) wrong.add(`${from} -> ${to}`);

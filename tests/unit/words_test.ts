@@ -65,9 +65,10 @@ Deno.test("words: what the glossary has another word for is called by that every
   assert.ok(paths.length > 500, `${paths.length} files`);
   for (const path of paths) {
     if (path === "tests/unit/words_test.ts" || OF_EARLIER_RELEASES.test(path)) continue;
-    const lines = `${path}\n${await Deno.readTextFile(join(ROOT, path))}`.split("\n");
+    const text = `${path}\n${Deno.readTextFileSync(join(ROOT, path))}`;
     for (const { word, instead, found } of words) {
-      if (SPARED.get(path)?.includes(word)) continue;
+      if (SPARED.get(path)?.includes(word) || !found.test(text)) continue;
+      const lines = text.split("\n");
       const at = lines.findIndex((line) => found.test(line));
       if (at >= 0) wrong.push(`${path}:${at}: "${word}" is "${instead}" here: ${lines[at]!.trim().slice(0, 100)}`);
     }

@@ -64,13 +64,15 @@ const TYPES = [
 
 Deno.test("catalogue: whom an entry names can give it, and who gives it is named", () => {
   const wrong: string[] = [];
+  const codesIn = new Map(
+    [...sources].map(([file, text]) => [file, named(file, text).map(({ name }) => numberOf(name))]),
+  );
   for (const { id, path } of TYPES) {
     assert.ok(sources.has(path), path);
     const own = [...reach(path, sources)].filter((file) => file.startsWith("plugins/"));
     const all = [...own, ...lent(own)];
     for (const { code, from } of CODES) {
-      const gives = (files: string[]) =>
-        files.some((file) => named(file, sources.get(file)!).some(({ name }) => numberOf(name) === code));
+      const gives = (files: string[]) => files.some((file) => codesIn.get(file)!.includes(code));
       const listed = from.includes("every") || from.includes(id);
       // What it shares a file with may give a number that it never meets; its own file is proof.
       if (gives([path]) && !listed) wrong.push(`${code} is given by ${id}, which is not named`);
@@ -93,7 +95,8 @@ function lent(files: readonly string[]): string[] {
     [/\btcp\b/, /^core\/plugin\/tcp\.ts$/],
     [/\b(?:http|httpFault)\b/, /^core\/plugin\/http_fault\.ts$/],
   ];
-  return [...sources.keys()].filter((path) => rooms.some(([word, room]) => word.test(text) && room.test(path)));
+  const used = rooms.filter(([word]) => word.test(text));
+  return [...sources.keys()].filter((path) => used.some(([, room]) => room.test(path)));
 }
 
 Deno.test("catalogue: every entry says something of everything", () => {

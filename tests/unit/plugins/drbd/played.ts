@@ -60,6 +60,8 @@ export class Played {
   readonly did: string[] = [];
   /** Command -> what it does. Others do nothing, and report success. */
   readonly does: Record<string, () => PlayedAnswer | void> = {};
+  /** The wait in each step. On a fake clock it must be a timer, because that clock waits for nothing else. */
+  delay: () => Promise<unknown> = () => setImmediate();
   readonly #memory: PluginMemory = new Map();
 
   constructor(private readonly written: Record<string, unknown> = {}) {}
@@ -81,7 +83,7 @@ export class Played {
     const step = async <Result>(work: () => Result) => {
       assert.ok(!busy, "a step was not waited for");
       busy = true;
-      await setImmediate();
+      await this.delay();
       busy = false;
       return work();
     };

@@ -3,6 +3,7 @@ import type { CopyLook } from "../../../../core/plugin/mirrored.ts";
 import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
+import { timerTest } from "../../fake_clock.ts";
 import { FOLDER, Played } from "./played.ts";
 
 /** A server with an empty partition. */
@@ -81,10 +82,12 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command sa
   }));
 });
 
-Deno.test("drbd: only the server that is named gives up its writes, and not while it uses them", async () => {
+timerTest("drbd: only the server that is named gives up its writes, and not while it uses them", async () => {
+  const byTimer = () => new Promise((resolve) => setTimeout(resolve));
   const [CUT, GIVE_UP] = ["drbdadm disconnect --force md", "drbdadm connect --discard-my-data md"];
   for (const [victim, expected] of [["server1", [CUT, GIVE_UP]], ["server2", ["drbdadm adjust md"]]] as const) {
     const server = new Played();
+    server.delay = byTimer;
     server.files.set(`${FOLDER}/two-histories`, "");
     server.becomes({ connection: "Connecting" });
     server.does[CUT] = () => server.becomes({ connection: "StandAlone" });
@@ -93,6 +96,7 @@ Deno.test("drbd: only the server that is named gives up its writes, and not whil
     assert.deepEqual([server.did, server.files.has(`${FOLDER}/two-histories`)], [expected, false]);
   }
   const server = new Played();
+  server.delay = byTimer;
   server.becomes({ role: "Primary" });
   await assert.rejects(discard(server.context(), "server1"), /server1 is still using the mirror/);
   server.state = undefined;
