@@ -7,6 +7,7 @@ shopt -s extglob
 place_of() {
   local file=${1#tests/}
   case ${file%_test.ts} in
+    scenarios/*/*) echo gate-integration ;;
     unit/* | scenarios/* | smoke/*) echo gate-quick ;;
     releases/*) echo gate-releases ;;
 
@@ -21,6 +22,11 @@ place_of() {
       integration/history/truth | integration/http/promtool | integration/os/@(*_namespace|powershell_syntax|windows_volumes) | \
       integration/plugins/@(drop_in_powershell|mirror_way_out|nagios) | integration/task_help) echo integration ;;
     integration/agent/members | integration/os/switch_@(fencing|last_resort)) echo integration ;;
+    # These simulate for many seconds.
+    integration/agent/many_servers | integration/cli/simulate | integration/cluster/fork | integration/history/size | \
+      integration/whatif/@(advice|present)) echo integration ;;
+    # These wait for the real deadlines of AWS calls. The gate has the suites of plugins/sandbox on an EC2 in memory.
+    integration/plugins/@(aws_ebs_conformance|sandbox)) echo integration ;;
     integration/*) echo gate-integration ;;
 
     e2e/@(cli|emergency_stop|exit_status|failover|freeze|maintenance|restart|witness_partition)) echo gate-agents ;;

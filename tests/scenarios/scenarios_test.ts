@@ -1,46 +1,17 @@
 /**
- * Runs every `*.txt` beside this file and compares what the cluster said with what is written there. After a change of
- * behaviour: `UPDATE=1 deno test -A tests/scenarios`, then read the diff.
+ * Runs the `*.txt` files beside this one and compares what the cluster said with what is written there. The escalations
+ * run in `slow`. After a change of behaviour: `UPDATE=1 deno test -A tests/scenarios`, then read the diff.
  */
 import { strict as assert } from "node:assert";
-import { Stage } from "./stage.ts";
-import { format, parse, type Transcript } from "./transcript.ts";
+import { isEscalation, SCENARIOS, scenarioTest } from "./scenario_suite.ts";
+import { parse } from "./transcript.ts";
 
-const here = new URL("./", import.meta.url);
-const update = Deno.env.get("UPDATE") === "1";
-
-function play(file: string, { blocks }: Transcript): string[][] {
-  const stage = new Stage();
-  return blocks.map(({ command, line }) => {
-    try {
-      return stage.perform(command);
-    } catch (thrown) {
-      throw new Error(`${file}:${line}: ${command}: ${thrown instanceof Error ? thrown.message : thrown}`, {
-        cause: thrown,
-      });
-    }
-  });
-}
-
-const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
-
-for (const file of files) {
-  Deno.test(`scenario: ${file.slice(0, -".txt".length).replaceAll("_", " ")}`, () => {
-    const text = Deno.readTextFileSync(new URL(file, here));
-    const transcript = parse(text);
-    const played = format(transcript, play(file, transcript));
-    if (update) {
-      if (played !== text) Deno.writeTextFileSync(new URL(file, here), played);
-      return;
-    }
-    assert.equal(text, played, `${file} differs; when that is right: UPDATE=1 deno test -A tests/scenarios`);
-  });
-}
+for (const file of SCENARIOS) if (!isEscalation(file)) scenarioTest(file);
 
 Deno.test("there are scenarios, and each says what it shows", () => {
-  assert.ok(files.length >= 45, `${files.length} scenarios`);
-  for (const file of files) {
-    const text = Deno.readTextFileSync(new URL(file, here));
+  assert.ok(SCENARIOS.length >= 45, `${SCENARIOS.length} scenarios`);
+  for (const file of SCENARIOS) {
+    const text = Deno.readTextFileSync(new URL(file, import.meta.url));
     assert.match(text, /^# \S/, `${file} begins with a comment`);
     assert.ok(parse(text).blocks.some(({ expected }) => expected.length > 0), `${file} expects something`);
   }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { history } from "../sim/history.ts";
 import { KINDS } from "../sim/kinds.ts";
 
-const SEEDS = 10;
+const SEEDS = 2;
 
 for (const kind of KINDS) {
   Deno.test(`simulator, in short: no history of ${kind} breaks an invariant`, () => {

@@ -88,7 +88,7 @@ const CHECKS: Readonly<Record<string, Check>> = {
 
 /** The samples that are not checked here: the page, how the command or else the block begins, and the reason. */
 const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])[] = [
-  ["docs/testing.md", "baton simulate ", "tests/scenarios/simulate_test.ts runs it"],
+  ["docs/testing.md", "baton simulate ", "tests/scenarios/slow/simulate_test.ts runs it"],
   ["docs/quick-start.md", "aws ", "output of the AWS CLI"],
   ["docs/quick-start.md", "curl -sI http://10.1.0.20/", "output of nginx"],
   ["docs/quick-start.md", "while sleep 1; do curl", "output of curl"],

@@ -8,68 +8,17 @@ import type { DeactivationReason, PluginContext } from "../../../core/plugin/con
 import monitor from "../../../plugins/aws-ebs/monitor.ts";
 import resource from "../../../plugins/aws-ebs/resource.ts";
 import type { AwsEbsOptions } from "../../../plugins/lib/aws_options.ts";
-import { type Region, type Topology, vipTopology } from "../../../sandbox/mod.ts";
 import { createBench, VOLUME } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
-import { resourceSuite } from "../../conformance/resource_suite.ts";
 import { createSandboxBench, type SandboxBench } from "../../conformance/sandbox_bench.ts";
 import { wayTo } from "../../conformance/sandbox_way.ts";
+import { DATA, instanceOf, oneZone, optionsOf, volumeOf } from "./aws_ebs_bench.ts";
 
 const never = new AbortController().signal;
 const OPTIONS = { volume: VOLUME, instance: "i-a", device: "/dev/sdf" };
-const DATA = "vol-0000000000000da7a";
 
-/** Two servers of one zone, and a volume there that the first one has. */
-function oneZone(): Topology {
-  const { region, servers } = vipTopology({ servers: ["server1", "elsewhere", "server2"] });
-  const attachment = { instanceId: servers[0]!.instanceId, device: "/dev/sdf", state: "attached" as const, doneAt: 0 };
-  region.volumes.push({ id: DATA, zone: "ap-northeast-1a", sizeGiB: 8, readyAt: 0, attachment, tags: {} });
-  return { region, servers: servers.filter(({ name }) => name !== "elsewhere") };
-}
-
-const volumeOf = ({ sandbox }: SandboxBench): Region["volumes"][number] => sandbox.region.volumes[0]!;
-const instanceOf = ({ sandbox }: SandboxBench, eni: string) =>
-  sandbox.region.networkInterfaces.find(({ id }) => id === eni)!.attachment!.instanceId;
-const optionsOf = (bench: SandboxBench): AwsEbsOptions & Record<string, unknown> => ({
-  volume: DATA,
-  instance: instanceOf(bench, bench.eni),
-  device: "/dev/sdf",
-  snapshot: "never",
-});
 const onSandbox = (bench: SandboxBench, more: Partial<AwsEbsOptions> = {}, signal = never) =>
   bench.context({ ...optionsOf(bench), ...more }, signal) as unknown as PluginContext<AwsEbsOptions>;
-
-resourceSuite("aws-ebs", resource, async () => {
-  const bench = await createBench();
-  return {
-    options: { volume: "vol-1", instance: "i-a" },
-    context: (options, signal) => bench.context(options, signal === undefined ? {} : { signal }),
-    isActive: () => Promise.resolve(bench.ec2.volumes.get(VOLUME)!.attachments.length === 1),
-    crashHalfway: () => bench.ec2.attachVolume({ volumeId: VOLUME, instanceId: "i-a", device: "x" }, { signal: never }),
-    hang: () => void bench.ec2.hanging.add("attachVolume"),
-    cutNetwork: () => bench.ec2.cutOff(),
-    localDeactivation: false,
-    [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
-  };
-});
-
-resourceSuite("aws-ebs on the sandbox", resource, async () => {
-  const bench = await createSandboxBench(oneZone());
-  const { snapshot: _, ...options } = optionsOf(bench);
-  return {
-    options,
-    context: bench.context,
-    isActive: () => Promise.resolve(volumeOf(bench).attachment?.instanceId === options.instance),
-    crashHalfway: () => {
-      volumeOf(bench).attachment = { ...volumeOf(bench).attachment!, instanceId: options.instance, state: "attaching" };
-      return Promise.resolve();
-    },
-    hang: () => bench.hang("AttachVolume"),
-    cutNetwork: () => bench.cutOff(),
-    localDeactivation: false,
-    [Symbol.asyncDispose]: () => bench[Symbol.asyncDispose](),
-  };
-});
 
 monitorSuite("aws-ebs on the sandbox", monitor, async () => {
   const bench = await createSandboxBench(oneZone());

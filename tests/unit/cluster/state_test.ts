@@ -1,70 +1,15 @@
 /** The state of an engine: all of it is in the tree that is copied, printed and compared. */
 import assert from "node:assert/strict";
-import { Engine } from "../../../core/cluster/engine.ts";
-import type { Output } from "../../../core/cluster/events.ts";
 import { partsOf } from "../../../core/cluster/parts.ts";
 import { heartbeatOf } from "../../../core/cluster/protocol/heartbeat.ts";
 import { newState } from "../../../core/cluster/state.ts";
 import { stateText } from "../../../core/cluster/state_text.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { World } from "../../../core/simulation/world.ts";
-import { history } from "../../sim/history.ts";
-import { clusterOf, type Kind, KINDS } from "../../sim/kinds.ts";
+import { clusterOf, type Kind } from "../../sim/kinds.ts";
+import { forkTest, QUICK_KINDS } from "./fork_suite.ts";
 
-/** Runs `act` while `look` sees every step of every engine instead of the engine. */
-function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
-  const { step } = Engine.prototype;
-  Engine.prototype.step = function (...given) {
-    Engine.prototype.step = step;
-    try {
-      return look(this, ...given);
-    } finally {
-      Engine.prototype.step = watched;
-    }
-  };
-  const watched = Engine.prototype.step;
-  try {
-    act();
-  } finally {
-    Engine.prototype.step = step;
-  }
-}
-
-/** Infinity is no JSON. */
-function textOf(output: Output): string {
-  return JSON.stringify(output, (_, value) => typeof value === "number" ? String(value) : value);
-}
-
-/** Steps between two forks of the same engine, so that each field has the time to matter. */
-const STEPS_OF_A_FORK = 5;
-
-for (const kind of KINDS) {
-  Deno.test(`a fork goes on like the engine itself, and nobody notices it (${kind})`, () => {
-    const twins = new WeakMap<Engine, { twin: Engine; steps: number }>();
-    let forks = 0;
-    intercept((engine, event, nowMs, progress) => {
-      // Of the fork before, so that what one leaves out is lost for good.
-      const known = twins.get(engine) ?? { twin: engine.fork(), steps: 0 };
-      if (++known.steps % STEPS_OF_A_FORK === 0) {
-        forks += 1;
-        known.twin = known.twin.fork();
-        const before = stateText(engine.state());
-        // What is never asked of the engine itself, at a time that it has not come to.
-        engine.fork().step({ type: "operator", request: { op: "leave", by: "a fork" } }, nowMs + 500);
-        engine.view();
-        engine.leaseUntilMs("failover1");
-        assert.equal(typeof engine.queries.status("failover1"), "string");
-        assert.equal(stateText(engine.state()), before, "a fork, or a look, has changed the engine");
-        assert.equal(stateText(known.twin.state()), before);
-      }
-      twins.set(engine, known);
-      const output = engine.step(event, nowMs, progress);
-      assert.equal(textOf(known.twin.step(event, nowMs, progress)), textOf(output));
-      return output;
-    }, () => assert.equal(history(1, { kind }).violation, undefined));
-    assert.ok(forks > 50, `${forks} forks`);
-  });
-}
+for (const kind of QUICK_KINDS) forkTest(kind);
 
 /**
  * The memory of each server at several moments of a history, when its clock is `offsetMs` ahead; times are relative to

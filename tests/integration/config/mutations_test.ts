@@ -3,8 +3,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
 import { ConfigError } from "../../../core/config/problem.ts";
-import { exampleLoader, EXAMPLES, readExample } from "./examples.ts";
-import { fromText } from "./from_text.ts";
+import "../../property_seed.ts";
+import { exampleLoader, EXAMPLES, readExample } from "../../unit/config/examples.ts";
+import { fromText } from "../../unit/config/from_text.ts";
 
 type Tree = { [key: string]: unknown } | unknown[];
 

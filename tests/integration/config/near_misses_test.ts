@@ -8,7 +8,7 @@ import { toSpec } from "../../../core/config/spec.ts";
 import { Random } from "../../../core/simulation/random.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { builtIns } from "../../../plugins/mod.ts";
-import { fromText } from "./from_text.ts";
+import { fromText } from "../../unit/config/from_text.ts";
 
 const read = (text) => fromText(text, pluginLoader({ builtIns, dropInDirs: [] }));
 const meaning = async (text) => ({ ...await read(text), digest: "" });

@@ -5,7 +5,7 @@ import { advise } from "../../../core/features/whatif/model/advice.ts";
 import { answer } from "../../../core/features/whatif/model/outcome.ts";
 import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
-import { CRASH, CUT, specOf, whatIf } from "./bench.ts";
+import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 
 /** Key -> the changes that were tried and helped. */
 function adviceOn(question: Question): Record<string, string[]> {

@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
-import { withoutMirror } from "../config/examples.ts";
+import { withoutMirror } from "../../unit/config/examples.ts";
 
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 

@@ -83,11 +83,12 @@ Deno.test("trials: a life that speaks goes on while one beside it falls silent a
 Deno.test("trials: turns go round evenly, even if one sends more", () => {
   const trials = new Trials();
   const turns = new Map<number, number>();
+  const lives = Array.from({ length: 20 }, (_, at) => lifeOf(at));
   for (let nowMs = 0; nowMs < 400_000; nowMs += 100) {
-    for (let at = 0; at < 20; at++) {
+    for (const [at, life] of lives.entries()) {
       // The first ten send ten times as much.
       for (let times = 0; times < (at < 10 ? 10 : 1); times++) {
-        if (trials.takeTurn(lifeOf(at), nowMs) && times === 0) turns.set(at, (turns.get(at) ?? 0) + 1);
+        if (trials.takeTurn(life, nowMs) && times === 0) turns.set(at, (turns.get(at) ?? 0) + 1);
       }
     }
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { apiShapes } from "../../../packaging/api_shapes.ts";
-import { ROOT } from "../docs_pages.ts";
+import { ROOT } from "../../unit/docs_pages.ts";
 
 async function shapesOf(source) {
   const root = await Deno.makeTempDir({ prefix: "baton-shapes-" });

@@ -4,10 +4,10 @@
  * diff.
  */
 import { strict as assert } from "node:assert";
-import { simulated, simulateOptions } from "../../core/features/whatif/command.ts";
-import { styleFor } from "../../core/base/style.ts";
+import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
+import { styleFor } from "../../../core/base/style.ts";
 
-const root = new URL("../../", import.meta.url);
+const root = new URL("../../../", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
 
 /** Files with such blocks: the page, and what would be too long for it. */

@@ -3,10 +3,10 @@
  * `UPDATE=1 deno test -A tests/scenarios`, then read the diff; what must hold is asserted in any case.
  */
 import { strict as assert } from "node:assert";
-import { play } from "../sim/history.ts";
-import { formatKept, keyLines, parseKept } from "./histories/corpus.ts";
+import { play } from "../../sim/history.ts";
+import { formatKept, keyLines, parseKept } from "../histories/corpus.ts";
 
-const here = new URL("./histories/", import.meta.url);
+const here = new URL("../histories/", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
 const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 

@@ -1,0 +1,66 @@
+/** The test that a fork of an engine has all of its state. */
+import assert from "node:assert/strict";
+import { Engine } from "../../../core/cluster/engine.ts";
+import type { Output } from "../../../core/cluster/events.ts";
+import { stateText } from "../../../core/cluster/state_text.ts";
+import { history } from "../../sim/history.ts";
+import type { Kind } from "../../sim/kinds.ts";
+
+/** The kinds of the quick tests, which cover the witness, the tie-breaker and the fence. A lab runs the others. */
+export const QUICK_KINDS: readonly Kind[] = ["two-and-witness", "two-and-tie-breaker-and-fence", "three"];
+
+/** Runs `act` while `look` sees every step of every engine instead of the engine. */
+function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
+  const { step } = Engine.prototype;
+  Engine.prototype.step = function (...given) {
+    Engine.prototype.step = step;
+    try {
+      return look(this, ...given);
+    } finally {
+      Engine.prototype.step = watched;
+    }
+  };
+  const watched = Engine.prototype.step;
+  try {
+    act();
+  } finally {
+    Engine.prototype.step = step;
+  }
+}
+
+/** Infinity is no JSON. */
+function textOf(output: Output): string {
+  return JSON.stringify(output, (_, value) => typeof value === "number" ? String(value) : value);
+}
+
+/** Steps between two forks of the same engine, so that each field has the time to matter. */
+const STEPS_OF_A_FORK = 5;
+
+/** Declares the test for one kind of cluster. */
+export function forkTest(kind: Kind): void {
+  Deno.test(`a fork goes on like the engine itself, and nobody notices it (${kind})`, () => {
+    const twins = new WeakMap<Engine, { twin: Engine; steps: number }>();
+    let forks = 0;
+    intercept((engine, event, nowMs, progress) => {
+      // Of the fork before, so that what one leaves out is lost for good.
+      const known = twins.get(engine) ?? { twin: engine.fork(), steps: 0 };
+      if (++known.steps % STEPS_OF_A_FORK === 0) {
+        forks += 1;
+        known.twin = known.twin.fork();
+        const before = stateText(engine.state());
+        // What is never asked of the engine itself, at a time that it has not come to.
+        engine.fork().step({ type: "operator", request: { op: "leave", by: "a fork" } }, nowMs + 500);
+        engine.view();
+        engine.leaseUntilMs("failover1");
+        assert.equal(typeof engine.queries.status("failover1"), "string");
+        assert.equal(stateText(engine.state()), before, "a fork, or a look, has changed the engine");
+        assert.equal(stateText(known.twin.state()), before);
+      }
+      twins.set(engine, known);
+      const output = engine.step(event, nowMs, progress);
+      assert.equal(textOf(known.twin.step(event, nowMs, progress)), textOf(output));
+      return output;
+    }, () => assert.equal(history(1, { kind }).violation, undefined));
+    assert.ok(forks > 50, `${forks} forks`);
+  });
+}
