@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { inNamespace } from "../kernel/lab/namespace.ts";
+import { inNamespace } from "../guests/namespace.ts";
 import { unfit } from "../lab/tools.ts";
 import { lacks } from "../needs.ts";
 import { pythonEnv } from "./python_env.ts";

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { createResource, failDisk, mendDisk } from "./lab/drbd.ts";
 import { fillDisk } from "./lab/fill_disk.ts";
-import { Guests } from "./lab/guests.ts";
-import { ShellTimeout } from "./lab/shell.ts";
+import { startKernels } from "../guests/kernel.ts";
+import { ShellTimeout } from "../guests/shell.ts";
 
 Deno.test("DRBD: copies data, and meets a lost link, a failed disk, a panic, a freeze and a loss of power", async (test) => {
-  await using guests = await Guests.start({ guests: 2, disksMb: [64] });
+  await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   const state = (word: string) => `drbdadm ${word} r0`;
   await createResource([one, two]);

@@ -14,9 +14,9 @@ import { MIRROR_TASKS } from "../../plugins/mirror-disk/tasks.ts";
 import mirrorDisk from "../../plugins/mirror-disk/resource.ts";
 import { until } from "../lab/commands.ts";
 import { failDisk, mendDisk } from "./lab/drbd.ts";
-import { type Guest, pauseIn } from "./lab/guest.ts";
-import { Guests } from "./lab/guests.ts";
-import { addressOf } from "./lab/network.ts";
+import { type Guest, pauseIn } from "../guests/guest.ts";
+import { startKernels } from "../guests/kernel.ts";
+import { addressOf } from "../guests/network.ts";
 import { contextInGuest } from "./lab/plugin_in_guest.ts";
 
 const FOLDER = "/var/lib/baton/mirrors/md";
@@ -84,7 +84,7 @@ const together = (guest: Guest) => reaches(guest, "together", (copy) => copy.tog
 const frozen = (guest: Guest) => reaches(guest, "frozen", (copy) => copy.frozen);
 
 Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (test) => {
-  await using guests = await Guests.start({ guests: 2, disksMb: [64] });
+  await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   const { network } = guests;
   // Nothing ends a write that the mirror holds back, so it runs beside the test.
@@ -239,7 +239,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
 });
 
 Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes still wait for the votes", async () => {
-  await using guests = await Guests.start({ guests: 2, disksMb: [64], init: "systemd" });
+  await using guests = await startKernels({ guests: 2, disksMb: [64], init: "systemd" });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
   for (const guest of [one, two]) {
@@ -266,7 +266,7 @@ Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes
 });
 
 Deno.test("mirror disk: without a file system it moves a raw device, also one that a stranger has open", async () => {
-  await using guests = await Guests.start({ guests: 2, disksMb: [64] });
+  await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
   const written = { dataPartition: "/dev/ubdb", fileSystem: "none", initialCopy: false };

@@ -1,7 +1,10 @@
-/** systemd-networkd has the network card, as on an instance, and Baton has an address on it. */
+/**
+ * systemd-networkd has the network card, as on an instance, and Baton has an address on it. A container can't show
+ * this: there, without udev, a restart of systemd-networkd removes no address.
+ */
 import assert from "node:assert/strict";
-import { clusterFile, install, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
+import { startKernels } from "../guests/kernel.ts";
 
 const IP = "10.77.0.100";
 const GROUP = `groups:
@@ -9,7 +12,7 @@ const GROUP = `groups:
 `;
 
 Deno.test("systemd-networkd: takes a floating address away, which is soon back, unless it is told to keep it", async (test) => {
-  await using guests = await Guests.start({ init: "systemd" });
+  await using guests = await startKernels({ init: "systemd" });
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUP));
   const here = `ip -4 -brief address show vec0 | grep -q ' ${IP}/32'`;

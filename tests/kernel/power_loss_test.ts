@@ -7,8 +7,8 @@ import { createHash } from "node:crypto";
 import { join } from "node:path";
 import { StateFile } from "../../core/agent/state/state_file.ts";
 import { run } from "../lab/commands.ts";
-import { programs } from "./lab/programs.ts";
-import { Guests } from "./lab/guests.ts";
+import { programs } from "../guests/programs.ts";
+import { startKernels } from "../guests/kernel.ts";
 import { numberOf, savedState, WRITER } from "./lab/saved_state.ts";
 import { type Logged, recordedWrites, recordWrites } from "./lab/write_log.ts";
 
@@ -20,7 +20,7 @@ const SECOND = 6;
 
 /** The writes of a program of a guest to a disk of its own, with the disk before it. */
 async function written(): Promise<{ disk: Uint8Array; log: Logged[] }> {
-  await using guests = await Guests.start({ disksMb: [16, 256] });
+  await using guests = await startKernels({ disksMb: [16, 256] });
   const guest = guests.guest(1);
   await programs(guests);
   await guest.run("mkfs.ext4 -q -b 4096 -E lazy_itable_init=0,lazy_journal_init=0 /dev/ubdb");

@@ -1,59 +1,16 @@
-/** Power actions: the machine is really off, or really starts again, by whatever way is left. */
+/** Power actions when no program can end the machine. `tests/systemd/power_test.ts` has the usual way. */
 import assert from "node:assert/strict";
-import { clusterFile, install } from "./lab/baton.ts";
-import type { Guest } from "./lab/guest.ts";
-import { Guests } from "./lab/guests.ts";
-import { addressOf, OUTSIDE } from "./lab/network.ts";
-
-/** Short, because a server without memory waits that long before it votes. */
-const DETECTION = "30s";
-
-/** A monitor that fails once a file exists ends the machine. */
-const REST = `quorum: { outside: { type: ping, addresses: [${addressOf(OUTSIDE)}] } }
-groups:
-  web: { resources: { app: { type: script, start: [touch, /run/app], stop: [rm, -f, /run/app] } } }
-monitors:
-  off: { type: script, command: [test, "!", -e, /run/off], ACTION: shutdown }
-  again: { type: script, command: [test, "!", -e, /run/again], ACTION: reboot }
-`.replaceAll(/ACTION: (\w+)/g, "interval: 1s, retries: 0, recovery: { target: LocalServer, finalAction: $1 }");
+import { startKernels } from "../guests/kernel.ts";
+import { rebootAndShutDown } from "../guests/shared/power.ts";
 
 /** Every program that could end the machine fails, so that only the kernel's own trigger is left. */
 const BROKEN = "for name in systemctl poweroff reboot; do ln -sf /bin/false /usr/local/bin/$name; done";
 
-async function start(guest: Guest, how: string): Promise<void> {
-  await guest.run(how);
-  await guest.up("(exec 3<>/dev/tcp/127.0.0.1/7711) 2>/dev/null");
-}
-
-const journal = (guest: Guest) => guest.run("baton journal -c /etc/baton/cluster.yaml --since 1h --json");
-
-for (
-  const { name, init, how } of [
-    { name: "by systemd", init: "systemd", how: "systemctl daemon-reload && systemctl start --no-block baton" },
-    {
-      name: "by the kernel's trigger alone",
-      init: "script",
-      how: `${BROKEN}; setsid baton run -c /etc/baton/cluster.yaml </dev/null >/run/baton.log 2>&1 &`,
-    },
-  ] as const
-) {
-  Deno.test(`power, ${name}: a shutdown leaves the machine off, a reboot starts it again`, async () => {
-    await using guests = await Guests.start({ guests: 2, init });
-    const [one, two] = [guests.guest(1), guests.guest(2)];
-    for (const guest of [one, two]) await install(guests, guest, clusterFile([one, two], REST, DETECTION));
-    await Promise.all([start(one, how), start(two, how)]);
-    const [known = ""] = (await journal(two)).split("\n");
-    // Without this, the latest records may be in memory only. The first ones wait there for seconds.
-    await two.up(`grep -qs ${JSON.parse(known).incarnation} /var/lib/baton/history.*`);
-    await two.run("sync; touch /run/again");
-    await two.reboots(120_000);
-    await start(two, how);
-    assert.ok((await journal(two)).includes(known), `the history of two has lost: ${known}`);
-    await one.up("[ -e /run/app ]");
-    await one.run("touch /run/off");
-    await one.off(120_000);
-    // The other one has the group, and could not be switched off now: nobody would be left.
-    await two.up("[ -e /run/app ]");
-    assert.match(await one.console(3), /Power down|System halted|sysrq: Power Off/i);
-  });
-}
+Deno.test("power, by the kernel's trigger alone: a shutdown leaves the machine off, a reboot starts it again", async () => {
+  await using guests = await startKernels({ guests: 2 });
+  await rebootAndShutDown(
+    guests,
+    `${BROKEN}; setsid baton run -c /etc/baton/cluster.yaml </dev/null >/run/baton.log 2>&1 &`,
+  );
+  assert.match(await guests.guest(1).console(3), /Power down|System halted|sysrq: Power Off/i);
+});

@@ -3,9 +3,9 @@
  * reset.
  */
 import assert from "node:assert/strict";
-import { clusterFile, install } from "./lab/baton.ts";
-import type { Guest } from "./lab/guest.ts";
-import { Guests } from "./lab/guests.ts";
+import { clusterFile, install } from "../guests/baton.ts";
+import type { Guest } from "../guests/guest.ts";
+import { startKernels } from "../guests/kernel.ts";
 
 const TIMEOUT_S = 20;
 const REST = `watchdog: { device: /dev/watchdog1, timeout: ${TIMEOUT_S}s }
@@ -33,7 +33,7 @@ async function carry(guest: Guest): Promise<void> {
 }
 
 Deno.test("softdog: is stopped with the last group, and resets a machine whose agent hangs or is dead", async (test) => {
-  await using guests = await Guests.start({});
+  await using guests = await startKernels({});
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], REST));
   await guest.run(DRIVER);

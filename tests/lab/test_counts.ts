@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { inLanes } from "./lanes.ts";
 
 /** The exit status and the output of `deno test`. */
 interface Ran {
@@ -11,8 +12,8 @@ interface Ran {
 }
 
 /**
- * Runs the files in their order, `jobs` at a time, then those that need the machine alone, and prints the count. `job` counts from 0. Returns the exit status.
- * After SIGINT or SIGTERM it begins no other file, and lets the others clean up.
+ * Runs the files in their order, `jobs` at a time, then those that need the machine alone, and prints the count. `job`
+ * counts from 0. Returns the exit status, which is 1 also after an interruption.
  */
 export async function runTestFiles(
   files: readonly string[],
@@ -22,20 +23,14 @@ export async function runTestFiles(
 ): Promise<number> {
   const [together, alone] = [files.filter((file) => !isAlone(file)), files.filter(isAlone)];
   let [passed, failed] = [0, 0];
-  for (const signal of ["SIGINT", "SIGTERM"] as const) {
-    Deno.addSignalListener(signal, () => together.length = alone.length = 0);
-  }
-  const work = async (job: number, waiting: string[]) => {
-    for (let file = waiting.shift(); file !== undefined; file = waiting.shift()) {
-      const beganMs = performance.now();
-      const [good, bad] = countTests(file, await run(file, job), performance.now() - beganMs);
-      [passed, failed] = [passed + good, failed + bad];
-    }
+  const work = async (file: string, job: number) => {
+    const beganMs = performance.now();
+    const [good, bad] = countTests(file, await run(file, job), performance.now() - beganMs);
+    [passed, failed] = [passed + good, failed + bad];
   };
-  await Promise.all(Array.from({ length: jobs }, (_, job) => work(job, together)));
-  await work(0, alone);
+  const isComplete = await inLanes(together, jobs, work) && await inLanes(alone, 1, work);
   console.log(`${passed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  return isComplete && failed === 0 ? 0 : 1;
 }
 
 /**

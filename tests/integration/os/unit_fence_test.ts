@@ -1,4 +1,4 @@
-/** The fence on real cgroups and processes. What needs systemd is in `tests/kernel/service_fence_test.ts`. */
+/** The fence on real cgroups and processes. What needs systemd is in `tests/systemd/service_fence_test.ts`. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import * as freezer from "../../../core/os/linux/freezer.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Guest } from "./guest.ts";
-import { addressOf } from "./network.ts";
+import type { Guest } from "../../guests/guest.ts";
+import { addressOf } from "../../guests/network.ts";
 
 /**
  * The configuration of `r0` between the guests, on the first empty disk of each. Baton's own options come from its

@@ -1,4 +1,4 @@
-import type { Guest } from "./guest.ts";
+import type { Guest } from "../../guests/guest.ts";
 
 /**
  * Fills the file system under `folder` of a guest to the last block, also what is reserved for root. Deleting

@@ -9,7 +9,7 @@ import type { FilesHelper, PluginMemory } from "../../../core/plugin/helpers.ts"
 import type { MirrorHome } from "../../../core/plugin/mirrored.ts";
 import { until } from "../../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../../core/base/fault.ts";
-import type { Answer } from "./shell.ts";
+import type { Answer } from "../../guests/shell.ts";
 
 /** Runs a command of bash in a guest, as `Guest.try` does. */
 export type RunInGuest = (command: string, withinMs: number) => Promise<Answer>;

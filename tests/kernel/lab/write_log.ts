@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Guest } from "./guest.ts";
+import type { Kernel } from "../../guests/kernel.ts";
 
 /** The head of the log, from `drivers/md/dm-log-writes.c`: magic, version, number of entries, bytes in a sector. */
 const MAGIC = 0x6a736677736872n;
@@ -18,14 +18,14 @@ export type Logged = { mark: string } | { offset: number; bytes: Uint8Array };
  * Puts `/dev/mapper/logged` on disk 0 of the guest, which records on disk 1 from now on. Returns a copy of disk 0 as it
  * was before.
  */
-export async function recordWrites(guest: Guest): Promise<Uint8Array> {
+export async function recordWrites(guest: Kernel): Promise<Uint8Array> {
   await guest.run(`modprobe dm-log-writes && sync && blockdev --flushbufs /dev/ubdb
     DM_DISABLE_UDEV=1 dmsetup create logged --table "0 $(blockdev --getsz /dev/ubdb) log-writes /dev/ubdb /dev/ubdc"`);
   return await Deno.readFile(guest.diskFile(0));
 }
 
 /** Ends the recording and returns the log. Nobody may use the disk any more. */
-export async function recordedWrites(guest: Guest): Promise<Logged[]> {
+export async function recordedWrites(guest: Kernel): Promise<Logged[]> {
   await guest.run("DM_DISABLE_UDEV=1 dmsetup remove logged && sync && blockdev --flushbufs /dev/ubdc");
   return readLog(await Deno.readFile(guest.diskFile(1)));
 }

@@ -9,8 +9,8 @@ import { createInterface } from "node:readline";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { sleep } from "../../lab/commands.ts";
-import type { Guest } from "../lab/guest.ts";
-import { addressOf } from "../lab/network.ts";
+import type { Guest } from "../../guests/guest.ts";
+import { addressOf } from "../../guests/network.ts";
 
 const PORT = 5432;
 /** The pause between two rows, in milliseconds. */

@@ -9,10 +9,11 @@ import type { GroupView } from "../../../core/cluster/view.ts";
 import type { Told } from "../../../core/features/history/story/story.ts";
 import { Etcd } from "../../independent/etcd.ts";
 import { sleep } from "../../lab/commands.ts";
-import { install } from "../lab/baton.ts";
-import type { Guest } from "../lab/guest.ts";
-import { Guests } from "../lab/guests.ts";
-import { addressOf, type GuestNetwork, OUTSIDE } from "../lab/network.ts";
+import { install } from "../../guests/baton.ts";
+import type { Guest } from "../../guests/guest.ts";
+import type { Guests } from "../../guests/guests.ts";
+import { type Kernel, startKernels } from "../../guests/kernel.ts";
+import { addressOf, type GuestNetwork, OUTSIDE } from "../../guests/network.ts";
 import { Client } from "./client.ts";
 import { Observer } from "./observer.ts";
 import { filesOf, STATUS_PORT } from "./units.ts";
@@ -66,7 +67,7 @@ export class MirrorCluster implements AsyncDisposable {
   shutdowns = 0;
 
   private constructor(
-    private readonly guests: Guests,
+    private readonly guests: Guests<Kernel>,
     private readonly etcd: Etcd,
     readonly vote: Vote,
     private readonly parts: AsyncDisposableStack,
@@ -78,7 +79,7 @@ export class MirrorCluster implements AsyncDisposable {
   /** Starts the servers. Nothing is installed yet. */
   static async start(vote: Vote): Promise<MirrorCluster> {
     await using parts = new AsyncDisposableStack();
-    const guests = parts.use(await Guests.start({ guests: 2, init: "systemd", disksMb: [256, 128] }));
+    const guests = parts.use(await startKernels({ guests: 2, init: "systemd", disksMb: [256, 128] }));
     const etcd = parts.use(await Etcd.start(undefined, addressOf(OUTSIDE)));
     return new MirrorCluster(guests, etcd, vote, parts.move());
   }
@@ -87,7 +88,7 @@ export class MirrorCluster implements AsyncDisposable {
     return this.guests.network;
   }
 
-  get servers(): readonly Guest[] {
+  get servers(): readonly Kernel[] {
     return this.guests.all;
   }
 
@@ -108,7 +109,7 @@ export class MirrorCluster implements AsyncDisposable {
   }
 
   /** Makes the mirror of a volume that has a database already, and follows each refusal on the way. */
-  async #adopt(first: Guest, second: Guest): Promise<void> {
+  async #adopt(first: Kernel, second: Kernel): Promise<void> {
     const refuses = (flags: string, why: RegExp) =>
       assert.rejects(this.baton(first, `mirror create --yes ${flags}`), why);
     await first.run(
@@ -222,7 +223,7 @@ export class MirrorCluster implements AsyncDisposable {
   }
 
   /** Heals all links, and switches on what is off. Returns when one server serves and the other one could. */
-  async recover(): Promise<{ carrier: Guest; standby: Guest }> {
+  async recover(): Promise<{ carrier: Kernel; standby: Kernel }> {
     await this.network.heal();
     const { servers, observer } = this;
     const isReady = async (guest: Guest) => {

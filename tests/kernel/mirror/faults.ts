@@ -7,14 +7,15 @@
 import assert from "node:assert/strict";
 import { sleep } from "../../lab/commands.ts";
 import { failDisk, mendDisk } from "../lab/drbd.ts";
-import type { Guest } from "../lab/guest.ts";
+import type { Guest } from "../../guests/guest.ts";
+import type { Kernel } from "../../guests/kernel.ts";
 import { DETECTION_MS, type MirrorCluster } from "./cluster.ts";
 
 /** The cluster, and the roles of its servers before the fault. */
 export interface Scene {
   cluster: MirrorCluster;
-  carrier: Guest;
-  standby: Guest;
+  carrier: Kernel;
+  standby: Kernel;
 }
 
 /** A fault. Resolves with a figure, if it has measured one. */

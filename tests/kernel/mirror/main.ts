@@ -3,9 +3,9 @@ import { fileURLToPath } from "node:url";
 import { taskOptions } from "../../../sandbox/demo/task_options.ts";
 import { buildExecutable } from "../../build/executable.ts";
 import { ensureTools, unfit } from "../../lab/tools.ts";
-import { GUEST_TOOLS } from "../lab/guests.ts";
-import { rootImage } from "../lab/image.ts";
-import { inNamespace } from "../lab/namespace.ts";
+import { KERNEL_TOOLS } from "../../guests/kernel.ts";
+import { kernelImage } from "../../guests/kernel_image.ts";
+import { inNamespace } from "../../guests/namespace.ts";
 import type { Vote } from "./cluster.ts";
 import { SINGLE_FAULTS } from "./faults.ts";
 import { draw, FAULTS, play, type Result, type Turn } from "./trial.ts";
@@ -101,8 +101,8 @@ async function main(): Promise<number> {
   if (options.inside) return await runTrial(turns, vote);
   const reason = unfit();
   if (reason !== undefined) refuse(reason);
-  await ensureTools({ ...GUEST_TOOLS, etcd: "etcd-server", psql: "postgresql-client", sfdisk: "fdisk" });
-  await rootImage();
+  await ensureTools({ ...KERNEL_TOOLS, etcd: "etcd-server", psql: "postgresql-client", sfdisk: "fdisk" });
+  await kernelImage();
   const built = await buildExecutable();
   try {
     const args = ["run", "-A", "-q", fileURLToPath(import.meta.url), "--inside", ...Deno.args];

@@ -5,8 +5,8 @@
  * @module
  */
 import { sleep } from "../../lab/commands.ts";
-import type { Guest } from "../lab/guest.ts";
-import { addressOf } from "../lab/network.ts";
+import type { Guest } from "../../guests/guest.ts";
+import { addressOf } from "../../guests/network.ts";
 import { LOOK_PORT } from "./units.ts";
 
 /** The pause between two looks, in milliseconds. */

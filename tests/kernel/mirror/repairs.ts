@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { failDisk } from "../lab/drbd.ts";
-import type { Guest } from "../lab/guest.ts";
+import type { Guest } from "../../guests/guest.ts";
 import { PARTITION } from "./cluster.ts";
 import { cutMirror, type MirrorFault } from "./faults.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import { sleep } from "../../lab/commands.ts";
-import type { Guest } from "../lab/guest.ts";
+import type { Guest } from "../../guests/guest.ts";
 import type { Scene } from "./faults.ts";
 
 const ROUNDS = 3;

@@ -1,8 +1,7 @@
-/** The processes of a script under real systemd, PAM and logind: their OOM scores, and the logins that they open. */
+/** The processes of a script under real systemd, PAM and logind: the logins that they open. */
 import assert from "node:assert/strict";
-import { clusterFile, install, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
-import { RECIPE } from "./services/services.ts";
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
 
 const SLOW_MS = 120_000;
 
@@ -11,15 +10,12 @@ const GROUPS = `groups:
   main:
     resources:
       db: { type: script, start: [/opt/start], stop: ["true"], deactivation: { timeout: 20s } }
-monitors:
-  score: { type: script, command: [cp, /proc/self/oom_score_adj, /run/monitor.score], interval: 10s }
 `;
 
 const daemon = (seconds: number): string => `'env -i setsid -f sleep ${seconds} >/dev/null 2>&1'`;
 
 /** During the first start, an unrelated job logs in as the same user. */
 const START = `#!/bin/sh -e
-cp /proc/self/oom_score_adj /run/script.score
 su - postgres -c ${daemon(7001)}
 runuser -l postgres -c ${daemon(7001)}
 [ -e /run/once ] || systemd-run -q --wait su - postgres -c ${daemon(7002)}
@@ -27,12 +23,11 @@ touch /run/once /run/started
 `;
 
 Deno.test("members: a daemon in a login session ends with its resource", async (test) => {
-  await using guests = await Guests.start({ init: "systemd", recipe: RECIPE });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUPS));
   await guest.write("/opt/start", START, "755");
   await guest.write("/etc/systemd/system/baton.service.d/once.conf", "[Service]\nRestart=no\n");
-  await guest.run("systemctl mask -q systemd-networkd-wait-online");
 
   const step = (name: string, work: () => Promise<void>) => test.step(name, () => withJournal(guest, work));
   const agent = "$(systemctl show --value -p MainPID baton)";
@@ -46,13 +41,8 @@ Deno.test("members: a daemon in a login session ends with its resource", async (
     return pids;
   };
 
-  await step("the agent is exempt from the OOM killer, and its programs are not", async () => {
-    await startBy("systemctl start baton");
-    await guest.up("test -s /run/monitor.score", SLOW_MS);
-    assert.equal(await guest.run(`cat /proc/${agent}/oom_score_adj /run/{script,monitor}.score`), "-1000\n0\n0\n");
-  });
-
   await step("a stop ends it", async () => {
+    await startBy("systemctl start baton");
     await guest.run("baton stop main", SLOW_MS);
     assert.deepEqual(await daemons(), []);
   });

@@ -1,15 +1,15 @@
 /** `systemctl reload baton` under real systemd. */
 import assert from "node:assert/strict";
-import { clusterFile, install, installService, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
+import { clusterFile, install, installService, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
 
 const SLOW_MS = 180_000;
 const GROUPS = "groups: { main: { resources: { app: { type: service, service: app } } } }\n";
 const MONITOR = "monitors: { mine: { type: mine, interval: 2s } }\n";
 
 Deno.test("systemd: a reload applies an edit and its script on both servers, and refuses a typo", async () => {
-  await using guests = await Guests.start({ guests: 2, init: "systemd" });
-  const both = [guests.guest(1), guests.guest(2)];
+  await using guests = await startContainers(2);
+  const both = [guests.guest(1), guests.guest(2)] as const;
   const [active, standby] = both;
   await Promise.all(both.map(async (guest) => {
     await installService(guest, "app");

@@ -1,7 +1,7 @@
 /** A recovery of a unit that ignores SIGTERM, and for which systemd would wait for ever. */
 import assert from "node:assert/strict";
-import { clusterFile, install, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
 
 const SLOW_MS = 120_000;
 const UNIT = `[Service]
@@ -20,8 +20,8 @@ const GROUPS = `groups:
 `;
 
 Deno.test("systemd: a hung service that outlasts its stop is killed and restarted, and the machine stays on", async () => {
-  await using guests = await Guests.start({ guests: 2, init: "systemd" });
-  const both = [guests.guest(1), guests.guest(2)];
+  await using guests = await startContainers(2);
+  const both = [guests.guest(1), guests.guest(2)] as const;
   for (const guest of both) {
     await guest.write("/etc/systemd/system/deaf.service", UNIT);
     await install(guests, guest, clusterFile(both, GROUPS));

@@ -1,6 +1,6 @@
 /**
  * Calls the service manager of a guest. Each argument is a call, "VERB NAME", and gets one line of output. One runtime
- * makes many calls, because it starts slowly in a guest.
+ * makes many calls, because it starts slowly in user-mode Linux.
  */
 import { pause, until, withDeadline } from "../../../core/base/deadline.ts";
 import { exec } from "../../../core/os/exec.ts";

@@ -4,20 +4,30 @@ import { cp } from "node:fs/promises";
 import { LAZY_IMPORTS, PACKAGE_FLAGS } from "../../core/base/own_command.ts";
 import { run } from "../lab/commands.ts";
 import { ROOT } from "../unit/docs_pages.ts";
-import { clusterFile, installService, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
+import { clusterFile, installService, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
+import { shiftOwners } from "../guests/container_image.ts";
 
 const SLOW_MS = 300_000;
 const BATON = `HOME=/nowhere /host/deno ${
   PACKAGE_FLAGS.join(" ")
 } ${LAZY_IMPORTS} --env-file=/host/npm/runtime.env /host/npm/main.js`;
 
+async function buildPackage(folder: string): Promise<void> {
+  const builder = `${ROOT}/packaging/npm/main.ts`;
+  // The runs for two releases of Debian would otherwise write `dist/npm` at once.
+  using turn = await Deno.open(builder);
+  await turn.lock(true);
+  await run([Deno.execPath(), "run", "-A", builder], undefined, SLOW_MS);
+  await cp(`${ROOT}/dist/npm`, folder, { recursive: true });
+  shiftOwners(folder);
+}
+
 Deno.test("npm: baton install makes a service of the package, and baton restart keeps its group running", async () => {
-  await run([Deno.execPath(), "run", "-A", `${ROOT}/packaging/npm/main.ts`], undefined, SLOW_MS);
-  await using guests = await Guests.start({ init: "systemd", memoryMb: 1_024 });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
   await guests.bring(Deno.execPath(), "deno");
-  await cp(`${ROOT}/dist/npm`, `${guests.folder}/npm`, { recursive: true });
+  await buildPackage(`${guests.folder}/npm`);
   await installService(guest, "app");
   await guest.write(
     "/root/cluster.yaml",

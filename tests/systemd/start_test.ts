@@ -1,57 +1,26 @@
-/** A new user's ways to a first failover, on Debian's services under systemd: README.md, a stack, and a mirror. */
+/** A new user's ways to a first failover, on Debian's services under systemd: README.md, a stack, and a recipe. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { userData } from "../../core/features/cloudformation/user_data.ts";
-import { Etcd } from "../independent/etcd.ts";
-import { withJournal } from "./lab/baton.ts";
-import type { Guest } from "./lab/guest.ts";
-import { Guests, type Wanted } from "./lab/guests.ts";
-import { addressOf, OUTSIDE } from "./lab/network.ts";
-import { follow } from "./lab/recipe.ts";
-import { ADDRESS, RECIPE } from "./services/services.ts";
+import { startContainers } from "../guests/container.ts";
+import type { Guest } from "../guests/guest.ts";
+import { follow } from "../guests/recipe.ts";
+import { ADDRESS, HOME, onServers, type SetUp, SLOW_MS } from "../guests/shared/new_user.ts";
 
 const EXECUTABLE = Deno.env.get("BATON_EXECUTABLE")!;
-const SLOW_MS = 240_000;
-const HOME = "/home/admin";
 const CARRIES = `ip -4 -brief address show vec0 | grep -q ' ${ADDRESS}/'`;
 const PAGE = `busybox wget -qO- http://${ADDRESS}/ | grep -q nginx`;
 
-/** Two servers and a witness. The file and its key lie in the home of a user, whose commands go through sudo. */
-async function onServers(
-  image: Pick<Wanted, "recipe">,
-  work: (a: Guest, b: Guest, init: (more: string) => Promise<string>) => Promise<void>,
-) {
-  await using guests = await Guests.start({
-    guests: 2,
-    init: "systemd",
-    memoryMb: 768,
-    ...image,
-    disksMb: [200],
-  });
-  await using etcd = await Etcd.start(undefined, addressOf(OUTSIDE));
-  const [a, b] = [guests.guest(1), guests.guest(2)];
-  await guests.bring(EXECUTABLE, "baton");
-  await Promise.all([a, b].map((guest) => guest.run("systemctl mask -q systemd-networkd-wait-online")));
-  const init = async (more: string) => {
-    const where = `--servers a=${a.ip},b=${b.ip} --ip ${ADDRESS} --quorum etcd:${etcd.url}`;
-    await Promise.all([a, b].map((guest) => guest.run(`mkdir -p ${HOME}`)));
-    await a.run(`cd ${HOME} && /host/baton init ${more} ${where}`, SLOW_MS);
-    // A guest may stand still for seconds.
-    await a.run(`echo 'timing: relaxed' >>${HOME}/cluster.yaml`);
-    for (const name of ["cluster.yaml", "baton.key"]) {
-      await b.write(`${HOME}/${name}`, await a.run(`cat ${HOME}/${name}`), "600");
-    }
-    await Promise.all([a, b].map((guest) => guest.run(`chown -R 1000 ${HOME}`)));
-    return await a.run(`cat ${HOME}/cluster.yaml`);
-  };
-  await withJournal(a, () => withJournal(b, () => work(a, b, init)));
+async function onContainers(work: SetUp): Promise<void> {
+  await using guests = await startContainers(2);
+  await onServers(guests, work);
 }
 
 const README = await Deno.readTextFile(new URL("../../README.md", import.meta.url));
 const NGINX = "cat /run/nginx.pid";
 
 Deno.test("nginx: README.md, on two servers where it already runs, leads to a failover without a restart before it", () =>
-  onServers({ recipe: RECIPE }, async (a, b, init) => {
+  onContainers(async (a, b, init) => {
     const table = await a.run("/host/baton selftest", SLOW_MS);
     assert.equal(table.match(/\| ok /g)?.length, 5, table);
     assert.doesNotMatch(await a.run("ip address; ls /run/systemd/system /tmp"), /192\.0\.2|selftest/);
@@ -97,7 +66,7 @@ Deno.test("nginx: README.md, on two servers where it already runs, leads to a fa
   }));
 
 Deno.test("nginx: the user data of a stack reports success when it is served, and the reason of a failure", () =>
-  onServers({ recipe: RECIPE }, async (a, b, init) => {
+  onContainers(async (a, b, init) => {
     const file = await init("--recipe nginx");
     const sha256 = createHash("sha256").update(await Deno.readFile(EXECUTABLE)).digest("hex");
     // These stand for AWS. The first question for the key fails, as it may while a role is new.
@@ -129,7 +98,7 @@ Deno.test("nginx: the user data of a stack reports success when it is served, an
   }));
 
 Deno.test("redis: the recipe as written promotes the replica after a move and after a crash", () =>
-  onServers({ recipe: RECIPE }, async (a, b, init) => {
+  onContainers(async (a, b, init) => {
     const file = await init("--recipe redis");
     await Promise.all([a, b].map(async (guest) => {
       await guest.run("printf '%s\\n' 'requirepass s3cret' 'masterauth s3cret' >>/etc/redis/redis.conf");
@@ -150,24 +119,4 @@ Deno.test("redis: the recipe as written promotes the replica after a move and af
     await a.up(CARRIES, SLOW_MS);
     await b.up(ask("set three 1"), SLOW_MS);
     assert.equal(await b.run(ask("mget one two three")), "1\n1\n1\n");
-  }));
-
-Deno.test("postgresql: the recipe as written keeps a row through a loss of power", () =>
-  onServers({}, async (a, b, init) => {
-    const file = await init("--recipe postgresql --mirror /dev/ubdb");
-    await Promise.all([a, b].map(async (guest) => {
-      await guest.run("ln -s /host/baton /usr/bin/baton; systemctl unmask postgresql postgresql@");
-      for (const heading of ["On all servers", "On both"]) await follow(file, heading, guest, HOME);
-      await guest.run("echo 'host all all 10.77.0.0/24 trust' >>/etc/postgresql/15/main/pg_hba.conf");
-    }));
-    await follow(file, "On the first server", a, HOME);
-    await follow(file, "On the second server", b, HOME);
-    await Promise.all([a, b].map((guest) => guest.run(`cd ${HOME} && baton install --now`, SLOW_MS)));
-    const sql = (text: string) => `PGCONNECT_TIMEOUT=10 psql -h ${ADDRESS} -U postgres -tAc '${text}'`;
-    await b.up(sql("select 1"), SLOW_MS);
-    await b.up("grep -q UpToDate/UpToDate /proc/drbd", SLOW_MS);
-    await b.run(sql("create table kept as select 42"));
-    await b.up("baton health", SLOW_MS);
-    await a.pullPower();
-    await b.up(`${sql("table kept")} | grep -qx 42`, SLOW_MS);
   }));

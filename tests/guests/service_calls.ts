@@ -7,6 +7,16 @@ const CALLS_MS = 360_000;
 /** A call with the answer that it must get. */
 export type Call = [call: string, answer: RegExp];
 
+/** Returns calls that must simply succeed. */
+export function does(...calls: string[]): Call[] {
+  return calls.map((call) => [call, /^(?:done|true|0)$/]);
+}
+
+/** Returns the call that waits for a condition of `sh`. */
+export function awaits(condition: string): string {
+  return `sh until ${condition}; do sleep 0.2; done`;
+}
+
 /** Returns a function that makes calls in one process, as one step of a test. */
 export function serviceCalls(
   test: Deno.TestContext,

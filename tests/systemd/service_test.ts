@@ -2,21 +2,19 @@
 import assert from "node:assert/strict";
 import { packDeb } from "../../packaging/packages/deb.ts";
 import { packed } from "../build/packed.ts";
-import { clusterFile, install, installService, withJournal } from "./lab/baton.ts";
-import type { Guest } from "./lab/guest.ts";
-import { Guests } from "./lab/guests.ts";
-import { programs } from "./lab/programs.ts";
-import { type Call, serviceCalls } from "./lab/service_calls.ts";
+import { clusterFile, install, installService, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
+import { RELEASE, RELEASES } from "../guests/image.ts";
+import { programs } from "../guests/programs.ts";
+import { type Call, serviceCalls } from "../guests/service_calls.ts";
+import { runsAnew, shown } from "../guests/shared/units.ts";
 
 /** An agent has started or left within this, also on a busy machine. In milliseconds. */
 const SLOW_MS = 120_000;
 
-/** A service of systemd, and a program of a script that takes all memory once `/run/eat` exists. */
+/** A service of systemd, and a monitor that ends the agent once `/run/broken` exists. */
 const GROUPS = `groups:
   web: { resources: { app: { type: service, service: app } } }
-  greedy:
-    resources:
-      hungry: { type: script, start: [/opt/hungry, start], stop: [/opt/hungry, stop] }
 monitors:
   sound:
     type: script
@@ -26,37 +24,13 @@ monitors:
     recovery: { target: LocalServer, finalAction: stop-service }
 `;
 
-const HUNGRY = `#!/bin/sh
-case $1 in
-  start)
-    # The kernel would rather end it than the agent.
-    eat() { echo 1000 >/proc/self/oom_score_adj; until [ -e /run/eat ]; do sleep 3; done; exec tail /dev/zero; }
-    eat </dev/null >/dev/null 2>&1 &
-    echo $! >/run/hungry.pid
-    ;;
-  stop) kill "$(cat /run/hungry.pid)" 2>/dev/null || true ;;
-esac
-`;
-
-/** The state of a unit by systemd. */
-async function shown(guest: Guest, unit: string, property: string): Promise<string> {
-  return (await guest.run(`systemctl show --value -p ${property} ${unit}`)).trim();
-}
-
 Deno.test("systemd: what ends the agent ends its services, and the unit starts it again when it should", async (test) => {
-  await using guests = await Guests.start({ init: "systemd" });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUPS));
   await installService(guest, "app");
-  await guest.write("/opt/hungry", HUNGRY, "755");
   await guest.run("rm /etc/systemd/system/baton.service && baton install && systemctl is-enabled baton", SLOW_MS);
 
-  /** The service runs, and it is not the run that it was before. */
-  const upAnew = async (before = "") => {
-    const invocation = "systemctl show --value -p InvocationID app";
-    await guest.up(`systemctl -q is-active app && [ "$(${invocation})" != "${before}" ]`, SLOW_MS);
-    return await shown(guest, "app", "InvocationID");
-  };
   let run = "";
   const step = (name: string, what: () => Promise<void>) => test.step(name, () => withJournal(guest, what));
 
@@ -64,7 +38,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     await guest.run("systemctl start baton", SLOW_MS);
     // The agent has said that it is ready, so it answers.
     await guest.run(": </dev/tcp/127.0.0.1/7711");
-    run = await upAnew();
+    run = await runsAnew(guest, "app");
   });
 
   await step("restart: the group keeps running, under a new switch", async () => {
@@ -72,40 +46,13 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     const before = (await guest.run(switches)).trim();
     await guest.run("systemctl restart baton", SLOW_MS);
     await guest.up(`[ ! -e /proc/${before} ] && [ -e /proc/$(${switches})/comm ]`, SLOW_MS);
-    assert.equal(await upAnew(), run);
+    assert.equal(await runsAnew(guest, "app"), run);
   });
 
   await step("stop and start: the group goes down gracefully and comes up anew", async () => {
     await guest.run("systemctl stop baton && systemctl start baton", SLOW_MS);
-    run = await upAnew(run);
+    run = await runsAnew(guest, "app", run);
   });
-
-  await step("a program of a group that takes all memory is killed, and the agent goes on", async () => {
-    const agent = await shown(guest, "baton", "MainPID");
-    // Programs have cgroups of their own. This one is put where it would be without them.
-    // The unit may have little more than it has, so that the kernel looks for a victim in its cgroup, and soon.
-    await guest.run(`
-      cat /run/hungry.pid >/sys/fs/cgroup/system.slice/baton.service/cgroup.procs
-      now=$(systemctl show --value -p MemoryCurrent baton)
-      systemctl set-property --runtime baton MemoryMax=$((now + 30000000)) && touch /run/eat`);
-    await guest.up("dmesg | grep -q 'Killed process .*(tail)'");
-    assert.equal(await shown(guest, "baton", "MainPID"), agent);
-    assert.equal(await shown(guest, "baton", "ActiveState"), "active");
-    assert.equal(await shown(guest, "app", "InvocationID"), run);
-    await guest.run("rm /run/eat && systemctl set-property --runtime baton MemoryMax=infinity");
-  });
-
-  await step(
-    "the kernel kills the agent for its memory: the group is stopped, then both are started again",
-    async () => {
-      await guest.run(`
-      echo 1000 >/proc/$(systemctl show --value -p MainPID baton)/oom_score_adj
-      echo 1 >/proc/sys/kernel/sysrq
-      echo f >/proc/sysrq-trigger`);
-      run = await upAnew(run);
-      assert.equal(await shown(guest, "baton", "NRestarts"), "1");
-    },
-  );
 
   await step("kill -9 of everything in the unit: the dead man's switch is not in it, and stops the group", async () => {
     await guest.run("systemctl kill --signal=KILL --kill-whom=all baton && systemctl stop baton");
@@ -115,7 +62,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 
   await step("a missing file: the committed configuration runs", async () => {
     await guest.run("mv /etc/baton/cluster.yaml /etc/baton/right.yaml && systemctl start baton", SLOW_MS);
-    run = await upAnew(run);
+    run = await runsAnew(guest, "app", run);
     await guest.run("systemctl stop baton", SLOW_MS);
   });
 
@@ -124,7 +71,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     await guest.up('[ "$(systemctl show --value -p ExecMainStatus baton)" = 2 ]', SLOW_MS);
     await guest.up('[ "$(systemctl show --value -p NRestarts baton)" -ge 1 ]', SLOW_MS);
     await guest.run("mv /etc/baton/right.yaml /etc/baton/cluster.yaml");
-    run = await upAnew(run);
+    run = await runsAnew(guest, "app", run);
   });
 
   await step("a final action ends the agent with 3, and it stays down", async () => {
@@ -151,13 +98,13 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 
   await step("a package: its unit starts, an upgrade restarts only the agent, and a purge stops all", async () => {
     const installed = async (version: string) => {
-      const name = await packed(packDeb, guests.folder, version, `exec /host/baton-${guest.name} "$@"`);
+      const name = await packed(packDeb, guests.folder, version, 'exec /host/baton-executable "$@"');
       return await guest.run(`dpkg --install /host/${name} 2>&1`, SLOW_MS);
     };
-    await guest.run("rm /run/broken /usr/local/bin/baton && sed -i '/^  greedy:/,$d' /etc/baton/cluster.yaml");
+    await guest.run("rm /run/broken /usr/local/bin/baton && sed -i '/^monitors:/,$d' /etc/baton/cluster.yaml");
     await installed("1.0.0");
     await guest.run("systemctl enable --now baton", SLOW_MS);
-    run = await upAnew(run);
+    run = await runsAnew(guest, "app", run);
     const agent = await shown(guest, "baton", "MainPID");
     assert.match(await installed("1.1.0"), /the agent has restarted; web kept running/);
     assert.notEqual(await shown(guest, "baton", "MainPID"), agent);
@@ -198,6 +145,8 @@ const UNITS = {
     "ExecStop=/usr/bin/pg_ctlcluster --skip-systemctl-redirect -m fast %i stop",
 };
 
+const VERSION = RELEASES[RELEASE].postgresql;
+
 const DATABASE = `groups:
   db:
     resources:
@@ -206,13 +155,11 @@ const DATABASE = `groups:
 `;
 
 Deno.test("systemd: a service is all that belongs to its unit", async (test) => {
-  await using guests = await Guests.start({ init: "systemd" });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
   await programs(guests);
   for (const [name, text] of Object.entries(UNITS)) await guest.write(`/etc/systemd/system/${name}`, `${text}\n`);
   await guest.run(`
-    systemctl --no-reload unmask postgresql.service postgresql@.service
-    systemctl --no-reload disable postgresql
     cp /bin/sleep /opt/docker
     systemctl enable woken.socket real needy`);
 
@@ -235,13 +182,13 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["sh pgrep -x postgres", none],
     ["start postgresql", done],
     ["health postgresql", /^running/],
-    ["sh kill -9 $(head -1 /run/postgresql/15-main.pid)", ok],
+    [`sh kill -9 $(head -1 /run/postgresql/${VERSION}-main.pid)`, ok],
     ["untilDown postgresql", done],
-    ["health postgresql", /^down postgresql@15-main.service/],
+    ["health postgresql", new RegExp(`^down postgresql@${VERSION}-main.service`)],
     ["stop postgresql", done],
-    ["sh echo wrong >/etc/postgresql/15/main/conf.d/wrong.conf", ok],
-    ["start postgresql", /^threw .*did not start: postgresql@15-main.service is failed/],
-    ["sh rm /etc/postgresql/15/main/conf.d/wrong.conf", ok],
+    [`sh echo wrong >/etc/postgresql/${VERSION}/main/conf.d/wrong.conf`, ok],
+    ["start postgresql", new RegExp(`^threw .*did not start: postgresql@${VERSION}-main.service is failed`)],
+    [`sh rm /etc/postgresql/${VERSION}/main/conf.d/wrong.conf`, ok],
     ["stop postgresql", done],
   );
 
@@ -319,14 +266,14 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["boot woken", /^by woken.socket$/],
     ["boot needed", /^by needy.service$/],
     ["boot postgresql", /^by$/],
-    ["sh systemctl -q enable postgresql@15-main", ok],
-    ["boot postgresql", /^by postgresql@15-main.service$/],
-    ["sh systemctl -q disable postgresql@15-main", ok],
+    [`sh systemctl -q enable postgresql@${VERSION}-main`, ok],
+    ["boot postgresql", new RegExp(`^by postgresql@${VERSION}-main.service$`)],
+    [`sh systemctl -q disable postgresql@${VERSION}-main`, ok],
   );
 
   const step = (name: string, what: () => Promise<void>) => test.step(name, () => withJournal(guest, what));
-  const postmaster = "$(head -1 /run/postgresql/15-main.pid)";
-  const ready = "systemctl -q is-active postgresql && systemctl -q is-active postgresql@15-main";
+  const postmaster = `$(head -1 /run/postgresql/${VERSION}-main.pid)`;
+  const ready = `systemctl -q is-active postgresql && systemctl -q is-active postgresql@${VERSION}-main`;
 
   await step("the agent starts a crashed database again", async () => {
     await install(guests, guest, clusterFile([guest], DATABASE));
@@ -343,6 +290,6 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     );
     // Less than the time of the deactivation, which a stop that waits for the agent itself would use up.
     await guest.off(100_000);
-    assert.equal(await Deno.readTextFile(`${guests.folder}/stops`), "front\ndatabase\n");
+    assert.equal(await guests.read("stops"), "front\ndatabase\n");
   });
 });

@@ -1,29 +1,12 @@
 /** Pausing and killing units under real systemd. */
 import assert from "node:assert/strict";
-import { Guests } from "./lab/guests.ts";
-import { programs } from "./lab/programs.ts";
-import { type Call, serviceCalls } from "./lab/service_calls.ts";
-
-/** Answers each request, and survives SIGTERM long enough to do so. */
-const SERVER = `#!/bin/bash
-trap 'read -rt 1 line && echo "$line" >>/host/answers; exit' TERM
-exec <>/run/requests
-echo >>/run/starts
-while read -r line; do echo "$line" >>/host/answers; done
-`;
-
-/** Exports a disk to this guest itself. It fills the kernel's caches in place of mountd, which the image lacks. */
-const NFS = String.raw`set -e
-  modprobe -a nfsd nfsv4; mount -t nfsd nfsd /proc/fs/nfsd; mkdir -p /nfs
-  echo 'nfsd 127.0.0.1 2147483647 lab' >/proc/net/rpc/auth.unix.ip/channel
-  echo 'lab /mnt 2147483647 9216 0 0 0' >/proc/net/rpc/nfsd.export/channel
-  printf '%s\n' 'lab 1 \x00000000 2147483647 /mnt' >/proc/net/rpc/nfsd.fh/channel
-  echo -3 >/proc/fs/nfsd/versions; echo 10 >/proc/fs/nfsd/nfsv4gracetime; echo 2 >/proc/fs/nfsd/threads
-  mount -t nfs4 -o vers=4.1,addr=127.0.0.1,clientaddr=127.0.0.1 127.0.0.1:/ /nfs`;
+import { startContainers } from "../guests/container.ts";
+import { RELEASE } from "../guests/image.ts";
+import { awaits, type Call, does, serviceCalls } from "../guests/service_calls.ts";
+import { installFenced, PAUSE_DB } from "../guests/shared/fence.ts";
 
 const SLEEP = "ExecStart=/bin/sleep infinity";
 const UNITS = {
-  "db.service": "[Service]\nExecStart=/opt/server\nRestart=always\nRestartSec=0\nExecReload=/bin/true",
   "slow.service": "[Service]\nExecStart=-/bin/sleep infinity\nExecStop=/bin/sleep 7000\nExecStopPost=/bin/sleep 7000",
   "locked@.service": `[Service]\n${SLEEP}\nRestart=always\nDynamicUser=yes\nInaccessiblePaths=/run/baton-fencing`,
   "watched.service": `[Service]\n${SLEEP}\nWatchdogSec=10\nTimeoutStopSec=5\nRestart=always`,
@@ -33,34 +16,29 @@ const UNITS = {
   "job.timer": "[Timer]\nOnActiveSec=1\nAccuracySec=1ms",
   "job.path": "[Path]\nPathExists=/run",
   "recovering.service": "[Service]\nExecStartPre=-/bin/sleep 7002\nExecStart=/bin/touch /run/recovered",
-  "writer.service": "[Service]\nExecStart=/bin/sh -c 'echo >/mnt/row; echo >/run/written; exec sleep infinity'",
-  "locker.service":
-    "[Service]\nExecStart=/bin/sh -c 'exec 9>/nfs/lock; flock 9; echo >/run/locked; exec sleep infinity'",
   "kernel.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true",
   "helper.service": `[Unit]\nPartOf=kernel.service\n[Service]\n${SLEEP}`,
 };
 
-const does = (...calls: string[]): Call[] => calls.map((call) => [call, /^(?:done|true|0)$/]);
-const awaits = (condition: string) => `sh until ${condition}; do sleep 0.2; done`;
 const isDown = (unit: string) => awaits(`systemctl is-active ${unit} | grep -qE "inactive|failed"`);
-const isSecured = (unit: string) => awaits(`! grep -q . /sys/fs/cgroup/system.slice/${unit}.service/cgroup.procs`);
 const NO_TRACE = "sh ls /run/baton-fencing/barred; ! grep -rl 1 --include=cgroup.freeze /sys/fs/cgroup";
-/** Pauses `db` with a request pending. */
-const PAUSE_DB = does(
-  ...["sh : >/run/starts; : >/host/answers", "activate db", awaits("[ -s /run/starts ]")],
-  ...["pause db", isSecured("db"), "sh echo commit >/run/requests"],
-);
 const NEVER_RAN: Call = ["sh cat /host/answers; wc -l </run/starts", /^0 1$/];
 
+const UNFROZEN = /another program unfroze the cgroup/;
+/** Debian 12's systemd thaws a unit before each job. Debian 13's leaves it frozen, so the job itself is noticed. */
+const duringJob = (reason: RegExp) => RELEASE === 12 ? UNFROZEN : reason;
+/** An operator's commands, each with the reason for which it ends a pause. */
+const INTERFERENCES = {
+  "stop --no-block": duringJob(/systemd is stopping db.service/),
+  "restart --no-block": duringJob(/systemd is stopping db.service/),
+  "reload --no-block": duringJob(/a new process was started in db.service/),
+  "freeze db; systemctl thaw": UNFROZEN,
+};
+
 Deno.test("systemd: a fenced service can't act", async (test) => {
-  await using guests = await Guests.start({ init: "systemd", disksMb: [16] });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
-  await programs(guests);
-  await guest.write("/opt/server", SERVER, "755");
-  for (const [name, text] of Object.entries(UNITS)) await guest.write(`/etc/systemd/system/${name}`, `${text}\n`);
-  await guest.run(`
-    mkfifo /run/requests && mkfs.ext4 -q /dev/ubdb && mount /dev/ubdb /mnt
-    systemctl unmask postgresql.service postgresql@.service`);
+  await installFenced(guests, UNITS);
   const calls = serviceCalls(test, guest);
 
   await calls(
@@ -76,12 +54,10 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
 
   await calls(
     "stop, restart, reload and thaw by an operator end the pause, and let no request through",
-    ...["stop --no-block", "restart --no-block", "reload --no-block", "freeze db; systemctl thaw"].flatMap((
-      verb,
-    ): Call[] => [
+    ...Object.entries(INTERFERENCES).flatMap(([verb, reason]): Call[] => [
       ...PAUSE_DB,
       ...does(`sh systemctl ${verb} db; sleep 1`),
-      ["held db", /another program unfroze the cgroup/],
+      ["held db", reason],
       ...does("kill db", isDown("db"), "stop db", NO_TRACE),
       NEVER_RAN,
     ]),
@@ -135,26 +111,6 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ["kill kernel", /^false$/],
     ["switchKill kernel", /^1 .*: kernel.service$/],
     ...does(NO_TRACE),
-  );
-
-  await calls(
-    "a process that is blocked on suspended storage is paused, and stays so when the storage returns",
-    ...does("sh fsfreeze -f /mnt", "activate writer", awaits("pgrep -r D -f mnt/ro[w] >/dev/null")),
-    ...does("pause writer", isSecured("writer"), "resume writer", "pause writer", isSecured("writer")),
-    ["sh cat /sys/fs/cgroup/system.slice/writer.service/baton-paused/cgroup.events", /frozen 0/],
-    ...does("sh fsfreeze -u /mnt; sleep 1; ! test -e /run/written"),
-    ...does("resume writer", awaits("[ -e /run/written ]"), "stop writer"),
-  );
-
-  await guest.write("/opt/nfs", NFS);
-  await calls(
-    "a lock on NFS ends the pause of its holder only",
-    ...does("sh bash /opt/nfs", "activate locker", awaits("[ -e /run/locked ]")),
-    ...PAUSE_DB,
-    ...does("pause locker"),
-    ["held locker", /holds a network file lock on \/nfs/],
-    ...does("kill locker", "sh flock /nfs/lock true", "stop locker", "resume db", "stop db"),
-    ...does("sh umount /nfs; echo 0 >/proc/fs/nfsd/threads"),
   );
 
   await calls(

@@ -5,9 +5,8 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline/promises";
-import type { Init } from "./lab/guest.ts";
-import { Guests } from "./lab/guests.ts";
-import type { Link } from "./lab/network.ts";
+import type { Guests } from "./guests.ts";
+import type { Link } from "./network.ts";
 
 const HELP = `N COMMAND     runs a command of bash in guest N
 on N, off N   switches a guest on, pulls its power
@@ -15,12 +14,11 @@ cut LINK N    cuts guest N off from a link: interconnect or mirror
 heal          heals all links
 end           ends the guests`;
 
-/** Starts guests with two empty disks of 128 MB, and does what it reads until `end`. Returns the exit status. */
-export async function consoleOfGuests(count: number, init: Init): Promise<number> {
-  await using guests = await Guests.start({ guests: count, init, disksMb: [128, 128] });
+/** Does what it reads to the guests, until `end`. */
+export async function consoleOfGuests(guests: Guests): Promise<void> {
   const executable = Deno.env.get("BATON_EXECUTABLE");
   if (executable !== undefined) await guests.bring(executable, "baton");
-  console.log(`${count} guests are up; /host is ${guests.folder}, with the executable of Baton.\n${HELP}`);
+  console.log(`${guests.all.length} guests are up; /host is ${guests.folder}, with the executable of Baton.\n${HELP}`);
   const lines = createInterface({ input: process.stdin });
   for await (const line of lines) {
     if (line.trim() === "end") break;
@@ -31,7 +29,6 @@ export async function consoleOfGuests(count: number, init: Init): Promise<number
     }
   }
   lines.close();
-  return 0;
 }
 
 async function obey(guests: Guests, line: string): Promise<void> {

@@ -1,9 +1,9 @@
 /** Restarts by an administrator and package runs, under real systemd and dpkg. */
 import assert from "node:assert/strict";
-import { clusterFile, install, withJournal } from "./lab/baton.ts";
-import { Guests } from "./lab/guests.ts";
-import { programs } from "./lab/programs.ts";
-import { type Call, serviceCalls } from "./lab/service_calls.ts";
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
+import { programs } from "../guests/programs.ts";
+import { awaits, does, serviceCalls } from "../guests/service_calls.ts";
 
 const SLOW_MS = 120_000;
 const FILES = {
@@ -13,13 +13,11 @@ const FILES = {
   "/etc/systemd/system/java.service": `[Service]\nExecStart=sh -c 'trap "exit 143" TERM; sleep infinity & wait'`,
   "/etc/systemd/system/typo.service": "[Service]\nType=forking\nExecStart=sh -c 'echo bad line 7 >&2; exit 1'",
   // A package whose installation lasts until it is told to start the service.
-  "/opt/slow/DEBIAN/control": "Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: lab\nDescription: waits",
+  "/opt/slow/DEBIAN/control": "Package: slow\nVersion: 1\nArchitecture: all\nMaintainer: lab\nDescription: waits\n",
   "/opt/slow/DEBIAN/postinst": "#!/bin/sh\n: >/run/installing; read _ </run/go; exec systemctl start app",
 };
 const GROUPS = "groups: { web: { resources: { app: { type: service, service: app, maintenanceWait: 10s } } } }\n";
 
-const does = (...calls: string[]): Call[] => calls.map((call) => [call, /^(?:done|true|0)$/]);
-const awaits = (condition: string): string => `sh until ${condition}; do sleep 0.3; done`;
 const BEGIN_INSTALL = does(
   "sh rm -f /run/installing /run/status; (dpkg -i /opt/slow.deb; echo $? >/run/status) >/dev/null 2>&1 &",
   awaits("[ -e /run/installing ]"),
@@ -27,12 +25,10 @@ const BEGIN_INSTALL = does(
 const END_INSTALL = does("sh echo >/run/go", awaits("[ -s /run/status ]"), "sh grep -qx 0 /run/status");
 
 Deno.test("systemd: an administrator's work is told from a crash", async (test) => {
-  await using guests = await Guests.start({ init: "systemd" });
+  await using guests = await startContainers();
   const guest = guests.guest(1);
   await programs(guests);
-  for (const [path, text] of Object.entries(FILES)) {
-    await guest.write(path, `${text}\n`, path.endsWith("postinst") ? "755" : "644");
-  }
+  await guest.writeAll(FILES);
   await guest.run("mkfifo /run/go && dpkg-deb -Znone -b /opt/slow");
   const calls = serviceCalls(test, guest);
 

@@ -1,0 +1,28 @@
+/**
+ * Our own programs for guests: each source file as one script, and the runtime for it.
+ *
+ * @module
+ */
+import { basename, join } from "node:path";
+import { run } from "../lab/commands.ts";
+import type { Guests } from "./guests.ts";
+
+/** The variable that names the folder with the scripts. */
+export const VARIABLE = "BATON_GUEST_PROGRAMS";
+const BUNDLE_MS = 120_000;
+
+/** Makes the scripts. Needs the registry the first time, so it is done outside of the namespace of the guests. */
+export async function bundlePrograms(sources: readonly string[], folder: string): Promise<void> {
+  for (const source of sources) {
+    const script = join(folder, basename(source).replace(/\.ts$/, ".js"));
+    await run([Deno.execPath(), "bundle", "--quiet", "--output", script, source], undefined, BUNDLE_MS);
+  }
+}
+
+/** Gives the guests `/host/deno` and `/host/NAME.js`. */
+export async function programs(guests: Guests): Promise<void> {
+  const folder = Deno.env.get(VARIABLE);
+  if (folder === undefined) throw new Error(`${VARIABLE} names no folder; the lab's task makes it`);
+  await guests.bring(Deno.execPath(), "deno");
+  for await (const { name } of Deno.readDir(folder)) await guests.bring(join(folder, name), name);
+}
