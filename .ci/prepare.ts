@@ -1,15 +1,21 @@
 /**
- * `prepare.ts [kernel|services|windows]`: builds what these labs find in their caches, so that a new machine does it beside the
- * first lanes. Without an argument it builds all.
+ * `prepare.ts NAME`: builds an image that labs find in their caches, so that a new machine does it beside the first
+ * lanes.
  */
-import { GUEST_TOOLS } from "../tests/kernel/lab/guests.ts";
-import { rootImage } from "../tests/kernel/lab/image.ts";
-import { RECIPE } from "../tests/kernel/services/services.ts";
+import { containerImage } from "../tests/guests/container_image.ts";
+import { KERNEL_TOOLS } from "../tests/guests/kernel.ts";
+import { kernelImage, WITH_SERVICES } from "../tests/guests/kernel_image.ts";
 import { ensureTools } from "../tests/lab/tools.ts";
 import { wineRoot } from "../tests/windows/lab/root.ts";
 
-const [only] = Deno.args;
-await ensureTools(GUEST_TOOLS);
-if (only === undefined || only === "windows") await wineRoot();
-if (only === undefined || only === "kernel") await rootImage();
-if (only === undefined || only === "services") await rootImage(RECIPE);
+const IMAGES: Readonly<Record<string, () => Promise<unknown>>> = {
+  windows: wineRoot,
+  kernel: kernelImage,
+  "kernel-services": () => kernelImage(WITH_SERVICES),
+  containers: () => containerImage(12).then(() => containerImage(13)),
+};
+
+const build = IMAGES[Deno.args[0] ?? ""];
+if (build === undefined) throw new Error(`name one of these images: ${Object.keys(IMAGES).join(", ")}`);
+await ensureTools(KERNEL_TOOLS);
+await build();

@@ -1,11 +1,12 @@
 /**
- * Runs Deno in a network namespace and a folder for temporary files of its own, and removes both with everything in
- * them, however it ended.
+ * Runs Deno with a network namespace, a folder for temporary files and a cgroup for containers of its own, and removes
+ * them with everything in them, however it ended.
  *
  * @module
  */
-import { run, signalTo } from "../../lab/commands.ts";
-import { removeNamespaces } from "../../lab/network.ts";
+import { run, signalTo } from "../lab/commands.ts";
+import { removeNamespaces } from "../lab/network.ts";
+import { CGROUP, makeCgroup, removeCgroup } from "./cgroup.ts";
 import { NAMESPACE } from "./network.ts";
 
 /** Longer than any test file takes on a busy machine. In milliseconds. */
@@ -23,7 +24,8 @@ export async function inNamespace(
   made += 1;
   // The dash keeps the name from being the beginning of another.
   const namespace = `${NAMESPACE}${Deno.pid}-${made}-`;
-  const folder = await Deno.makeTempDir({ prefix: "baton-kernel-" });
+  const folder = await Deno.makeTempDir({ prefix: "baton-guests-" });
+  const cgroup = await makeCgroup(`baton-${namespace}`);
   let child: Deno.ChildProcess | undefined;
   const end = () => {
     if (child) signalTo(child.pid, "SIGTERM");
@@ -35,7 +37,7 @@ export async function inNamespace(
     await run(["ip", "-n", namespace, "link", "set", "lo", "up"]);
     child = new Deno.Command("ip", {
       args: ["netns", "exec", namespace, Deno.execPath(), ...args],
-      env: { ...env, TMPDIR: folder },
+      env: { ...env, TMPDIR: folder, ...cgroup && { [CGROUP]: cgroup } },
       stdin: output === "piped" ? "null" : "inherit",
       stdout: output,
       stderr: output,
@@ -47,6 +49,7 @@ export async function inNamespace(
     clearTimeout(limit);
     for (const signal of ["SIGINT", "SIGTERM"] as const) Deno.removeSignalListener(signal, end);
     await removeNamespaces(namespace);
+    if (cgroup) await removeCgroup(cgroup);
     await Deno.remove(folder, { recursive: true });
   }
 }

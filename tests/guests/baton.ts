@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import type { Guest } from "./guest.ts";
 import type { Guests } from "./guests.ts";
 
-const UNIT = fileURLToPath(new URL("../../../examples/baton.service", import.meta.url));
+const UNIT = fileURLToPath(new URL("../../examples/baton.service", import.meta.url));
 /** The same for all guests of a run. */
 const KEY = crypto.getRandomValues(new Uint8Array(32)).toHex();
 
@@ -25,15 +25,15 @@ export function clusterFile(guests: readonly Guest[], rest: string, detection = 
 export async function install(guests: Guests, guest: Guest, yaml: string): Promise<void> {
   const executable = Deno.env.get("BATON_EXECUTABLE");
   if (executable === undefined) {
-    throw new Error("BATON_EXECUTABLE names no executable; `deno task lab:kernel` builds it");
+    throw new Error("BATON_EXECUTABLE names no executable; the lab's task builds it");
   }
-  await guests.bring(executable, `baton-${guest.name}`);
-  await guest.run(`ln -sf /host/baton-${guest.name} /usr/local/bin/baton`);
+  await guests.bring(executable, "baton-executable");
+  await guest.run("ln -sf /host/baton-executable /usr/local/bin/baton");
   await guest.write("/etc/baton/baton.key", KEY, "600");
   await guest.write("/etc/baton/cluster.yaml", yaml);
   await guest.write("/etc/systemd/system/baton.service", await Deno.readTextFile(UNIT));
   // Some tests end the guest without any warning.
-  await guest.run("sync");
+  await guest.sync();
 }
 
 /** A unit that does nothing but run, as the service of a group. */

@@ -5,10 +5,10 @@
  *
  * @module
  */
-import { run } from "../../lab/commands.ts";
+import { run } from "../lab/commands.ts";
 
 /** The names of the namespaces that are made for guests begin with this. */
-export const NAMESPACE = "kernel";
+export const NAMESPACE = "guests";
 
 /**
  * The networks of the guests: heartbeats and clients use the interconnect, DRBD the mirror link. The shell's is never
@@ -19,8 +19,8 @@ export type Link = "interconnect" | "mirror";
 /** The end that is no guest: this process, at 10.77.0.254 and 10.78.0.254. */
 export const OUTSIDE = 0;
 
-const LINKS = ["interconnect", "mirror", "shell"] as const;
-const BRIDGES: Readonly<Record<typeof LINKS[number], string>> = {
+export const LINKS = ["interconnect", "mirror", "shell"] as const;
+export const BRIDGES: Readonly<Record<typeof LINKS[number], string>> = {
   interconnect: "inter",
   mirror: "mirror",
   shell: "shell",
@@ -32,7 +32,7 @@ const NETS: Readonly<Record<typeof LINKS[number], string>> = {
 };
 
 /** One direction on a link, between numbers of guests. */
-interface Cut {
+export interface Cut {
   link: Link;
   from: number;
   to: number;
@@ -45,23 +45,33 @@ export function addressOf(guest: number, link: typeof LINKS[number] = "interconn
   return `${NETS[link]}.${guest === OUTSIDE ? 254 : guest}`;
 }
 
+/** The hardware address of a guest on a link. */
+export function hardwareAddress(link: typeof LINKS[number], guest: number): string {
+  return `52:54:00:7${7 + LINKS.indexOf(link)}:00:0${guest}`;
+}
+
+/** A kernel opens tap devices that exist already. A container adds its own ports at each boot. */
+export type Ports = "taps" | "own";
+
 /** The bridges and their ports. */
 export class GuestNetwork {
-  readonly #cuts = new Map<string, Cut>();
+  #cuts: readonly Cut[] = [];
+  #loaded = Promise.resolve();
 
-  private constructor(private readonly guests: readonly number[]) {}
+  private constructor(private readonly guests: readonly number[], private readonly taps: readonly number[]) {}
 
   /** Makes the network. Throws in the namespace of the machine, where it could disturb others. */
-  static async make(guests: readonly number[]): Promise<GuestNetwork> {
+  static async make(guests: readonly number[], ports: Ports): Promise<GuestNetwork> {
     if (!(await run(["ip", "netns", "identify"])).startsWith(NAMESPACE)) {
-      throw new Error("guests need a network namespace of their own: use `deno task lab:kernel`");
+      throw new Error("guests need a network namespace of their own: use the lab's task");
     }
-    const network = new GuestNetwork(guests);
+    const network = new GuestNetwork(guests, ports === "taps" ? guests : []);
     const lines = LINKS.flatMap((link) => [
       `link add name ${BRIDGES[link]} type bridge forward_delay 0 mcast_snooping 0`,
-      `link set ${BRIDGES[link]} up`,
+      // Otherwise its hardware address would change with its ports.
+      `link set ${BRIDGES[link]} address ${hardwareAddress(link, OUTSIDE)} up`,
       `addr add ${addressOf(OUTSIDE, link)}/24 dev ${BRIDGES[link]}`,
-      ...guests.flatMap((guest) => [
+      ...network.taps.flatMap((guest) => [
         `tuntap add ${port(link, guest)} mode tap`,
         `link set ${port(link, guest)} master ${BRIDGES[link]} up`,
       ]),
@@ -81,29 +91,34 @@ export class GuestNetwork {
 
   /** Drops only these directions: everything, or `only` what goes to this port of UDP and TCP. */
   async drop(link: Link, directions: readonly (readonly [from: number, to: number])[], only?: number): Promise<void> {
-    for (const [from, to] of directions) this.#cuts.set(`${link} ${from} ${to} ${only}`, { link, from, to, only });
-    await this.#apply();
+    await this.replace([...this.#cuts, ...directions.map(([from, to]) => ({ link, from, to, only }))]);
+  }
+
+  /** Replaces all cuts by these, in one step. */
+  async replace(cuts: readonly Cut[]): Promise<void> {
+    this.#cuts = cuts;
+    // In turn, so that an earlier set of rules never replaces a later one.
+    await (this.#loaded = this.#loaded.then(() => this.#load()));
   }
 
   /** Heals a link, or everything. */
   async heal(link?: Link): Promise<void> {
-    for (const [key, cut] of this.#cuts) if (link === undefined || cut.link === link) this.#cuts.delete(key);
-    await this.#apply();
+    await this.replace(this.#cuts.filter((cut) => link !== undefined && cut.link !== link));
   }
 
   /** Removes the bridges and ports. No guest may run any more. */
   async remove(): Promise<void> {
     await this.heal();
     const lines = LINKS.flatMap((link) => [
-      ...this.guests.map((guest) => `link del ${port(link, guest)}`),
+      ...this.taps.map((guest) => `link del ${port(link, guest)}`),
       `link del ${BRIDGES[link]}`,
     ]);
     await run(["ip", "-batch", "-"], `${lines.join("\n")}\n`);
   }
 
-  async #apply(): Promise<void> {
+  async #load(): Promise<void> {
     const rules = { forward: [] as string[], input: [] as string[], output: [] as string[] };
-    for (const { link, from, to, only } of this.#cuts.values()) {
+    for (const { link, from, to, only } of this.#cuts) {
       const drop = only === undefined ? "drop" : `meta l4proto { tcp, udp } th dport ${only} drop`;
       if (to === OUTSIDE) rules.input.push(`iifname "${port(link, from)}" ${drop}`);
       else if (from === OUTSIDE) rules.output.push(`oifname "${port(link, to)}" ${drop}`);
@@ -119,7 +134,7 @@ export class GuestNetwork {
   }
 }
 
-/** The port of a guest: the tap device that its network card is connected to. */
+/** The port of a guest: the device on the bridge that its network card is connected to. */
 export function port(link: typeof LINKS[number], guest: number): string {
   return `${BRIDGES[link]}${guest}`;
 }

@@ -5,7 +5,7 @@ import type { Guest } from "./guest.ts";
 export async function follow(recipe: string, heading: string, guest: Guest, folder = "/root"): Promise<void> {
   const blocks = [...recipe.matchAll(new RegExp(`^# ${heading}.*\\n((?:# {3}.*\\n)+)`, "gm"))];
   for (const line of blocks.flatMap(([, lines]) => lines!.trim().split("\n")).map((one) => one.slice(4))) {
-    const packages = /^apt-get install -y (.*)/.exec(line)?.[1]?.replace("postgresql", "postgresql-15");
+    const packages = /^apt-get install -y (.*)/.exec(line)?.[1]?.replace("postgresql", "postgresql-common");
     await guest.run(`cd ${folder} && ${packages === undefined ? line : `dpkg -s ${packages} >/dev/null`}`, 180_000);
   }
 }

@@ -1,0 +1,45 @@
+/**
+ * The root disk of a guest with its own kernel. It is built once for each recipe.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { BUILD_MS, builtOnce } from "../lab/cache.ts";
+import { run } from "../lab/commands.ts";
+import { hashOf, installDebian, type Recipe } from "./image.ts";
+
+/** Where Debian's user-mode-linux has the modules of its kernel. */
+const MODULES = "/usr/lib/uml/modules";
+const SIZE_MB = 2_048;
+
+/** The image of most tests: DRBD, the programs of PostgreSQL, and no logins. */
+const SMALL: Recipe = {
+  packages: ["drbd-utils", "nbd-client", "dmsetup", "e2fsprogs", "postgresql-15"],
+  masked: [
+    ...["systemd-logind.service", "systemd-user-sessions.service"],
+    ...["drbd.service", "postgresql.service", "postgresql@.service"],
+  ],
+  disabled: [],
+};
+
+/** The image for recipes that need a kernel: PostgreSQL on a mirror disk, and nginx under memory pressure. */
+export const WITH_SERVICES: Recipe = {
+  packages: ["libpam-systemd", "postgresql-15", "nginx", "busybox-static", "drbd-utils", "e2fsprogs"],
+  masked: [],
+  archives: ["postgresql-15"],
+  disabled: ["postgresql", "nginx"],
+};
+
+/** Returns the path of the image, and builds it if the cache doesn't have it. */
+export async function kernelImage(recipe: Recipe = SMALL): Promise<string> {
+  const kernels = (await Array.fromAsync(Deno.readDir(MODULES))).map(({ name }) => name);
+  return await builtOnce(`root-${await hashOf(12, recipe, [SIZE_MB, kernels])}.img`, async (folder) => {
+    const [root, image] = [join(folder, "root"), join(folder, "image")];
+    await installDebian(12, recipe, root);
+    await run(["cp", "-a", MODULES, join(root, "lib/modules")], undefined, BUILD_MS);
+    for (const kernel of kernels) await run(["chroot", root, "depmod", kernel]);
+    await run(["truncate", "-s", `${SIZE_MB}M`, image]);
+    await run(["mkfs.ext4", "-q", "-F", "-d", root, image], undefined, BUILD_MS);
+    return image;
+  });
+}
