@@ -7,7 +7,7 @@
  * @module
  */
 import { fileURLToPath } from "node:url";
-import { run, until } from "../lab/commands.ts";
+import { run, signalTo, until } from "../lab/commands.ts";
 import { CGROUP, removeCgroup } from "./cgroup.ts";
 import { containerImage, FIRST_ID } from "./container_image.ts";
 import { type Ending, Guest } from "./guest.ts";
@@ -93,6 +93,16 @@ export class Container extends Guest {
       .catch((error: Error) => {
         if (!/Cannot find device|No such device/.test(error.message)) throw error;
       });
+  }
+
+  /** Sends a signal to the processes of a service whose command line has `text`. It works during a shutdown too. */
+  async signal(service: string, text: string, signal: Deno.Signal): Promise<void> {
+    const read = (path: string): Promise<string> => Deno.readTextFile(path).catch(() => "");
+    for (
+      const pid of (await read(`${this.#cgroup}/system.slice/${service}.service/cgroup.procs`)).match(/\d+/g) ?? []
+    ) {
+      if ((await read(`/proc/${pid}/cmdline`)).replaceAll("\0", " ").includes(text)) signalTo(Number(pid), signal);
+    }
   }
 
   /** Returns where this machine can read a file that the container has created or changed. */

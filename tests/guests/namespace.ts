@@ -41,6 +41,8 @@ export async function inNamespace(
       stdin: output === "piped" ? "null" : "inherit",
       stdout: output,
       stderr: output,
+      // In a session of its own it gets a fair share of the CPU beside its guests, but can't use a terminal.
+      detached: output === "piped",
     }).spawn();
     if (output === "inherit") return { code: (await child.status).code, out: "" };
     const { code, stdout, stderr } = await child.output();

@@ -1,12 +1,12 @@
 /** The judge of the lab of real services misses no target, and asks for no more. */
 import assert from "node:assert/strict";
-import { type Findings, judge, type Result } from "../kernel/services/judge.ts";
-import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../kernel/services/measures.ts";
-import { load, PAGE, RECORDED, rendered, store, summary } from "../kernel/services/scorecard.ts";
+import { type Findings, judge, type Result } from "../services/judge.ts";
+import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../services/measures.ts";
+import { summary } from "../services/summary.ts";
 
 const QUIET: Result = {
   service: "nginx",
-  column: "main",
+  column: "baton",
   event: "pressure",
   busy: false,
   downMs: 0,
@@ -25,6 +25,7 @@ const KILL = { event: "kill", stopped: true, dropped: 50, longestMs: 3_000, told
 const RESTART = { event: "restart", stopped: true, dropped: 50 };
 const OTHERS: Result[] = [
   { ...QUIET, ...RESTART, column: "single", downMs: 4_000 },
+  { ...QUIET, event: "config-typo", column: "single", downMs: 3_000 },
   { ...QUIET, event: "cut", takeoverMs: 12_000 },
 ];
 const NOTHING: Findings = { failed: [], missed: [] };
@@ -35,13 +36,13 @@ Deno.test("services lab: a result at the limit of every target passes", () => {
     { event: "hang", unnoticedMs: 10_000 },
     { event: "broken", downMs: 15_000 },
     { downMs: 2_000 },
-    { ...RESTART, downMs: 6_000, busy: true },
-    { event: "config-typo", downMs: 12_000 },
+    { ...RESTART, downMs: 6_000 },
+    { event: "config-typo", downMs: 15_000 },
     { event: "quorum-9s", downMs: 12_000, lostAddress: true },
     { event: "cut-heartbeats", takeoverMs: 15_000, stopped: true, unclean: true },
     { service: "postgresql-su", event: "blip-6s", stopped: true },
     { column: "pacemaker", overlapMs: 1 },
-    { column: "0.2.0", powerActions: 1 },
+    { column: "script", powerActions: 1 },
   ];
   for (const limit of limits) assert.deepEqual(judge({ ...QUIET, ...limit }, OTHERS), NOTHING);
 });
@@ -65,6 +66,9 @@ Deno.test("services lab: counts fail, and times are reported", () => {
     [{ event: "blip-6s", lostAddress: true }, "failed", "a blip removed the address"],
     [{ ...RESTART, unclean: true }, "failed", "an unclean stop"],
     [{ ...RESTART, downMs: 6_001 }, "missed", "down for more than 6.0 s"],
+    [{ event: "config-typo", downMs: 15_001 }, "missed", "down for more than 15.0 s"],
+    [{ downMs: 2_001 }, "missed", "down for more than 2.0 s"],
+    [{ event: "restart-agent", dropped: 1 }, "failed", "1 dropped connections"],
     [{ event: "quorum-9s", downMs: 12_001 }, "missed", "down for more than 12.0 s"],
     [{ event: "cut-heartbeats", takeoverMs: 15_001 }, "missed", "the takeover after a full cut takes only 12.0 s"],
     [{ health: "OK throughout" }, "missed", "baton health says OK throughout"],
@@ -78,7 +82,7 @@ Deno.test("services lab: counts fail, and times are reported", () => {
 });
 
 Deno.test("services lab: every outage counts, also one that has not ended", () => {
-  assert.deepEqual(outages([0, 5_200, 9_000, 10_000], 5_000, 20_000), [{ fromMs: 5_200, toMs: 9_000 }, {
+  assert.deepEqual(outages([0, 5_200, 9_000, 10_000], 5_000, 20_000, 1_000), [{ fromMs: 5_200, toMs: 9_000 }, {
     fromMs: 10_000,
     toMs: 20_000,
   }]);
@@ -102,15 +106,7 @@ Deno.test("services lab: health is wrong if it hides an outage or a fault, or st
   assert.equal(healthFinding([ok], [], false, ["critical"]), "critical after the recovery");
 });
 
-Deno.test("services lab: results that are stored at once are all kept, and a new one replaces its cell", async () => {
-  await using parts = new AsyncDisposableStack();
-  const file = `${parts.adopt(await Deno.makeTempDir(), (path) => Deno.remove(path, { recursive: true }))}/cells.json`;
-  await Promise.all([QUIET, ...OTHERS].map((result) => store(file, result)));
-  await store(file, { ...QUIET, recovered: false, downMs: 60_900, powerActions: 1 });
-  assert.deepEqual((await load(file)).map(summary), ["0.0", ">60 P", "4.0/50 S"]);
-});
-
-Deno.test("services lab: the scorecard shows the recorded results", async () => {
-  const page = await Deno.readTextFile(PAGE);
-  assert.equal(page, rendered(page, await load(RECORDED)));
+Deno.test("services lab: a summary marks stops, power actions and a missing recovery", () => {
+  const results = [QUIET, { ...QUIET, recovered: false, downMs: 60_900, powerActions: 1 }, OTHERS[0]!];
+  assert.deepEqual(results.map(summary), ["0.0", ">60 P", "4.0/50 S"]);
 });

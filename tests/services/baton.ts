@@ -1,0 +1,94 @@
+/**
+ * Baton on both servers, under its own unit, with `timing: standard` and a witness.
+ *
+ * @module
+ */
+import type { GroupView } from "../../core/cluster/view.ts";
+import type { WhyAnswer } from "../../core/features/history/why_route.ts";
+import { cooked } from "../../core/features/setup/init/recipes.ts";
+import type { Etcd } from "../independent/etcd.ts";
+import { clusterFile, install } from "../guests/baton.ts";
+import type { Guest } from "../guests/guest.ts";
+import type { Guests } from "../guests/guests.ts";
+import { follow } from "../guests/recipe.ts";
+import { askAgent, exposeAgent } from "./agent.ts";
+import { WITNESS_NAME } from "./dns.ts";
+import { BROKEN_SCRIPT, DETECTION_MS, type Manager, type Verdict } from "./manager.ts";
+import { ADDRESS, PASSWORD_FILE, type Service } from "./services.ts";
+
+const NEW_FILE = "/etc/baton/new.yaml";
+/** The check of a resource, on one line or as a block. */
+const CHECK = /check:(?: \{.*?\}|(?:\n {10}.*)+)/;
+
+function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Guest[], etcd: Etcd): string {
+  const quorum = `{ third: { type: etcd, endpoints: ["http://${WITNESS_NAME}:${etcd.port}"] } }`;
+  const vip = `{ type: floating-ip, ip: ${ADDRESS}, nic: vec0 }`;
+  const servers = `{ ${guests.map(({ name, ip }) => `${name}: ${ip}`).join(", ")} }`;
+  if (recipe !== undefined) return cooked(recipe, { cluster: "lab", servers, quorum, vip, volume: "/dev/ubdb" });
+  const rest = `quorum: ${quorum}
+groups:
+  main:
+    ${group}
+    resources:
+      app: { ${resource} }
+      vip: ${vip}
+`;
+  return clusterFile(guests, rest, `${DETECTION_MS}ms`);
+}
+
+/** Installs and starts Baton. */
+export async function startBaton(guests: Guests, service: Service, etcd: Etcd): Promise<Manager> {
+  const yaml = fileOf(service, guests.all, etcd);
+  await Promise.all(guests.all.map(async (guest) => {
+    await exposeAgent(guest);
+    await follow(yaml, "On all servers", guest);
+    await install(guests, guest, yaml);
+  }));
+  const first = guests.guest(1);
+  await follow(yaml, "On the first server", first);
+  await follow(yaml, "On the second server", guests.guest(2));
+  await Promise.all(guests.all.map((guest) => guest.enable("baton")));
+  const isReady = async (guest: Guest) => {
+    const { servers } = (await askAgent<{ view: { groups: GroupView[] } }>(guest, "status")).view.groups[0]!;
+    return servers.some(({ status }) => status === "online") &&
+      servers.every(({ status, ready }) => status === "online" || status === "offline" && (ready || service.elects));
+  };
+  return {
+    thirdPort: etcd.port,
+    reset: () => first.try("baton reset main"),
+    async health(guest) {
+      const answer = await askAgent<{ verdict: Verdict }>(guest, "problems").catch(() => undefined);
+      return answer?.verdict ?? "unknown";
+    },
+    signal: (name) => `systemctl kill --kill-whom=main --signal=${name} baton`,
+    move: ({ standby }) => standby!.run(`baton move main ${standby!.name} --wait 180`, 200_000),
+    baton: {
+      async useLoginCheck() {
+        await Promise.all(guests.all.map((guest) => guest.write(PASSWORD_FILE, "secret", "600")));
+        await first.write(NEW_FILE, yaml.replace(CHECK, `check: { ${service.scored!.login}, interval: 2s }`));
+        await first.run(`baton apply ${NEW_FILE} --allow-restart --wait 180`, 200_000);
+      },
+      async addBrokenGroup(active) {
+        const standby = guests.all.find((guest) => guest !== active)!;
+        await active.write(
+          NEW_FILE,
+          `${yaml}  new:
+    servers: [${active.name}, ${standby.name}]
+    resources:
+      job: { type: script, start: [${BROKEN_SCRIPT}, start], stop: [${BROKEN_SCRIPT}, stop] }
+`,
+        );
+        // The machine may go down before the command returns.
+        await active.run(`systemd-run -q baton apply ${NEW_FILE} --wait 20`);
+      },
+    },
+    isReady: () => Promise.all(guests.all.map(isReady)).then((all) => all.every(Boolean), () => false),
+    async toldMs(fromMs, cutsClient) {
+      const { story, earlier } = await askAgent<WhyAnswer>(guests.guest(1), "why");
+      if (story === null || (story.servedMs ?? Infinity) < fromMs) return 0;
+      // Where it tells two figures, the longer one is that of clients who were cut off too.
+      const latestMs = (story.outageMs ?? 0) + (cutsClient ? story.began?.cutOffMs ?? 0 : 0);
+      return Math.max(latestMs, ...earlier.map(({ ms, outageMs }) => ms! + outageMs! > fromMs ? outageMs ?? 0 : 0));
+    },
+  };
+}

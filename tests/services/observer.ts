@@ -1,0 +1,111 @@
+/**
+ * Looks into a server again and again, over the network that is never cut: does it have the address, and which
+ * is the main process of the service?
+ *
+ * @module
+ */
+import { nowMs, sleep } from "../lab/commands.ts";
+import type { Interval } from "../lab/intervals.ts";
+import type { Guest } from "../guests/guest.ts";
+import { addressOf } from "../guests/network.ts";
+import { ask } from "./client.ts";
+
+const PORT = 2223;
+/** The pause between two looks, in milliseconds. */
+const PAUSE_MS = 200;
+/** The time for a look, in milliseconds. */
+const LOOK_MS = 5_000;
+/** A server that has not answered for this long counts as having what it had. In milliseconds. */
+const BLIND_MS = 2_000;
+
+/** Returns the files that answer the looks in a guest. `processes` matches the command line of the main process. */
+export function observerFiles(address: string, processes: RegExp): Record<string, string> {
+  // Without default dependencies, a shutdown ends them only with the last processes.
+  const unit = "[Unit]\nDefaultDependencies=no\nIgnoreOnIsolate=yes\n";
+  return {
+    "/opt/lab/look": `use Socket; use POSIX ();
+$| = 1;
+sub matches {
+  my ($file, $line) = POSIX::open("/proc/$_[0]/cmdline");
+  POSIX::read($file, $line, 200), POSIX::close($file) if $file;
+  $line =~ tr/\\0/ /;
+  $line =~ /${processes.source}/;
+}
+while (<STDIN>) {
+  socket my $socket, PF_INET, SOCK_DGRAM, 0;
+  my $has = bind($socket, sockaddr_in(0, inet_aton("${address}"))) ? 1 : 0;
+  $main = 0 unless $main && matches($main);
+  # System calls are slow in a guest, so only the server with the address searches, and not at every look.
+  if (!$main && $has && $looks++ % 10 == 0) {
+    opendir my $all, "/proc";
+    for (grep { /^\\d/ } readdir $all) { $main = $_, last if matches($_) }
+  }
+  print "$has $main\\n";
+}\n`,
+    "/etc/systemd/system/look.socket": `${unit}[Socket]\nListenStream=${PORT}\nAccept=yes\nNoDelay=yes\n`,
+    "/etc/systemd/system/look@.service":
+      `${unit}[Service]\nExecStart=-/usr/bin/perl /opt/lab/look\nStandardInput=socket\nStandardError=null\n`,
+    "/etc/systemd/system/system-look.slice": unit,
+  };
+}
+
+/** The times in which something was there. */
+class Presence {
+  readonly times: Interval[] = [];
+  isThere = false;
+
+  /** Notes a look that was sent at `askedMs`, and has just ended. */
+  note(isThere: boolean, askedMs: number): void {
+    if (isThere && this.isThere) this.times.at(-1)!.toMs = askedMs;
+    else if (isThere) this.times.push({ fromMs: nowMs(), toMs: nowMs() });
+    this.isThere = isThere;
+  }
+}
+
+/** The observer of one server. */
+export class Observer implements AsyncDisposable {
+  readonly address = new Presence();
+  /** The main process of the service, or 0. */
+  pid = 0;
+  /** When the latest look was sent that got an answer. */
+  seenMs = 0;
+  readonly #running: Promise<unknown>;
+  #ended = false;
+
+  constructor(private readonly guest: Guest) {
+    this.#running = Promise.all([this.#run(), this.#followPower()]);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.#ended = true;
+    await this.#running;
+  }
+
+  async #run(): Promise<void> {
+    for (; !this.#ended; await sleep(PAUSE_MS)) {
+      if (this.guest.isOn) await this.#watch().catch(() => {});
+    }
+  }
+
+  async #followPower(): Promise<void> {
+    for (; !this.#ended; await sleep(PAUSE_MS)) {
+      const isUnseen = nowMs() - this.seenMs > BLIND_MS;
+      if (this.guest.isOn && !isUnseen) continue;
+      this.address.note(this.address.isThere && this.guest.isOn, nowMs());
+      if (!this.guest.isOn) this.pid = 0;
+    }
+  }
+
+  async #watch(): Promise<void> {
+    const hostname = addressOf(this.guest.number, "shell");
+    using connection = await Deno.connect({ hostname, port: PORT, signal: AbortSignal.timeout(1_000) });
+    for (; !this.#ended; await sleep(PAUSE_MS)) {
+      const askedMs = nowMs();
+      const answer = await ask(connection, Uint8Array.of(10), [/\n/], LOOK_MS);
+      const [has, pid = 0] = answer.trim().split(" ").map(Number);
+      this.pid = pid;
+      this.seenMs = askedMs;
+      this.address.note(has === 1, askedMs);
+    }
+  }
+}

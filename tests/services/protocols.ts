@@ -1,0 +1,80 @@
+/**
+ * As much of three protocols as a client needs to learn that it is served.
+ *
+ * @module
+ */
+import { Buffer } from "node:buffer";
+
+/** A dialogue over one connection. */
+export interface Protocol {
+  port: number;
+  /** Returns request number `count` of a connection, from 0. */
+  request(count: number): Uint8Array;
+  /** Matches a good answer, read as Latin-1. */
+  served: RegExp;
+  /** Matches an answer after which no good one follows. */
+  refused: RegExp;
+}
+
+function int32(value: number): Buffer {
+  const bytes = Buffer.alloc(4);
+  bytes.writeUInt32BE(value);
+  return bytes;
+}
+
+/** Returns a message of PostgreSQL, whose length counts itself. */
+function message(type: string, body: string): Buffer {
+  return Buffer.concat([Buffer.from(type), int32(body.length + 4), Buffer.from(body, "latin1")]);
+}
+
+/** Returns a query, preceded by the login if it is the first one of its connection. */
+export function query(text: string, isFirst = false): Uint8Array {
+  return Buffer.concat([...isFirst ? [message("", "\0\x03\0\0user\0postgres\0\0")] : [], message("Q", `${text}\0`)]);
+}
+
+/** Queries that a replica answers with no row. */
+export const SQL: Protocol = {
+  port: 5432,
+  request: (count) => query("select 1 where not pg_is_in_recovery()", count === 0),
+  served: /SELECT 1/,
+  refused: /SELECT 0|FATAL/,
+};
+
+export const INSERT = "insert into orders values (now())";
+
+/** Commits: a database whose disk is blocked still answers reads. */
+export const SQL_WRITES: Protocol = {
+  ...SQL,
+  request: (count) => query(INSERT, count === 0),
+  served: /(INSERT 0 1|COMMIT|SELECT 1)\0Z.{4}[IT]$/s,
+  refused: /ERROR|FATAL|PANIC|ROLLBACK/,
+};
+
+/** Requests for the first page. */
+export const HTTP: Protocol = {
+  port: 80,
+  request: () => Buffer.from("GET / HTTP/1.1\r\nHost: lab\r\n\r\n"),
+  served: /^HTTP\/1.. 200 .*<\/html>\n$/s,
+  refused: /^HTTP\/1.. [^2]/,
+};
+
+/** NEGOTIATE for SMB 2.1, then ECHO. */
+export const SMB: Protocol = {
+  port: 445,
+  request(count) {
+    const packet = Buffer.alloc(count === 0 ? 102 : 68);
+    packet.write("\xfeSMB\x40", "latin1");
+    packet.writeUInt16LE(count === 0 ? 0 : 13, 12); // the command
+    packet.writeUInt16LE(1, 14); // credits that are asked for
+    packet.writeUInt32LE(count, 24); // the id of the message
+    packet.writeUInt16LE(count === 0 ? 36 : 4, 64); // the size of the body
+    if (count === 0) {
+      packet.writeUInt16LE(1, 66); // one dialect
+      packet.writeUInt16LE(0x210, 100);
+    }
+    return Buffer.concat([int32(packet.length), packet]);
+  },
+  // The status is the second word after the name of the protocol.
+  served: /^.{5}SMB.{4}\0{4}/s,
+  refused: /^.{5}SMB.{4}(?!\0{4}).{4}/s,
+};

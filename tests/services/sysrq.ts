@@ -1,0 +1,30 @@
+/**
+ * Stands in for SysRq, which a container lacks. It is Baton's last way to end a machine, when the commands before it are
+ * too slow. Without it, a power action on a busy host would fail, and the lab would not see it.
+ *
+ * @module
+ */
+import { Container } from "../guests/container.ts";
+import type { Ending, Guest } from "../guests/guest.ts";
+
+const STATE = "/var/lib/baton";
+/** The time that Baton's own commands get. */
+const COMMANDS_MS = 200;
+
+/** Returns how a container has to end, if Baton has ordered a power action since `sinceMs`, which is overdue. */
+export async function overdueAction(guest: Guest, sinceMs: number): Promise<Ending | undefined> {
+  if (!(guest instanceof Container)) return undefined;
+  const folder = guest.pathOf(STATE);
+  try {
+    for await (const { name } of Deno.readDir(folder)) {
+      // The agent and the dead man's switch write such a file just before the action.
+      if (!name.endsWith(".reason")) continue;
+      const writtenMs = (await Deno.stat(`${folder}/${name}`)).mtime!.getTime();
+      if (writtenMs < sinceMs || writtenMs > Date.now() - COMMANDS_MS) continue;
+      return { reboots: /action\W+reboot/.test(await Deno.readTextFile(`${folder}/${name}`)), forced: true };
+    }
+  } catch (error) {
+    if (!(error instanceof Deno.errors.NotFound)) throw error;
+  }
+  return undefined;
+}
