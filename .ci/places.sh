@@ -36,7 +36,9 @@ place_of() {
 
     kernel/*/*) echo other ;;
     sim/* | explore/*) echo simulator ;;
-    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | protocols/* | windows/*) echo "${file%%/*}" ;;
+    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | protocols/* | systemd/* | windows/*)
+      echo "${file%%/*}"
+      ;;
     *) echo other ;;
   esac
 }
@@ -53,35 +55,41 @@ files_of() {
 labs_for() {
   case $1 in
     tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
-    README.md) echo agents independent ;;
-    examples/recipes/*) echo agents independent protocols kernel services ;;
+    README.md) echo agents independent systemd ;;
+    examples/recipes/*) echo agents independent protocols systemd kernel services services-kernel ;;
     package.json | .github/* | .ci/@(release|windows)) echo build ;;
     docs/* | examples/*) echo agents console integration independent ;;
     *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | .ci/run | tests/scenarios/*.txt) ;;
     bench/* | tests/@(overload|quick|releases)/*) ;;
 
-    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services ;;
+    core/cluster/*) echo simulator explorer integration agents disk mirror namespaces demo services services-kernel shapes campaign ;;
     core/@(simulation|features/whatif/model)/* | tests/@(sim|explore|scenarios)/*) echo simulator explorer integration ;;
     core/console/* | core/http/console/* | tests/console/*) echo console ;;
     core/@(os/windows|win32)/* | tests/windows/*) echo integration windows ;;
     core/@(aws|features/notify)/*) echo mutants integration environment agents independent demo ;;
-    core/@(http|status)/*) echo mutants integration agents independent console flood ;;
-    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services ;;
+    core/@(http|status)/*) echo mutants integration agents independent console flood shapes ;;
+    core/@(drop_ins|plugin)/*) echo mutants integration environment agents build ocf protocols windows services shapes campaign ;;
     core/features/history/story/*) echo mutants integration environment agents build independent console demo services ;;
-    core/@(app|cli|compat|config|explain|operations|problems|sentences)/* | \
-      core/features/@(cloudformation|plugin_kit|preflight|report|setup|whatif)/*)
+    core/@(cli|operations|problems)/* | core/features/preflight/*)
+      echo mutants integration environment agents build independent console demo shapes campaign
+      ;;
+    core/@(app|compat|config|explain|sentences)/* | \
+      core/features/@(cloudformation|plugin_kit|report|setup|whatif)/*)
       echo mutants integration environment agents build independent console demo
       ;;
-    plugins/*@(drbd|mirror)*) echo integration independent kernel mirror ;;
+    plugins/*@(drbd|mirror)*) echo integration independent kernel mirror services-kernel ;;
     plugins/*@(bgp|bird|route_server)*) echo integration bgp ;;
-    plugins/ocf/*) echo integration ocf ;;
+    plugins/ocf/*) echo integration ocf shapes ;;
     plugins/@(mysql|postgresql)/*) echo integration protocols services ;;
-    plugins/*) echo mutants integration agents independent protocols bgp kernel namespaces services ;;
-    packaging/*) echo environment build kernel windows ;;
+    plugins/*) echo mutants integration agents independent protocols bgp systemd kernel namespaces services shapes campaign ;;
+    packaging/*) echo environment build systemd windows ;;
 
-    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols)/*) cut -d / -f 2 <<<"$1" ;;
-    tests/kernel/services/*) echo services ;;
-    tests/kernel/*) echo kernel mirror services ;;
+    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols|systemd)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/services/scorecard/*) ;;
+    tests/services/shapes/*) echo shapes campaign ;;
+    tests/services/*) echo services services-kernel shapes campaign ;;
+    tests/kernel/*) echo kernel mirror services-kernel ;;
+    tests/guests/*) echo systemd kernel mirror services services-kernel shapes campaign ;;
     tests/mutation/*) echo mutants ;;
     tests/@(conformance|integration|unit)/*) echo integration environment agents independent windows ;;
     *) echo all ;;

@@ -59,7 +59,7 @@ Deno.test("ci: --touched sees commits, new files and removed ones, and an unknow
     assert.deepEqual(await touchedAfter(`${begin} && git init -qb main && ${commit} && git checkout -qb work`), []);
     assert.deepEqual(await touchedAfter(`echo a >CHANGELOG.md && ${commit}`), []);
     assert.deepEqual(await touchedAfter(`echo a >tests/bgp/a_test.ts && ${commit}`), ["bgp"]);
-    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["integration", "ocf", "bgp"]);
+    assert.deepEqual(await touchedAfter("rm plugins/ocf/a.ts"), ["integration", "ocf", "bgp", "shapes"]);
     assert.deepEqual(await touchedAfter("echo a >unknown"), await listed(".ci/labs --list"));
   }));
 

@@ -1,0 +1,103 @@
+/**
+ * A cluster of containers that runs the groups of a plan with default settings, and is observed all the time.
+ *
+ * @module
+ */
+import type { Brief } from "../../../core/status/brief.ts";
+import { clusterFile, install } from "../../guests/baton.ts";
+import { type Container, startContainers } from "../../guests/container.ts";
+import type { Guest } from "../../guests/guest.ts";
+import type { Guests } from "../../guests/guests.ts";
+import { addressOf, OUTSIDE } from "../../guests/network.ts";
+import { Etcd } from "../../independent/etcd.ts";
+import { exposeAgent } from "../agent.ts";
+import { journalCopy } from "../journal.ts";
+import { DETECTION_MS } from "../manager.ts";
+import { Power } from "../power.ts";
+import { DAEMON, entryOf, filesOf, filled, type Group, groupsOf } from "./groups.ts";
+import type { Plan } from "./plan.ts";
+import type { Prediction } from "./record.ts";
+import { Watch } from "./watch.ts";
+
+/** The cluster. */
+export class Cluster implements AsyncDisposable {
+  readonly power: Power;
+  readonly watch: Watch;
+
+  private constructor(
+    readonly guests: Guests<Container>,
+    readonly groups: readonly Group[],
+    /** Three servers have none. */
+    readonly witness: Etcd | undefined,
+    private readonly parts: AsyncDisposableStack,
+  ) {
+    this.power = parts.use(new Power(guests));
+    this.watch = parts.use(new Watch(guests, groups));
+  }
+
+  /** Boots the servers and starts their agents. */
+  static async start(plan: Plan): Promise<Cluster> {
+    await using parts = new AsyncDisposableStack();
+    const guests = parts.use(await startContainers(plan.servers));
+    const witness = plan.servers === 2 ? parts.use(await Etcd.start(undefined, addressOf(OUTSIDE))) : undefined;
+    const groups = groupsOf(plan);
+    const quorum = witness ? `quorum: { witness: { type: etcd, endpoints: ["${witness.url}"] } }\n` : "";
+    const rest = `${quorum}emergencyStop: reboot\ngroups:\n${groups.map(entryOf).join("")}`;
+    await guests.guest(1).run("install -m 666 /dev/null /host/acts");
+    await Promise.all(guests.all.map(async (guest) => {
+      await install(guests, guest, clusterFile(guests.all, rest, `${DETECTION_MS}ms`));
+      await installShapes(guest, groups);
+      await exposeAgent(guest);
+    }));
+    await Promise.all(guests.all.map((guest) => guest.enable("journal-copy baton")));
+    return new Cluster(guests, groups, witness, parts.move());
+  }
+
+  server(name: string): Container {
+    return this.guests.all.find((guest) => guest.name === name)!;
+  }
+
+  group(name: string): Group {
+    return this.groups.find((group) => group.name === name)!;
+  }
+
+  /** Returns what `baton check` and the status predict for each group. */
+  async predictions(agents: readonly Brief[]): Promise<Record<string, Prediction>> {
+    const said = (await this.guests.guest(1).run("baton check 2>&1")).replaceAll(/\s+/g, " ");
+    return Object.fromEntries(this.groups.map(({ name }) => [name, predictionOf(name, said, agents)]));
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.parts.disposeAsync();
+  }
+}
+
+async function installShapes(guest: Guest, groups: readonly Group[]): Promise<void> {
+  await guest.writeAll({
+    [DAEMON]: await Deno.readTextFile(new URL("daemon.pl", import.meta.url)),
+    "/etc/tmpfiles.d/shape.conf": "d /run/shape 777\nd /var/lib/shape 777\n",
+    ...journalCopy(guest),
+    ...Object.assign({}, ...groups.map(filesOf)),
+  });
+  const setups = groups.flatMap((group) => [
+    ...group.shape.setup ? [filled(group, group.shape.setup)] : [],
+    ...group.shape.failsOnce && group.servers[0] !== guest.name ? [`touch /var/lib/shape/${group.name}.dies`] : [],
+  ]);
+  await guest.run(
+    ["useradd -m svc", "systemd-tmpfiles --create shape.conf", "systemctl daemon-reload", ...setups].join(" && "),
+  );
+}
+
+/** Reads a prediction from the output of `baton check`, on one line. A warning about `stopTime` withdraws a pause. */
+function predictionOf(group: string, check: string, agents: readonly Brief[]): Prediction {
+  const heading = `Groups? (?:[\\w-]+, )*${group}, `;
+  const [, tolerated, then] = new RegExp(`${heading}.*? runs for ([\\d.]+) s without quorum, then (is paused)?`)
+    .exec(check) ?? [];
+  if (tolerated === undefined) throw new Error(`baton check predicts nothing for ${group}: ${check}`);
+  const warnings = [
+    ...check.split(/Groups? /)[0]!.split("warning: ").filter((text) => text.includes(`groups.${group}:`)),
+    ...agents.flatMap(({ problems }) => problems.map(({ what }) => what)).filter((text) => text.includes(group)),
+  ];
+  const warnsOfPower = warnings.some((text) => text.includes("stopTime"));
+  return { toleratesMs: 1_000 * Number(tolerated), pauses: then !== undefined && !warnsOfPower, warnsOfPower };
+}

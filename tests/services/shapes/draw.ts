@@ -1,0 +1,56 @@
+/**
+ * Draws the plan of a campaign episode from its seed. A change to this file or to the catalogue changes the plans, and
+ * so outdates the seeds in `known_failures.txt`.
+ *
+ * @module
+ */
+import { randomOf } from "../../lab/random.ts";
+import { SHAPES } from "./catalogue.ts";
+import { groupsOf, unitOf } from "./groups.ts";
+import { type Plan, serversOf, type Step, UNDO, type Verb, VERBS } from "./plan.ts";
+
+const LASTING: readonly Verb[] = ["power", "partition", "cut-peer", "cut-witness", "agent-hang"];
+const FAULTS: readonly Verb[] = [...LASTING, "reboot", "agent-kill", "short-outage", "long-outage", "crash", "hang"];
+const WORK: readonly Verb[] = [
+  ...["move", "move", "drain", "freeze", "suspend", "stop", "edit", "edit", "typo"] as const,
+  ...["agent-restart", "baton-restart", "daemon-reload", "daemon-reexec", "service-restart"] as const,
+];
+const LONGEST_GAP_MS = 12_000;
+
+/** Returns whether a verb makes sense for a shape. */
+export function applies(verb: Verb, name: string): boolean {
+  const group = groupsOf({ servers: 2, shapes: [name] }).at(-1)!;
+  const { check, isPeriodic, files } = group.shape;
+  if (verb === "hang" || verb === "edit") return check !== false;
+  if (verb === "crash") return !isPeriodic;
+  if (verb === "service-restart") return unitOf(group) !== undefined;
+  return verb !== "manual-start" || unitOf(group) === name && "NAME.service" in files;
+}
+
+/** Returns two to four steps. Most concern one group and its first server, and follow closely, so that they meet. */
+export function drawPlan(seed: number): Plan {
+  const random = randomOf(seed);
+  const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!;
+  const cluster = {
+    release: pick([12, 13] as const),
+    servers: pick([2, 2, 3] as const),
+    shapes: [...new Set(Array.from({ length: pick([1, 1, 2]) }, () => pick(Object.keys(SHAPES))))],
+  };
+  const steps: Step[] = [];
+  for (let left = pick([2, 3, 4]); left > 0; left--) {
+    const gapMs = 100 * Math.round(LONGEST_GAP_MS / 100 * random() ** 2);
+    const standing = steps.filter(({ verb }) => UNDO[verb] || LASTING.includes(verb));
+    if (standing.length > 0 && random() < 0.2) {
+      const step = pick(standing);
+      steps.push({ ...step, verb: UNDO[step.verb] ?? "heal", gapMs });
+      continue;
+    }
+    const group = random() < 0.7 ? cluster.shapes[0]! : pick(cluster.shapes);
+    const verb = pick((random() < 0.5 ? FAULTS : WORK).filter((verb) => applies(verb, group)));
+    const [first, ...others] = groupsOf(cluster).find(({ name }) => name === group)!.servers;
+    const server = random() < (verb === "move" ? 0.1 : 0.65) ? first! : pick(others);
+    const operands = { group, server, on: pick(serversOf(cluster)) };
+    steps.push({ verb, ...Object.fromEntries(VERBS[verb].map((name) => [name, operands[name]])), gapMs });
+  }
+  return { ...cluster, steps };
+}

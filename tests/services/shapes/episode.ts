@@ -1,0 +1,123 @@
+/**
+ * Plays one plan on a new cluster: takes its steps, heals its faults, does what the manual asks of an operator, and
+ * records all that the oracle needs.
+ *
+ * @module
+ */
+import { nowMs, sleep, until } from "../../lab/commands.ts";
+import { logsOf } from "../journal.ts";
+import type { Cluster } from "./cluster.ts";
+import { failoversDue } from "./expectations.ts";
+import { filled } from "./groups.ts";
+import { leftoversOf } from "./leftovers.ts";
+import { Operator } from "./operator.ts";
+import type { Plan, Step } from "./plan.ts";
+import type { EpisodeRecord, Sample } from "./record.ts";
+import { commandOf, CONFIGURATION, editedText, Steps } from "./steps.ts";
+
+const START_MS = 90_000;
+/** The time for a failover after the last step, and for the recovery after the healing. */
+const RECOVERY_MS = 50_000;
+/** How long a fault still lasts after the failover, so that an overlap shows. */
+const OVERLAP_MS = 3_000;
+/** Baton gives leftover processes 10 s. */
+const CLEANUP_MS = 15_000;
+const POLL_MS = 250;
+const RETRY_MS = 3_000;
+
+/** Plays a plan. `sabotage` runs before the first step. Throws if the cluster does not start. */
+export async function playEpisode(
+  cluster: Cluster,
+  plan: Plan,
+  sabotage?: (cluster: Cluster) => Promise<unknown>,
+): Promise<EpisodeRecord> {
+  const { watch, guests, groups, power } = cluster;
+  if (!await until(START_MS, () => watch.unhealthy(0) === undefined, POLL_MS)) {
+    throw new Error(`the cluster did not start: ${watch.unhealthy(0)}`);
+  }
+  const { served: before, agents } = watch.samples.at(-1)!;
+  const predictions = await cluster.predictions(Object.values(agents));
+  const [steps, zeroMs] = [new Steps(cluster), nowMs()];
+  await sabotage?.(cluster);
+  const taken: Promise<void>[] = [];
+  for (const [place, step] of plan.steps.entries()) {
+    taken.push(steps.take(step, place));
+    await sleep(step.gapMs);
+  }
+  await awaitFailovers(cluster, plan);
+  const healedMs = nowMs();
+  const healAll = () => Promise.all(guests.all.map((guest) => steps.heal(guest)));
+  await Promise.all([healAll(), ...taken]);
+  // A step that was still under way may have left a fault.
+  await healAll();
+  const unhealthy = await recover(cluster, plan, steps);
+  const settled = watch.samples.at(-1)!;
+  let leftovers: string[] = [];
+  if (unhealthy === undefined) {
+    for (const group of groups) {
+      if (group.shape.job) await steps.everywhere(`${filled(group, group.shape.job)}; sleep 1`);
+    }
+    await until(CLEANUP_MS, async () => (leftovers = await leftoversOf(cluster, settled)).length === 0, RETRY_MS);
+  }
+  const configuration = await guests.guest(1).run(`cat ${CONFIGURATION}`).catch(() => "");
+  const since = (ms: number): number => Math.round(ms - zeroMs);
+  const observed = {
+    runs: (await watch.runs()).map((run) => ({ ...run, actsMs: run.actsMs.map(since) })),
+    samples: watch.samples.map((one) => ({ ...one, atMs: since(one.atMs) })).filter(({ atMs }) => atMs >= 0),
+    commands: steps.commands.map((one) => ({
+      ...one,
+      ...{ fromMs: since(one.fromMs), toMs: since(one.toMs) },
+      isApplied: configuration.includes(editedText(plan.steps.indexOf(one.step))),
+    })),
+  };
+  const takeovers = unhealthy === undefined ? await takeOver(cluster, steps, settled) : [];
+  const logs = [...Object.values(await logsOf(guests)), ...steps.commands.map(({ output }) => output)].join("\n");
+  const powerActions = power.actions.map(({ name }) => name);
+  return {
+    ...{ plan, predictions, before, ...observed, powerActions, logs, healedMs: since(healedMs), leftovers, takeovers },
+    zero: new Date(zeroMs).toISOString(),
+    ...unhealthy !== undefined && { unhealthy },
+  };
+}
+
+async function awaitFailovers({ watch }: Cluster, plan: Plan): Promise<void> {
+  const due = failoversDue(plan);
+  if (due.length === 0) return;
+  const stepsMs = nowMs();
+  // A later step may still take the new server's service down for a while.
+  const isDone = () =>
+    nowMs() > stepsMs + OVERLAP_MS &&
+    watch.samples.slice(watch.samples.findLastIndex(({ atMs }) => atMs < nowMs() - OVERLAP_MS))
+      .every(({ served }) => due.every(({ group, from }) => (served[group] ?? from) !== from));
+  await until(RECOVERY_MS, isDone, POLL_MS);
+}
+
+/** Waits until the cluster is healthy, while an operator cleans up. Returns why it did not get there in time. */
+async function recover(cluster: Cluster, plan: Plan, steps: Steps): Promise<string | undefined> {
+  const { watch, power } = cluster;
+  const operator = new Operator(cluster, plan, steps);
+  let sinceMs = nowMs();
+  const isHealthy = async (): Promise<boolean> => {
+    power.restore();
+    if (await operator.cleanUp()) sinceMs = nowMs();
+    return watch.unhealthy(sinceMs) === undefined;
+  };
+  return await until(RECOVERY_MS, isHealthy, POLL_MS) ? undefined : watch.unhealthy(0) ?? "it needs an operator again";
+}
+
+/** Moves each group to a standby that the status lists. */
+async function takeOver(
+  { watch, groups }: Cluster,
+  steps: Steps,
+  { agents }: Sample,
+): Promise<EpisodeRecord["takeovers"]> {
+  if (groups.some(({ shape }) => shape.failsOnce)) await steps.everywhere("rm -f /var/lib/shape/*.dies");
+  const takeovers: EpisodeRecord["takeovers"] = [];
+  for (const { name: group, readyStandbys: [server = ""] } of agents.n1!.groups) {
+    const step: Step = { verb: "move", group, server, on: server, gapMs: 0 };
+    const { status, output } = await steps.type(server, commandOf(step));
+    const isServed = status === 0 && await until(CLEANUP_MS, () => watch.servedBy(group) === server);
+    takeovers.push({ group, server, ...!isServed && { failure: status === 0 ? "it does not serve" : output } });
+  }
+  return takeovers;
+}

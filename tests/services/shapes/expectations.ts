@@ -1,0 +1,74 @@
+/**
+ * The reactions that a plan allows and demands. In doubt, these rules favor Baton: a violation must be certain.
+ *
+ * @module
+ */
+import { groupsOf } from "./groups.ts";
+import { OUTAGE_MS, type Plan, type Step, type Verb } from "./plan.ts";
+import type { EpisodeRecord } from "./record.ts";
+
+/** The faults that keep a server from running its groups for as long as they last. */
+const DISABLING: readonly Verb[] = ["power", "partition", "agent-hang"];
+/** The steps that make a server give up its groups. */
+const EVICTING: readonly Verb[] = [...DISABLING, "reboot", "agent-kill", "drain"];
+/** The steps that cost the cluster a vote or a link, at least for a moment. */
+const WEAKENING: readonly Verb[] = [
+  ...[...DISABLING, "reboot", "agent-kill", "cut-peer", "cut-witness"] as const,
+  ...["short-outage", "long-outage", "agent-restart", "baton-restart"] as const,
+];
+/** The steps that replace a server's agent. */
+const REPLACING: readonly Verb[] = ["reboot", "agent-kill", "agent-restart", "baton-restart"];
+/** The steps that restart a group, or ask for that. */
+const RESTARTING: readonly Verb[] = ["crash", "hang", "move", "stop", "service-restart", "manual-start"];
+/** The steps after which the manual allows a group to wait for an operator, or for the lost server. */
+const HOLDING: readonly Verb[] = ["freeze", "stop", "suspend", "drain", "baton-restart", "edit", "typo"];
+
+const outageMs = ({ verb }: Step): number | undefined => OUTAGE_MS[verb as keyof typeof OUTAGE_MS];
+
+/** Returns whether several steps together may have cost this server its quorum. Faults of one other server can't. */
+function mayCombine({ steps }: Plan, server: string): boolean {
+  const weakening = steps.filter(({ verb }) => WEAKENING.includes(verb));
+  const struck = new Set(weakening.map((step) => step.server));
+  return weakening.length > 1 && (struck.size > 1 || struck.has(server) || struck.has(undefined));
+}
+
+/** Returns whether a step gave Baton a reason to restart a group, which no prediction had ruled out. */
+export function justifiesRestart({ plan, before, predictions }: EpisodeRecord, name: string): boolean {
+  const { shape } = groupsOf(plan).find((group) => group.name === name)!;
+  const { toleratesMs, pauses } = predictions[name]!;
+  return mayCombine(plan, before[name]!) || plan.steps.some((step) => {
+    if (step.verb === "crash" && shape.recoversInPlace) return false;
+    if (RESTARTING.includes(step.verb)) return step.group === name;
+    if (EVICTING.includes(step.verb)) return step.server === before[name];
+    return !pauses && (outageMs(step) ?? 0) > toleratesMs;
+  });
+}
+
+/** Returns whether a step made this server self-fence, and the operator had been warned of what that may cost. */
+export function justifiesPowerAction({ plan, predictions }: EpisodeRecord, server: string): boolean {
+  const selfFences = mayCombine(plan, server) ||
+    plan.steps.some((step) =>
+      outageMs(step) !== undefined ||
+      step.server === server && ["partition", "agent-hang", "agent-kill"].includes(step.verb)
+    );
+  // A hung service that can't be paused can't be stopped gracefully either, whatever its `stopTime`.
+  const hangs = (name: string) => plan.steps.some(({ verb, group }) => verb === "hang" && group === name);
+  return selfFences &&
+    Object.entries(predictions).some(([name, { warnsOfPower, pauses }]) => warnsOfPower || !pauses && hangs(name));
+}
+
+/** Returns the groups that another server must serve while the fault of the server `from` lasts. */
+export function failoversDue(plan: Plan): { group: string; from: string }[] {
+  const { steps } = plan;
+  const last = steps.findLastIndex(({ verb }) => DISABLING.includes(verb));
+  const from = steps[last]?.server;
+  if (from === undefined) return [];
+  // A hung agent is also healed by anything that replaces it, even if that began earlier.
+  const isHealed = steps.some(({ verb, server }, at) =>
+    server === from && (verb === "heal" ? at > last : steps[last]!.verb === "agent-hang" && REPLACING.includes(verb))
+  );
+  if (isHealed || steps.some(({ verb, server }) => WEAKENING.includes(verb) && server !== from)) return [];
+  const isHeld = (name: string) =>
+    steps.some(({ verb, group = name }) => HOLDING.includes(verb) && (verb === "edit" || name.startsWith(group)));
+  return groupsOf(plan).filter(({ name }) => !isHeld(name)).map(({ name }) => ({ group: name, from }));
+}

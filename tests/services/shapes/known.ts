@@ -1,0 +1,38 @@
+/** The list of known failures, and what it makes of an episode's outcome. */
+import { type Rule, RULES, type Violation } from "./oracle.ts";
+
+const LIST = new URL("known_failures.txt", import.meta.url);
+
+export interface Outcome {
+  violations: Violation[];
+  /** Why the episode could not be played. */
+  error?: string;
+}
+
+/** Returns, by the names of episodes, the rules that each is known to violate. */
+export async function knownFailures(): Promise<Map<string, Rule[]>> {
+  const known = new Map<string, Rule[]>();
+  for (const line of (await Deno.readTextFile(LIST)).split("\n")) {
+    const [name, ...rules] = line.replace(/#.*/, "").trim().split(/\s+/);
+    if (!name) continue;
+    if (known.has(name) || rules.length === 0 || !rules.every((rule) => Object.hasOwn(RULES, rule))) {
+      throw new Error(
+        `known_failures.txt: "${line}" must be a new name and some of these rules: ${Object.keys(RULES)}`,
+      );
+    }
+    known.set(name, rules as Rule[]);
+  }
+  return known;
+}
+
+/** `FAILED` and `FIXED` fail the lab. A listed episode may violate only its listed rules, and a control must its own. */
+export function verdictOf(
+  { violations, error }: Outcome,
+  listed: readonly Rule[] | undefined,
+  control?: Rule,
+): "ok" | "known" | "FAILED" | "FIXED" {
+  if (error !== undefined) return "FAILED";
+  if (control !== undefined) return violations.some(({ rule }) => rule === control) ? "ok" : "FAILED";
+  if (violations.length === 0) return listed ? "FIXED" : "ok";
+  return violations.every(({ rule }) => listed?.includes(rule)) ? "known" : "FAILED";
+}

@@ -1,0 +1,70 @@
+/**
+ * The operator after the last step of a plan. They end their own requests and fix their own mistakes, as the manual
+ * says. Everything else is up to Baton.
+ *
+ * @module
+ */
+import { nowMs } from "../../lab/commands.ts";
+import type { Cluster } from "./cluster.ts";
+import { type Plan, type Step, UNDO, type Verb } from "./plan.ts";
+import { commandOf, CONFIGURATION, type Steps } from "./steps.ts";
+
+/** The time that a command gets to take effect before it is typed again. */
+const REPEAT_MS = 6_000;
+
+/** The problem that shows a request in the status. */
+const SHOWN_AS: Readonly<Partial<Record<Verb, string>>> = {
+  freeze: "group-frozen",
+  drain: "server-drained",
+  suspend: "monitor-suspended",
+  stop: "group-stopped",
+};
+
+/** A command, and the problems that call for it. Without any, it is typed until it has succeeded once. */
+interface Chore {
+  on: string;
+  line: string;
+  problems?: readonly string[];
+  typedMs?: number;
+}
+
+/** The operator. */
+export class Operator {
+  readonly #chores: Set<Chore>;
+
+  constructor(private readonly cluster: Cluster, plan: Plan, private readonly steps: Steps) {
+    const hasFailed = (step: Step): boolean => steps.commands.some((one) => one.step === step && one.status !== 0);
+    const choresOf = (step: Step): Chore[] => {
+      const { verb, on = "n1" } = step;
+      if (verb === "typo") return [{ on, line: `sed -i /^grops/d ${CONFIGURATION}` }];
+      if (verb === "edit" && hasFailed(step)) {
+        return [{ on, line: "baton reload --wait 20", problems: ["file-differs"] }];
+      }
+      // The error message of an interrupted restart asks for this.
+      if (verb === "baton-restart" && hasFailed(step)) {
+        return [{ on, line: "baton thaw --all", problems: ["group-frozen"] }];
+      }
+      const undo = UNDO[verb === "manual-start" ? "suspend" : verb];
+      if (undo === undefined) return [];
+      return [{ on, line: commandOf({ ...step, verb: undo }), problems: [SHOWN_AS[verb] ?? SHOWN_AS.suspend!] }];
+    };
+    // A failed start counts against its server until somebody has looked into it.
+    const resets = cluster.groups.filter(({ shape }) => shape.failsOnce)
+      .map(({ name }) => ({ on: "n1", line: `baton reset ${name}`, problems: ["no-reserve", "server-not-ready"] }));
+    this.#chores = new Set([...plan.steps.flatMap(choresOf), ...resets]);
+  }
+
+  /** Types the commands that are due. Returns whether there were any. */
+  async cleanUp(): Promise<boolean> {
+    const shown = Object.values(this.cluster.watch.samples.at(-1)!.agents).flatMap(({ problems }) => problems);
+    const due = [...this.#chores].filter(({ problems, typedMs = 0 }) =>
+      nowMs() > typedMs + REPEAT_MS && (problems === undefined || shown.some(({ kind }) => problems.includes(kind)))
+    );
+    await Promise.all(due.map(async (chore) => {
+      const { status } = await this.steps.type(chore.on, chore.line);
+      if (status === 0 && chore.problems === undefined) this.#chores.delete(chore);
+      chore.typedMs = nowMs();
+    }));
+    return due.length > 0;
+  }
+}

@@ -1,0 +1,127 @@
+/**
+ * The oracle of the matrix and the campaign: the rules that every episode must obey, whatever its plan.
+ *
+ * @module
+ */
+import type { Brief } from "../../../core/status/brief.ts";
+import { failoversDue, justifiesPowerAction, justifiesRestart } from "./expectations.ts";
+import { groupsOf } from "./groups.ts";
+import { serversOf, stepText } from "./plan.ts";
+import type { Command, EpisodeRecord, Run } from "./record.ts";
+
+/** The longest time for which a fault may go unnoticed: the detection time, or two checks, with a margin. */
+const UNNOTICED_MS = 15_000;
+/** A process that has not acted for this long has stopped. */
+const IDLE_MS = 400;
+/** The problems that tell an operator not to expect service or monitoring. */
+const EXCUSES = ["group-stopped", "monitor-suspended"];
+/** Signs of a crash. The lab itself sends SIGKILL, and a power action may fail for lack of SysRq (`../sysrq.ts`). */
+const CRASHED =
+  /internal error(?!.* of this server failed)|Uncaught|panicked at|baton\.service: Main process exited, code=(?!exited|.*9\/KILL)/i;
+
+const seconds = (ms: number): string => `${(ms / 1_000).toFixed(1)} s`;
+const brief = (text: string): string => text.replaceAll(/\s+/g, " ").trim().slice(0, 300);
+
+/** The rules by their names. Each returns its violations. */
+export const RULES = {
+  /** Once a process has begun, no earlier one acts on another server, or in the same role. */
+  "overlap": ({ runs }) =>
+    runs.flatMap((old) =>
+      runs.filter((next) =>
+        next !== old && next.group === old.group && (next.server !== old.server || next.role === old.role) &&
+        next.actsMs[0]! >= old.actsMs[0]! && old.actsMs.at(-1)! > next.actsMs[0]!
+      ).slice(0, 1).map((next) =>
+        `${old.group}: the ${next.role} began on ${next.server} at ${seconds(next.actsMs[0]!)}, and the ${old.role} ` +
+        `acted on ${old.server} until ${seconds(old.actsMs.at(-1)!)}`
+      )
+    ),
+
+  "agent-crash": ({ logs }) => logs.split("\n").filter((line) => CRASHED.test(line)).slice(0, 3).map(brief),
+
+  "leftover": ({ leftovers }) => leftovers,
+
+  "restart": (record) =>
+    groupsOf(record.plan).flatMap(({ name, shape }) => {
+      const runs = record.runs.filter(({ group, actsMs }) => group === name && actsMs.at(-1)! >= 0);
+      const kinds = new Set(runs.map((run) => shape.isPeriodic ? run.server : run));
+      if (kinds.size <= (shape.hasWorker ? 2 : 1) || justifiesRestart(record, name)) return [];
+      const last = runs.at(-1)!;
+      return [`${name} was restarted on ${last.server} at ${seconds(last.actsMs[0]!)} without a reason`];
+    }),
+
+  "power": (record) =>
+    record.powerActions.filter((server) => !justifiesPowerAction(record, server))
+      .map((server) => `${server} was rebooted or turned off without a reason or a warning`),
+
+  "failover": ({ plan, samples, healedMs }) => {
+    const stepsMs = plan.steps.reduce((sum, { gapMs }) => sum + gapMs, 0);
+    const during = samples.filter(({ atMs }) => atMs >= stepsMs && atMs < healedMs);
+    return failoversDue(plan).filter(({ group, from }) =>
+      during.every(({ served }) => (served[group] ?? from) === from)
+    )
+      .map(({ group, from }) => `${group} was not served by another server while the fault of ${from} lasted`);
+  },
+
+  "recovery": ({ unhealthy }) => unhealthy === undefined ? [] : [unhealthy],
+
+  "exit-status": (record) =>
+    record.commands.filter((command) => !isTrue(record, command))
+      .map(({ step, status, output }) => `"${stepText(step)}" ended with the status ${status}: ${brief(output)}`),
+
+  "false-ok": ({ plan, samples }) =>
+    serversOf(plan).flatMap((server) =>
+      groupsOf(plan).flatMap(({ name }) => {
+        let sinceMs: number | undefined;
+        for (const { atMs, agents, served } of samples) {
+          sinceMs = claimsService(agents[server]) && served[name] === undefined ? sinceMs ?? atMs : undefined;
+          if (sinceMs === undefined || atMs - sinceMs <= UNNOTICED_MS) continue;
+          return [`${server} said OK while ${name} was not served, from ${seconds(sinceMs)}`];
+        }
+        return [];
+      })
+    ),
+
+  "standby": ({ takeovers }) =>
+    takeovers.flatMap(({ group, server, failure }) =>
+      failure === undefined ? [] : [`${server} was listed as a standby of ${group}, but: ${brief(failure)}`]
+    ),
+} satisfies Record<string, (record: EpisodeRecord) => string[]>;
+export type Rule = keyof typeof RULES;
+
+export interface Violation {
+  rule: Rule;
+  text: string;
+}
+
+/** Returns all violations in an episode. */
+export function violationsOf(record: EpisodeRecord): Violation[] {
+  return Object.entries(RULES).flatMap(([rule, find]) => find(record).map((text) => ({ rule: rule as Rule, text })));
+}
+
+function claimsService(agent: Brief | undefined): boolean {
+  return agent?.verdict === "ok" && !agent.problems.some(({ kind }) => EXCUSES.includes(kind));
+}
+
+/** Status 0 must mean that the goal was reached, and the only step of a plan must succeed. */
+function isTrue({ plan, runs }: EpisodeRecord, { step, status, fromMs, toMs, isApplied }: Command): boolean {
+  if (typeof status === "string") return status === "lost";
+  if (status !== 0) {
+    return plan.steps.length > 1 || step.verb === "typo" || groupsOf(plan).some(({ shape }) => shape.failsOnce);
+  }
+  const its = runs.filter(({ group, server }) => group === (step.group ?? group) && server === (step.server ?? server));
+  const acts = (run: Run, fromMs: number, toMs: number) => run.actsMs.some((ms) => ms > fromMs && ms < toMs);
+  switch (step.verb) {
+    case "move":
+    case "start":
+      // A socket or a timer starts its process a little later, and a fault may have just ended the process.
+      return its.some((run) => acts(run, fromMs - UNNOTICED_MS, toMs + 3_000));
+    case "stop":
+    case "drain":
+      // The next step may already have started a new process.
+      return !its.some((run) => run.actsMs[0]! < fromMs && acts(run, toMs, toMs + IDLE_MS));
+    case "edit":
+      return isApplied! || plan.steps.filter(({ verb, group }) => verb === "edit" && group === step.group).length > 1;
+    default:
+      return step.verb !== "typo";
+  }
+}

@@ -1,0 +1,155 @@
+/**
+ * Carries out the steps of a plan, and heals their faults.
+ *
+ * @module
+ */
+import type { Container } from "../../guests/container.ts";
+import type { Guest } from "../../guests/guest.ts";
+import { type Cut, OUTSIDE } from "../../guests/network.ts";
+import { ShellTimeout } from "../../guests/shell.ts";
+import { nowMs, sleep } from "../../lab/commands.ts";
+import type { Cluster } from "./cluster.ts";
+import { filled, unitOf } from "./groups.ts";
+import { OUTAGE_MS, type Step } from "./plan.ts";
+import type { Command } from "./record.ts";
+
+export const CONFIGURATION = "/etc/baton/cluster.yaml";
+const WAIT = "--wait 40";
+/** Far longer than the commands are told to wait. */
+const COMMAND_MS = 120_000;
+const TIMED_OUT = 124;
+
+/** Returns the text that the edit at this place of a plan puts into the configuration. */
+export function editedText(place: number): string {
+  return `timeout: ${3_501 + place}ms`;
+}
+
+/** The faults and commands of one episode. */
+export class Steps {
+  readonly commands: Command[] = [];
+  readonly #cuts = new Map<Step, Cut[]>();
+
+  constructor(private readonly cluster: Cluster) {}
+
+  /** Resolves when the step has ended. `place` is its index in the plan. */
+  async take(step: Step, place = 0): Promise<void> {
+    const { cluster } = this;
+    const { verb, group = "", server = "" } = step;
+    const guest = cluster.server(server);
+    const app = `-fx 'shape ${group} app'`;
+    switch (verb) {
+      case "power":
+        return await cluster.power.pull(guest);
+      case "reboot":
+        if (await attempt(guest, "true")) await cluster.power.reboot(guest, false);
+        return;
+      case "partition":
+      case "cut-peer":
+      case "cut-witness": {
+        // Among three servers, the third one is the witness of the other two.
+        const voters = this.#votersOf(guest);
+        return await this.#cut(step, guest, verb === "partition" ? voters : [voters[verb === "cut-peer" ? 0 : 1]!]);
+      }
+      case "short-outage":
+      case "long-outage":
+        await Promise.all(cluster.guests.all.map((guest) => this.#cut(step, guest, this.#votersOf(guest))));
+        await sleep(OUTAGE_MS[verb]);
+        return await this.#mend((other) => other === step);
+      case "heal":
+        return await this.heal(guest);
+      case "agent-kill":
+      case "agent-hang":
+        return await signalAgent(guest, verb === "agent-kill" ? "SIGKILL" : "SIGSTOP");
+      case "crash":
+        return await this.everywhere(`pkill -${cluster.group(group).shape.recoversInPlace ? "USR1" : "KILL"} ${app}`);
+      case "hang":
+        return await this.everywhere(`pkill -STOP ${app}`);
+      case "daemon-reload":
+      case "daemon-reexec":
+        return void await attempt(guest, `systemctl ${verb}`);
+      case "service-restart":
+        return await this.everywhere(`systemctl try-restart ${unitOf(cluster.group(group))}`);
+      case "manual-start": {
+        const start = filled(cluster.group(group), "systemctl stop NAME && su - svc -c 'DAEMON --fork'");
+        return await this.everywhere(`pgrep ${app} && baton suspend ${group} && ${start}; baton resume ${group}`);
+      }
+      default:
+        this.commands.push({ step, ...await this.type(step.on ?? server, commandOf(step, place)) });
+    }
+  }
+
+  /** Runs an operator's command. */
+  async type(server: string, line: string): Promise<Omit<Command, "step">> {
+    const [guest, fromMs] = [this.cluster.server(server), nowMs()];
+    const boot = guest.isOn && guest.pid;
+    const { status, out } = await guest.try(`{ ${line}; } 2>&1`, COMMAND_MS).catch((error: Error) => ({
+      status: error instanceof ShellTimeout ? TIMED_OUT : undefined,
+      out: error.message,
+    }));
+    const isLost = status === undefined || !guest.isOn || guest.pid !== boot;
+    return { fromMs, toMs: nowMs(), status: isLost ? "lost" : status === TIMED_OUT ? "endless" : status, output: out };
+  }
+
+  /** Runs a command on all servers that are up. */
+  async everywhere(command: string): Promise<void> {
+    await Promise.all(this.cluster.guests.all.map((guest) => attempt(guest, command)));
+  }
+
+  /** Ends the lasting faults of a server. */
+  async heal(guest: Container): Promise<void> {
+    this.cluster.power.restore(guest);
+    await this.#mend(({ server }) => server === guest.name);
+    await signalAgent(guest, "SIGCONT");
+  }
+
+  #votersOf(guest: Guest): number[] {
+    const others = this.cluster.guests.all.filter((other) => other !== guest).map(({ number }) => number);
+    return this.cluster.witness ? [...others, OUTSIDE] : others;
+  }
+
+  /** The clients are never cut off. */
+  async #cut(step: Step, { number }: Guest, voters: readonly number[]): Promise<void> {
+    const cut = (from: number, to: number, only?: number): Cut => ({ link: "interconnect", from, to, only });
+    const cuts = voters.flatMap((voter) =>
+      voter === OUTSIDE ? [cut(number, OUTSIDE, this.cluster.witness!.port)] : [cut(number, voter), cut(voter, number)]
+    );
+    this.#cuts.set(step, [...this.#cuts.get(step) ?? [], ...cuts]);
+    await this.cluster.guests.network.replace([...this.#cuts.values()].flat());
+  }
+
+  async #mend(isOver: (step: Step) => boolean): Promise<void> {
+    for (const step of this.#cuts.keys()) if (isOver(step)) this.#cuts.delete(step);
+    await this.cluster.guests.network.replace([...this.#cuts.values()].flat());
+  }
+}
+
+function signalAgent(guest: Container, signal: Deno.Signal): Promise<void> {
+  return guest.signal("baton", "baton run -c", signal);
+}
+
+/** Runs a command unless the server is off. Returns whether it succeeded. */
+async function attempt(guest: Guest, command: string): Promise<boolean> {
+  return guest.isOn && await guest.try(command, COMMAND_MS).then(({ status }) => status === 0, () => false);
+}
+
+/** Returns the command line of a step that an operator types, and whose exit status the oracle judges. */
+export function commandOf({ verb, group, server }: Step, place = 0): string {
+  switch (verb) {
+    case "agent-restart":
+      return "systemctl restart baton";
+    case "baton-restart":
+      return `baton restart ${WAIT}`;
+    case "edit":
+      return `sed -i -E '/ ${group}-app:/s/timeout: [0-9]+ms/${
+        editedText(place)
+      }/' ${CONFIGURATION} && baton reload ${WAIT}`;
+    case "typo":
+      return `echo 'grops: 1' >>${CONFIGURATION} && baton reload ${WAIT}`;
+    case "undrain":
+    case "suspend":
+    case "resume":
+      return `baton ${verb} ${group ?? server}`;
+    default:
+      return ["baton", verb, group, server, WAIT].filter(Boolean).join(" ");
+  }
+}

@@ -1,0 +1,69 @@
+/** The plans of the matrix and the campaign, their shrinking, and the list of known failures. */
+import assert from "node:assert/strict";
+import { SHAPES } from "../services/shapes/catalogue.ts";
+import { applies, drawPlan } from "../services/shapes/draw.ts";
+import { knownFailures, verdictOf } from "../services/shapes/known.ts";
+import { cellOf, EVENTS, isStandard } from "../services/shapes/matrix.ts";
+import { parsePlan, planText, VERBS } from "../services/shapes/plan.ts";
+import { shrink } from "../services/shapes/shrink.ts";
+
+const DRAWN = Array.from({ length: 200 }, (_, index) => drawPlan(index + 1));
+const shapesOf = (event) => Object.keys(SHAPES).filter((shape) => isStandard(shape, event));
+
+Deno.test("matrix: three events get every shape, the others at least three, and the next seed swaps the releases", () => {
+  for (const [event, { shapes }] of Object.entries(EVENTS)) {
+    const least = ["switchover", "partition", "long-outage"].includes(event) ? Object.keys(SHAPES).length : 3;
+    assert.ok(shapesOf(event).length >= Math.max(least, shapes?.length ?? 0), event);
+    for (const shape of shapesOf(event)) {
+      const [one, other] = [1, 2].map((seed) => cellOf(shape, event, seed).plan);
+      assert.equal(one.release + other.release, 12 + 13);
+      assert.ok(applies(one.steps[0].verb, shape), `${shape}/${event}`);
+    }
+  }
+});
+
+Deno.test("campaign: the default seeds use every shape, both sizes, and every verb but manual-start", () => {
+  assert.deepEqual(new Set(DRAWN.flatMap(({ shapes }) => shapes)), new Set(Object.keys(SHAPES)));
+  assert.deepEqual(new Set(DRAWN.map(({ servers }) => servers)), new Set([2, 3]));
+  const used = DRAWN.flatMap(({ steps }) => steps.map(({ verb }) => verb));
+  assert.deepEqual(Object.keys(VERBS).filter((verb) => !used.includes(verb)), ["manual-start"]);
+});
+
+Deno.test("campaign: a plan survives its text, and a wrong text is named", () => {
+  for (const plan of DRAWN) assert.equal(planText(parsePlan(planText(plan))), planText(plan));
+  const wrong = {
+    "2 servers": /must look like/,
+    "debian 12, 2 servers, simpel": /no shape "simpel"/,
+    "debian 12, 2 servers, simple; explode +1": /no verb "explode"/,
+    "debian 12, 2 servers, simple; power n3 +1": /must be "power SERVER \+SECONDS"/,
+    "debian 12, 2 servers, simple; move simple n2 +1": /must be "move GROUP SERVER on SERVER \+SECONDS"/,
+  };
+  for (const [text, message] of Object.entries(wrong)) assert.throws(() => parsePlan(text), message);
+});
+
+Deno.test("campaign: shrinking keeps only what the failure needs, and the times between those steps", async () => {
+  const plan = parsePlan("debian 13, 3 servers, simple+exec; crash simple +1; power n3 +2; hang exec +4; reboot n1 +0");
+  const fails = ({ steps }) => ["crash", "reboot"].every((verb) => steps.some((step) => step.verb === verb));
+  const smallest = await shrink(plan, (plans) => Promise.resolve(plans.filter(fails)));
+  assert.equal(planText(smallest), "debian 13, 2 servers, simple; crash simple +7; reboot n1 +0");
+});
+
+Deno.test("known failures: a listed episode must fail, and only by its listed rules", () => {
+  const outcome = (...rules) => ({ violations: rules.map((rule) => ({ rule, text: "" })) });
+  assert.equal(verdictOf(outcome(), undefined), "ok");
+  assert.equal(verdictOf(outcome("power"), undefined), "FAILED");
+  assert.equal(verdictOf(outcome("power"), ["overlap", "power"]), "known");
+  assert.equal(verdictOf(outcome("power", "leftover"), ["power"]), "FAILED");
+  assert.equal(verdictOf(outcome(), ["power"]), "FIXED");
+  assert.equal(verdictOf({ violations: [], error: "no start" }, ["power"]), "FAILED");
+  assert.equal(verdictOf(outcome("power", "restart"), undefined, "power"), "ok");
+  assert.equal(verdictOf(outcome("restart"), undefined, "power"), "FAILED");
+});
+
+Deno.test("known failures: each entry is a cell of the standard matrix or a default seed", async () => {
+  const names = [
+    ...Object.keys(EVENTS).flatMap((event) => shapesOf(event).map((shape) => `${shape}/${event}`)),
+    ...DRAWN.map((_, index) => `seed/${index + 1}`),
+  ];
+  assert.deepEqual([...(await knownFailures()).keys()].filter((name) => !names.includes(name)), []);
+});
