@@ -70,11 +70,14 @@ Deno.test("oracle: a power action needs both self-fencing and a warning", () => 
 Deno.test("oracle: a failover must come before the healing", () => {
   assert.equal(violated("power n1 +0"), "");
   assert.equal(violated("partition n1 +0", { samples: samples(30, "n1") }), "failover");
+  const rebooted = { samples: samples(30, "n1"), powerActions: ["n1"] };
+  assert.equal(violated("agent-hang n1 +0", rebooted, WARNED), "");
+  assert.equal(violated("partition n1 +0", rebooted, WARNED), "failover");
   assert.equal(violated("power n1 +0", { samples: samples(30, "n2").slice(21) }), "failover");
 });
 
 Deno.test("oracle: a failover is due only if the rest of the cluster is intact and free to act", () => {
-  const due = (steps) => failoversDue(planOf(steps, "simple+exec")).map(({ group }) => group).join(" ");
+  const due = (steps) => failoversDue(planOf(steps, "simple+exec"), []).map(({ group }) => group).join(" ");
   assert.equal(due("crash simple +1; agent-hang n1 +0"), "simple exec");
   assert.equal(due("freeze exec on n1 +1; power n1 +0"), "simple");
   const none = ["power n1 +1; heal n1 +0", "reboot n2 +1; power n1 +0", "power n1 +1; long-outage +0"];

@@ -90,7 +90,10 @@ const METADATA = `<resource-agent name="NAME"><parameters/><actions>
 <action name="start" timeout="20s"/><action name="stop" timeout="20s"/>
 <action name="monitor" timeout="20s" interval="10s"/></actions></resource-agent>`;
 
-/** The commands that run a program as the service's user. PAM may move it into a login session. */
+/**
+ * The commands that run a program as the service's user. PAM may move it into a login session. These daemons need 8 s
+ * to shut down, so that one which escapes Baton still acts when the standby starts.
+ */
 const LOGINS = {
   "su": "su svc -c",
   "su-login": "su - svc -c",
@@ -181,14 +184,14 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
 
   // Legacy software.
   "init-script": initScript("DAEMON --fork", STOP),
-  "init-script-su": initScript(`${LOGINS["su-login"]} 'DAEMON --fork --stop 3'`, SIGNAL),
+  "init-script-su": initScript(`${LOGINS["su-login"]} 'DAEMON --fork --stop 8'`, SIGNAL),
   ...withLogins("unit", (login) => ({
     files: {
       "NAME.service": service("ExecStart=/opt/NAME/run"),
-      "/opt/NAME/run": shell(`sleep 1\nexec ${login} 'exec DAEMON'`),
+      "/opt/NAME/run": shell(`sleep 1\nexec ${login} 'exec DAEMON --stop 8'`),
     },
   })),
-  ...withLogins("script", (login) => script(`${login} 'DAEMON --fork --stop 3'`, SIGNAL)),
+  ...withLogins("script", (login) => script(`${login} 'DAEMON --fork --stop 8'`, SIGNAL)),
   "inherited-output": { ...script("DAEMON --fork --keep-output", STOP), group: "stopTime: 5s" },
   "exec": EXEC,
   "ocf": {

@@ -80,15 +80,15 @@ export async function playEpisode(
   };
 }
 
-async function awaitFailovers({ watch }: Cluster, plan: Plan): Promise<void> {
-  const due = failoversDue(plan);
-  if (due.length === 0) return;
+async function awaitFailovers({ watch, power }: Cluster, plan: Plan): Promise<void> {
+  const due = () => failoversDue(plan, power.actions.map(({ name }) => name));
+  if (due().length === 0) return;
   const stepsMs = nowMs();
   // A later step may still take the new server's service down for a while.
   const isDone = () =>
     nowMs() > stepsMs + OVERLAP_MS &&
     watch.samples.slice(watch.samples.findLastIndex(({ atMs }) => atMs < nowMs() - OVERLAP_MS))
-      .every(({ served }) => due.every(({ group, from }) => (served[group] ?? from) !== from));
+      .every(({ served }) => due().every(({ group, from }) => (served[group] ?? from) !== from));
   await until(RECOVERY_MS, isDone, POLL_MS);
 }
 

@@ -58,11 +58,11 @@ export function justifiesPowerAction({ plan, predictions }: EpisodeRecord, serve
 }
 
 /** Returns the groups that another server must serve while the fault of the server `from` lasts. */
-export function failoversDue(plan: Plan): { group: string; from: string }[] {
+export function failoversDue(plan: Plan, powerActions: readonly string[]): { group: string; from: string }[] {
   const { steps } = plan;
   const last = steps.findLastIndex(({ verb }) => DISABLING.includes(verb));
   const from = steps[last]?.server;
-  if (from === undefined) return [];
+  if (from === undefined || steps[last]!.verb === "agent-hang" && powerActions.includes(from)) return [];
   // A hung agent is also healed by anything that replaces it, even if that began earlier.
   const isHealed = steps.some(({ verb, server }, at) =>
     server === from && (verb === "heal" ? at > last : steps[last]!.verb === "agent-hang" && REPLACING.includes(verb))

@@ -53,10 +53,10 @@ export const RULES = {
     record.powerActions.filter((server) => !justifiesPowerAction(record, server))
       .map((server) => `${server} was rebooted or turned off without a reason or a warning`),
 
-  "failover": ({ plan, samples, healedMs }) => {
+  "failover": ({ plan, samples, healedMs, powerActions }) => {
     const stepsMs = plan.steps.reduce((sum, { gapMs }) => sum + gapMs, 0);
     const during = samples.filter(({ atMs }) => atMs >= stepsMs && atMs < healedMs);
-    return failoversDue(plan).filter(({ group, from }) =>
+    return failoversDue(plan, powerActions).filter(({ group, from }) =>
       during.every(({ served }) => (served[group] ?? from) === from)
     )
       .map(({ group, from }) => `${group} was not served by another server while the fault of ${from} lasted`);
