@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { GroupView } from "../../core/cluster/view.ts";
 import type { WhyAnswer } from "../../core/features/history/why_route.ts";
+import type { Brief } from "../../core/status/brief.ts";
 import { cooked } from "../../core/features/setup/init/recipes.ts";
 import type { Etcd } from "../independent/etcd.ts";
 import { clusterFile, install } from "../guests/baton.ts";
@@ -49,9 +49,12 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
   await follow(yaml, "On the second server", guests.guest(2));
   await Promise.all(guests.all.map((guest) => guest.enable("baton")));
   const isReady = async (guest: Guest) => {
-    const { servers } = (await askAgent<{ view: { groups: GroupView[] } }>(guest, "status")).view.groups[0]!;
-    return servers.some(({ status }) => status === "online") &&
-      servers.every(({ status, ready }) => status === "online" || status === "offline" && (ready || service.elects));
+    const { groups: [group], problems } = await askAgent<Brief>(guest, "summary");
+    // The address of an elected leader has no standby, because the other server's check fails.
+    const hasStandby = service.elects
+      ? !problems.some(({ kind }) => kind === "server-silent" || kind === "server-left")
+      : group!.readyStandbys.length > 0;
+    return group!.state === "online" && hasStandby;
   };
   return {
     thirdPort: etcd.port,

@@ -287,8 +287,9 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     processes: IN_CONTAINER,
     async prepare(guest) {
       await makeContainer(guest);
+      // The lab's containers share one quota of kernel keyrings.
       const commands =
-        `ExecStart=crun run -b /opt/web web\nExecStop=-crun kill web KILL\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
+        `ExecStart=crun run --no-new-keyring -b /opt/web web\nExecStop=-crun kill web KILL\nExecStopPost=sh -c '${REMOVE_CONTAINER}'`;
       await guest.write(`${UNITS}/web.service`, `[Service]\n${commands}\n`);
     },
   },
