@@ -48,7 +48,10 @@ export async function* play(cells: readonly Cell[], endsWhenServed = false): Asy
         if (cell.event === "kill") figures.ownMs = ownMs;
         yield { cell, figures, logs: { ...await logsOf(site.guests), timeline } };
         cell = left.shift();
-        const isReusable = cell !== undefined && !event.spoilsSite && figures.error === undefined;
+        // A process that is left on the standby would distort the next cell. Pacemaker's agent leaves nginx's workers.
+        const leavesWorkers = cell?.column === "pacemaker" && cell.service === "nginx" && figures.unclean;
+        const isSound = figures.error === undefined && figures.overlapMs === 0 && !leavesWorkers;
+        const isReusable = cell !== undefined && !event.spoilsSite && isSound;
         roles = isReusable ? after ?? await repair(site, before, event) : undefined;
       }
     } catch (error) {

@@ -1,0 +1,43 @@
+/** The order of the scorecard's tries, and its tables. */
+import assert from "node:assert/strict";
+import { sectionOf } from "../services/scorecard/pages.ts";
+import { TABLES, turnsOf } from "../services/scorecard/tables.ts";
+
+/** Each try takes a second longer than the one before. */
+function measured() {
+  const figures = { recovered: true, failedRequests: 2, powerActions: 0, overlapMs: 0, load: 0 };
+  const results = [];
+  for (const cell of turnsOf(TABLES.mirror).flat()) {
+    const earlier = results.filter(({ column, event }) => column === cell.column && event === cell.event);
+    results.push({ ...cell, ...figures, downMs: 1_000 * (1 + earlier.length) });
+  }
+  return { setup: "", results };
+}
+
+Deno.test("scorecard: the columns take turns, and swap places each round", () => {
+  const columns = turnsOf(TABLES.mirror).map(([cell]) => cell.column);
+  assert.deepEqual(columns.slice(0, 4), ["script", "baton", "baton", "script"]);
+});
+
+Deno.test("scorecard: a cell has the median and the range, and a try without recovery is the worst", () => {
+  const recorded = measured();
+  Object.assign(recorded.results.findLast(({ column, event }) => column === "baton" && event === "move"), {
+    recovered: false,
+    powerActions: 1,
+  });
+  const text = sectionOf("mirror", recorded);
+  assert.match(text, /switchover +\| 3\.0 \(1\.0–5\.0\) +\| 3\.0 \(1\.0–down\) P \|/);
+  assert.match(text, /standby reboot +\| 1\.0 +\| 1\.0 /);
+});
+
+Deno.test("scorecard: a missing try is refused", () => {
+  const { results } = measured();
+  assert.throws(
+    () => sectionOf("mirror", { setup: "", results: results.slice(1) }),
+    /script_quorum-5s has 0 of 1 tries/,
+  );
+  assert.throws(
+    () => sectionOf("mirror", { setup: "", results: results.slice(0, -1) }),
+    /script_power has 4 of 5 tries/,
+  );
+});
