@@ -1,6 +1,6 @@
 /** The order of the scorecard's tries, and its tables. */
 import assert from "node:assert/strict";
-import { sectionOf } from "../services/scorecard/pages.ts";
+import { PAGES, rendered, sectionOf } from "../services/scorecard/pages.ts";
 import { TABLES, turnsOf } from "../services/scorecard/tables.ts";
 
 /** Each try takes a second longer than the one before. */
@@ -40,4 +40,12 @@ Deno.test("scorecard: a missing try is refused", () => {
     () => sectionOf("mirror", { setup: "", results: results.slice(0, -1) }),
     /script_power has 4 of 5 tries/,
   );
+});
+
+Deno.test("scorecard: the pages show the recorded results", async () => {
+  for (const path of PAGES) {
+    const page = await Deno.readTextFile(path);
+    assert.match(page, /<!-- scorecard: /);
+    assert.equal(page, rendered(page), `run deno task lab:scorecard --render to renew ${path}`);
+  }
 });

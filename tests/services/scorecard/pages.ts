@@ -39,8 +39,8 @@ const EVENTS: Readonly<Record<string, string>> = {
   "reboot": "reboot",
   "kill": "agent killed",
   "standby-reboot": "standby reboot",
-  "quorum-5s": "no quorum for 5 s",
-  "quorum-15s": "no quorum for 15 s",
+  "quorum-5s": "5 s quorum loss",
+  "quorum-15s": "15 s quorum loss",
 };
 
 /** Returns the path of a table's results. */
