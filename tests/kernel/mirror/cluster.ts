@@ -100,6 +100,7 @@ export class MirrorCluster implements AsyncDisposable {
       await guest.partition(1, 100);
       for (const [path, text] of Object.entries(filesOf(guest.name))) await guest.write(path, text);
       await install(guests, guest, clusterFile(servers, this.vote, this.etcd));
+      await this.replaceExecutable(guest);
       await guest.run(`mkdir /data && systemd-tmpfiles --create disks.conf &&
         systemctl mask -q systemd-networkd-wait-online --no-reload &&
         systemctl enable -q --now --no-block look.socket status.socket baton && sync`);
@@ -180,10 +181,11 @@ export class MirrorCluster implements AsyncDisposable {
     return Math.round(phases.at(-1)!.toMs - phases[0]!.fromMs);
   }
 
-  /** Gives a server a new file of the same executable. */
+  /** Gives a server a new file of the same executable, which it shares with no other server. */
   async replaceExecutable(guest: Guest): Promise<void> {
-    await this.guests.bring(`${this.guests.folder}/baton-${guest.name}`, "baton.new");
-    await guest.run(`mv /host/baton.new /host/baton-${guest.name}`);
+    const [copy, own] = [`baton-${crypto.randomUUID()}`, `/host/baton-${guest.name}`];
+    await this.guests.bring(`${this.guests.folder}/baton-executable`, copy);
+    await guest.run(`mv /host/${copy} ${own} && ln -sf ${own} /usr/local/bin/baton`);
   }
 
   /** Waits until something is true. Throws with `what` if that takes too long. */
