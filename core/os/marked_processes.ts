@@ -135,7 +135,13 @@ export const CGROUPS: Cgroups = {
   },
   kill: killCgroup,
   async terminate(mark) {
-    for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) kill(pid, "SIGTERM");
+    for (const { pid } of belonging(await processes(mark, "/proc"), Deno.pid)) {
+      kill(pid, "SIGTERM");
+      kill(pid, "SIGCONT");
+    }
+  },
+  wake(mark) {
+    for (const pid of inCgroup(mark)) kill(pid, "SIGCONT");
   },
   logins: () => Promise.resolve(logins()),
   removeEmpty: removeEmptyCgroups,

@@ -157,7 +157,8 @@ export class GroupStops {
   }
 
   async #deactivate(resource: ResourceConfig, { reason, disconnects }: StopOrder, signal: AbortSignal): Promise<void> {
-    const { contexts, context, mark, starts } = this.parts;
+    const { contexts, context, mark, members, starts } = this.parts;
+    members.wake(resource);
     const down = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
       const own = { ...deactivateContext(context(resource, signal), reason), disconnects };

@@ -82,6 +82,12 @@ export class GroupMembers {
     };
   }
 
+  /** Continues members that got SIGSTOP, so that they can react to the stop command. */
+  wake(resource: ResourceConfig): void {
+    const { os, mark } = this.parts;
+    if (mark !== undefined && this.canHave(resource)) os.cgroups?.wake(resourceMark(mark, resource.name));
+  }
+
   /** Waits until the members of a resource have ended by themselves, for at most `ms`. Returns those that are left. */
   async awaited(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
     return await awaitExit(() => this.of(resource, signal), ms, signal);

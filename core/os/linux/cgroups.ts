@@ -137,6 +137,8 @@ export interface Cgroups {
   kill(mark: string): boolean;
   /** Asks the processes of a mark to end. */
   terminate(mark: string): Promise<void>;
+  /** Sends SIGCONT to the cgroups of a mark, without a scan. This does not thaw them. */
+  wake(mark: string): void;
   /** Returns the names of the logins in which something runs, and that belong to no resource. */
   logins(): Promise<string[]>;
   /** Removes the empty cgroups of a group. Without a mark: all that agents of this machine have left. */

@@ -85,6 +85,13 @@ test("one that ignores SIGTERM is killed", [
   assert.deepEqual(ofMembers(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
+test("one that got SIGSTOP still reacts to its stop command", [
+  { name: "db", start: daemon('trap "exit" USR1;') + '; kill -STOP $(cat "$1/up")', stop: 'kill -USR1 $(cat "$1/up")' },
+], async ({ order, told, left }) => {
+  for (const one of [up("db"), down("db")]) await order(one);
+  assert.deepEqual([await left(), told.filter(({ kind }) => kind === "members-ended")], [[], []]);
+});
+
 test("with `leftovers: keep` they outlive a stop and a sweep", [
   { name: "base", start: "true" },
   { name: "cache", start: daemon(), keepsLeftovers: true },
