@@ -69,7 +69,8 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
       );
     }
     const restartAgent = async () => {
-      await os.stopService(SERVICE_NAME, signal);
+      // The processes that read the output of daemons are in the agent's cgroup (`kept_output.ts`).
+      await os.stopService(SERVICE_NAME, signal, { keepsLeftovers: os.name === "linux" });
       await os.startService(SERVICE_NAME, signal);
     };
     const work = () => restartFrozen({ client, restartAgent, waitMs, options });
