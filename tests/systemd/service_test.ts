@@ -134,6 +134,8 @@ const UNITS = {
   "skipped.service": `[Unit]\nConditionPathExists=/nowhere\n[Service]\n${SLEEP}`,
   "empty.service": "[Service]\nExecStart=/nowhere",
   "once.service": "[Service]\nType=oneshot\nExecStart=/bin/true",
+  "interrupted.service": "[Service]\nExecStartPre=/bin/sh -c 'echo >>/run/starts; systemctl daemon-reexec; sleep 1'\n" +
+    SLEEP,
   "woken.service": `[Service]\n${SLEEP}`,
   "woken.socket": "[Socket]\nListenStream=/run/woken\n[Install]\nWantedBy=sockets.target",
   "real.service": `[Service]\n${SLEEP}\n[Install]\nWantedBy=multi-user.target\nAlias=nick.service`,
@@ -258,6 +260,12 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["health patient", /^changing/],
     ["stop patient", done],
     ["health patient", /^down/],
+  );
+
+  await calls(
+    "a daemon-reexec neither fails nor repeats a start",
+    ["start interrupted", done],
+    ["sh wc -l </run/starts", /^0 1$/],
   );
 
   await calls(

@@ -10,7 +10,7 @@ import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
 import type { ServiceFence } from "../fencing.ts";
-import { checked, commandFault, type CommandLine, exec } from "../exec.ts";
+import { commandFault, type CommandLine } from "../exec.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ServiceControl, StopOptions } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
@@ -27,15 +27,13 @@ import {
   mainProcessOf,
   membersOf,
   named,
-  parseUnits,
   reached,
-  type ShowUnits,
   type Unit,
-  UNIT_PROPERTIES,
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
 import { runningPackageManager } from "./package_manager.ts";
+import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { canBar, liftPackageBars, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
@@ -44,8 +42,6 @@ import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
-/** Its messages are parsed, so they must not be translated. */
-const ENGLISH = { LC_ALL: "C" };
 /** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
 const [LOOK_MS, ASK_MS] = [20, 200];
 /** The longest wait for systemd to execute the program of a service that it calls started, in milliseconds. */
@@ -106,7 +102,7 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
-    return parseServiceState(await checked(commands.showService(service), { env: ENGLISH, signal }));
+    return parseServiceState(await systemctlOutput(commands.showService(service), signal));
   }
 
   async serviceHealth(service: string, signal: AbortSignal, { fresh } = { fresh: false }): Promise<ServiceHealth> {
@@ -175,9 +171,9 @@ export class Systemd implements ServiceControl {
     const show = shower(signal);
     const [[own], [former]] = await Promise.all([show([agent]), show([holdOf(service)])]);
     if (own === undefined || isDown(own)) return;
-    if (former?.LoadState === "loaded") await checked(commands.stopUnits([former.Id], true), { env: ENGLISH, signal });
+    if (former?.LoadState === "loaded") await systemctlOutput(commands.stopUnits([former.Id], true), signal);
     const command = await holdCommand(service, await familyOf(service, signal), agent, show);
-    if (command !== undefined) await checked(command, { env: ENGLISH, signal });
+    if (command !== undefined) await systemctlOutput(command, signal);
   }
 
   async startService(service: string, signal: AbortSignal): Promise<void> {
@@ -205,7 +201,10 @@ export class Systemd implements ServiceControl {
     await liftPackageBars(before);
     const beganMs = performance.now();
     const command = commands.startUnits([...triggers.map(({ Id }) => Id), service]);
-    const result = await exec(command, { env: ENGLISH, signal });
+    const result = await systemctl(command, signal, async () => {
+      const [unit] = await shower(signal)([service]);
+      return unit?.Job === "" && unit.InvocationID !== before[0]?.InvocationID;
+    });
     if (result.status !== 0) {
       const unit = before[0]?.Id ?? service;
       const log = await lastLog(unit, performance.now() - beganMs, signal);
@@ -253,7 +252,7 @@ export class Systemd implements ServiceControl {
       const command = commands.stopUnits(step, isShutdown);
       // A stop replaces the jobs of others, but a later one of theirs replaces the stop.
       for (let attempt = 1;; attempt++) {
-        const result = await exec(command, { env: ENGLISH, signal });
+        const result = await systemctl(command, signal);
         if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
         if (attempt === STOP_ATTEMPTS) throw commandFault(command, result);
       }
@@ -265,7 +264,7 @@ export class Systemd implements ServiceControl {
     release(fenced);
     for (const fence of this.#fencesOf(service)) fence.stopped();
     // Refused starts count against the start limit.
-    if (fenced.length > 0) await exec(commands.resetUnits(names), { env: ENGLISH, signal });
+    if (fenced.length > 0) await systemctl(commands.resetUnits(names), signal);
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
@@ -329,7 +328,7 @@ export class Systemd implements ServiceControl {
     // Systemd reads the files of an unused unit each time, so a standby may need no reload.
     family = await familyOf(service, signal);
     if (lacking().length === 0) return family;
-    if ((await exec(commands.reloadUnits(), { env: ENGLISH, signal })).status !== 0) return family;
+    if ((await systemctl(commands.reloadUnits(), signal)).status !== 0) return family;
     family = await familyOf(service, signal);
     for (const { Id } of lacking()) this.#unbarrable.add(Id);
     return family;
@@ -342,11 +341,6 @@ function startFault(service: string, unit: string, reason: string, log: string):
     symptom: "command-failed",
     remedy: `see \`systemctl status ${unit}\``,
   });
-}
-
-function shower(signal: AbortSignal): ShowUnits {
-  return async (names) =>
-    parseUnits(await checked(commands.showUnits(names, UNIT_PROPERTIES), { env: ENGLISH, signal }));
 }
 
 async function familyOf(service: string, signal: AbortSignal): Promise<Unit[]> {
