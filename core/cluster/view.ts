@@ -203,6 +203,8 @@ export interface GroupView {
   };
   /** The longest that a stop can take without being cut short during self-fencing, in milliseconds. */
   uncutStopMs?: number;
+  /** True if self-fencing pauses the group on Linux instead of stopping it. */
+  pausable?: true;
   why: Why;
   /** The reason that the group waits on this server; null if it does not. */
   waiting: Why | null;
@@ -536,6 +538,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     leaseLeftMs: run.leased && !run.fenced && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
     took: run.took,
     uncutStopMs: uncutStopMs(run.timing, local.spec.emergencyStop),
+    ...(run.spec.maxPauseMs !== undefined && !run.lease?.isUnseen && { pausable: true }),
     why: run.why,
     waiting,
     voteRecord: voter.voteRecord(run.name),

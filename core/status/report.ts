@@ -220,8 +220,9 @@ function vote(kind: VoteReport["kind"], { name, reached, message }: Omit<VoteRep
 }
 
 function slowStopOf(
-  { took, uncutStopMs: getsMs = Infinity }: Pick<GroupView, "took" | "uncutStopMs">,
+  { took, pausable, uncutStopMs: getsMs = Infinity }: Pick<GroupView, "took" | "pausable" | "uncutStopMs">,
 ): Pick<GroupReport, "slowStop"> {
+  if (pausable && Deno.build.os !== "windows") return {};
   const tookMs = took?.stopMs ?? 0;
   return tookMs > getsMs ? { slowStop: { tookMs, getsMs } } : {};
 }

@@ -126,4 +126,5 @@ Deno.test("status: a stop that an emergency would cut off comes with the line to
     /stop of failover1 on this server took 8\.\d+ s[^]*only\s+2\.\d+\s+s\s+to\s+stop[^]*\n {2}stopTime: 13s\n/,
   );
   assert.doesNotMatch(after("group failover1 stop-time=13s"), /stopTime/);
+  assert.doesNotMatch(after("group failover1 max-pause=60s"), /stopTime/);
 });
