@@ -239,6 +239,15 @@ export class Agent {
       },
       sample,
       (group) => markOf(config.stateDir, server, group),
+      {
+        contexts: this.#contexts,
+        monitors: () => parts.config.monitors,
+        isSuspended: (monitor) => engine.queries.suspended(monitor),
+        markOf: (group) => markOf(config.stateDir, server, group),
+        hasExited: (group, resource) =>
+          os.cgroups !== undefined && this.#groups.orders.get(group)?.tracks(resource) === true &&
+          membersOf(group, resource).length === 0,
+      },
     );
     this.#probe = new StandbyProbe({
       ...watching,

@@ -26,6 +26,8 @@ export interface EngineVerdict {
   message: string;
   /** True if the service is certainly not running, whatever the symptom. */
   stopped?: boolean;
+  /** True if the service has died while a start waits for the monitor. */
+  died?: true;
   /** True if the check did not end in time. */
   timedOut?: boolean;
   /** How long the check took, and how long it was allowed to take, in milliseconds. */

@@ -388,10 +388,11 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     };
     machine.deliver({ type: "verdict", monitor, verdict });
   },
-  /** `failing all tcpw1 20s SYMPTOM [ACTIVITY]`: the check fails every second for this time, wherever it runs. */
+  /** `failing all tcpw1 20s SYMPTOM [ACTIVITY|died]`: the check fails every second for this time, where it runs. */
   failing: (world, { plain: [server, monitor = "", time, symptom = "", word] }) => {
     const activity = (["busy", "blocked", "absent"] as const).find((one) => one === word);
-    const verdict: EngineVerdict = { status: "error", code: 6, message: symptom, symptom, ...activity && { activity } };
+    const found = word === "died" ? { died: true } : activity && { activity };
+    const verdict: EngineVerdict = { status: "error", code: 6, message: symptom, symptom, ...found };
     for (let leftMs = durationOf(time); leftMs > 0; leftMs -= 1_000) {
       for (const machine of machines(world, server)) {
         if (machine.monitors.has(monitor)) machine.deliver({ type: "verdict", monitor, verdict });

@@ -48,8 +48,8 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     name: "grace: its time is never over",
     within: 200,
     file: "recovery/monitor_run.ts",
-    from: "if (!forced && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;",
-    to: "if (!forced) return undefined;",
+    from: "if (!isCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;",
+    to: "if (!isCertain) return undefined;",
   },
   {
     name: "successes: one pass is enough",

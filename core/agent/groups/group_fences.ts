@@ -46,7 +46,7 @@ export class GroupFences {
   }
 
   /** Returns whether a resource has started, and has no processes that Baton can't see. */
-  sees({ name }: ResourceConfig): boolean {
+  sees({ name }: Pick<ResourceConfig, "name">): boolean {
     return this.#blindness.has(name) && this.#blindness.get(name) === undefined;
   }
 

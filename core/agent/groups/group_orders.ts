@@ -320,6 +320,11 @@ export class GroupOrders {
     }
   }
 
+  /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */
+  tracks(resource: string): boolean {
+    return this.#fences.sees({ name: resource });
+  }
+
   /** True while a dead man's switch guards the group. */
   get isGuarded(): boolean {
     return this.#guard.isArmed;

@@ -41,7 +41,7 @@ export interface LatestCheck {
 }
 
 /** The duration of a check, whether it ended in time, and what the service did meanwhile. */
-export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">> & Pick<EngineVerdict, "activity">;
+export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">> & Pick<EngineVerdict, "activity" | "died">;
 
 /** Runs one monitor of one agent. */
 export class MonitorRunner {
@@ -66,6 +66,8 @@ export class MonitorRunner {
     private readonly newActivity?: () => ActivityWatch | undefined,
     /** The mark of its group, whose dead man's switch alone has to know the programs of its checks. */
     private readonly groupMark?: string,
+    /** Is asked after each check that fails while a start waits for the monitor (`failed_start.ts`). */
+    private readonly findDeath?: (signal: AbortSignal) => Promise<Verdict | undefined>,
   ) {
     const { name, options, recovery: { target } } = config;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
@@ -177,8 +179,10 @@ export class MonitorRunner {
     const tookMs = performance.now() - startedMs;
     const fails = verdict.status === "error" || verdict.status === "unknown";
     const activity = fails && look ? await look.activity() : undefined;
+    const death = fails && this.#graceSinceMs !== null ? await this.findDeath?.(signal) : undefined;
     if (signal.aborted) return false;
-    this.#report(verdict, timedOut, tookMs, activity);
+    if (death) this.#report(death, false, tookMs, { died: true });
+    else this.#report(verdict, timedOut, tookMs, activity && { activity });
     return true;
   }
 
@@ -187,16 +191,12 @@ export class MonitorRunner {
     return this.leftovers?.context(context) ?? context;
   }
 
-  #report(verdict: Verdict, timedOut: boolean, tookMs: number, activity?: CheckTiming["activity"]): void {
+  #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {
     const ms = Math.round(tookMs);
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
     const { stopped: _, ...shown } = verdict;
     this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict: shown };
-    this.report(this.config.name, verdict, {
-      timedOut,
-      took: { ms, ofMs: this.config.timeoutMs },
-      ...activity && { activity },
-    });
+    this.report(this.config.name, verdict, { timedOut, took: { ms, ofMs: this.config.timeoutMs }, ...found });
   }
 }
 

@@ -9,6 +9,7 @@ import { type CheckLeftovers, type LatestCheck, MonitorRunner } from "./monitor_
 import type { Contexts } from "../contexts.ts";
 import { ActivityWatch, type Sample } from "./activity.ts";
 import { CrashWatch } from "./crash_watch.ts";
+import { type FailedStartParts, findDeath } from "./failed_start.ts";
 import { type RepairParts, withRepair } from "../groups/repairs.ts";
 
 /** All monitors, by their names. */
@@ -30,6 +31,7 @@ export class Monitors {
     /** Samples the processes of a monitor's service. If absent, nobody looks. */
     private readonly sample?: (monitor: MonitorConfig, signal: AbortSignal) => Promise<Sample>,
     private readonly markOf?: (group: string) => string,
+    private readonly starts?: FailedStartParts,
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -88,6 +90,7 @@ export class Monitors {
       () => watches && new CrashWatch(retries, () => this.membersOf(watches.group, watches.resource), this.#rationed),
       () => config.adaptive && this.sample && new ActivityWatch((signal) => this.sample!(config, signal)),
       "group" in target ? this.markOf?.(target.group) : undefined,
+      this.starts && ((signal) => findDeath(config, this.starts!, signal)),
     );
   }
 }

@@ -9,7 +9,7 @@
  * have passed, or have no grace, recover it. No rule about ownership knows of either wait.
  *
  * Only a check that began after the start ends a wait, because the monitor starts anew. Every wait ends: with the time
- * of the grace, or sooner if the monitor is suspended, removed or made to fail.
+ * of the grace, or sooner if the service dies, or the monitor is suspended, removed or made to fail.
  *
  * Two starts have a shorter budget. A local restart is given up early while a standby is ready. And during an incident
  * (`incident.ts`) the start goes on early without its check. Only a failed check ends a budget, and progress extends it.

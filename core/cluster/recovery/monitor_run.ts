@@ -195,35 +195,35 @@ export class MonitorRun {
   }
 
   /**
-   * Ends a grace whose time is over. For a check it returns the failure of the start. The failures of another monitor
-   * count now, so that a service that never came up is recovered without being called online first. While the agent
-   * `isLate`, a pass may be waiting in its queue, so the grace lasts up to twice as long.
+   * Ends a grace whose time is over, or whose service has died. For a check it returns the failure of the start. The
+   * failures of another monitor count now, so that a service that never came up is recovered without being called
+   * online first. While the agent `isLate`, a pass may be waiting in its queue, so the grace lasts up to twice as long.
    */
   watchGrace(isLate: boolean): Failure | undefined {
     const { grace, forcedBy } = this.state;
     const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
     if (!grace) return undefined;
     // An operator who tries a recovery out is not kept waiting.
-    const forced = forcedBy !== null && grace.failures > 0;
+    const isCertain = (forcedBy !== null && grace.failures > 0) || grace.latest?.died === true;
     const afterMs = Math.round(this.local.nowMs - grace.sinceMs);
     const isOver = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
-    if (!forced && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
+    if (!isCertain && !isOver && !this.#isBudgetSpent(grace, isLate)) return undefined;
     this.endGrace();
     const verdict = grace.latest ?? { status: "error", ...failedStart(monitor, grace) };
     const keeps = this.#keeps(verdict);
-    if (isOver && !forced) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
+    if (isOver && !isCertain) this.local.say(warning({ kind: "grace-over", monitor, withinMs }));
     else if (keeps) this.state.patientUntilMs = grace.sinceMs + withinMs;
-    else if (!forced) {
+    else if (!isCertain) {
       this.local.say(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
     }
     // A check that could not find out has found nothing wrong.
     if (grace.latest !== null && grace.failures === 0) return undefined;
     if (checks && !keeps) {
       this.giveUp();
-      return { ...failedStart(monitor, grace), timedOut: !forced };
+      return { ...failedStart(monitor, grace), timedOut: !isCertain };
     }
     if (grace.latest === null && !checks) return undefined;
-    this.state.failures = keeps ? retries : Math.min(grace.failures - 1, retries);
+    this.state.failures = keeps || verdict.died ? retries : Math.min(grace.failures - 1, retries);
     this.#failed(verdict);
     return undefined;
   }

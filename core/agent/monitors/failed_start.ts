@@ -1,0 +1,49 @@
+/**
+ * Finds a daemon that has died while a start waits for a monitor. The start then fails at once, and not at its timeout.
+ *
+ * A failed check does not show that, because the service may only be slow. Nor does the lack of processes: some starts
+ * hand the service to another manager. So the resource's own monitor must say that it is down. For a resource that
+ * consists of programs, the processes that its start left must be gone too, since that monitor may also test the health.
+ *
+ * @module
+ */
+import { bounded } from "../../base/deadline.ts";
+import type { MonitorConfig } from "../../config/config.ts";
+import { startingFor } from "../../os/programs.ts";
+import { soundVerdict, type Verdict } from "../../plugin/verdict.ts";
+import type { Contexts } from "../contexts.ts";
+
+/** The agent's side. */
+export interface FailedStartParts {
+  contexts: Contexts;
+  monitors(): readonly MonitorConfig[];
+  isSuspended(monitor: string): boolean;
+  markOf(group: string): string;
+  /** Returns whether the start of a resource left processes that Baton tracks, and all of them have exited. */
+  hasExited(group: string, resource: string): boolean;
+}
+
+/** Returns the verdict to report if the resource behind a failed check has died; undefined if that is not certain. */
+export async function findDeath(
+  { checks, recovery }: MonitorConfig,
+  parts: FailedStartParts,
+  signal: AbortSignal,
+): Promise<Verdict | undefined> {
+  const target = checks ?? recovery.target;
+  if (!("resource" in target)) return undefined;
+  const { group, resource } = target;
+  const own = parts.monitors().find(({ companionOf }) => companionOf === resource);
+  if (own === undefined || parts.isSuspended(own.name)) return undefined;
+  const asksManager = own.type === "service";
+  if (!asksManager && !(own.trustsStart && parts.hasExited(group, resource))) return undefined;
+  const ask = (within: AbortSignal): Promise<unknown> =>
+    startingFor(
+      parts.markOf(group),
+      () => own.plugin.check(parts.contexts.of({ name: own.name, options: own.options, group }, within)),
+    );
+  const verdict = await bounded(signal, own.timeoutMs, ask).then((said) => soundVerdict(own.type, said))
+    .catch(() => undefined);
+  if (verdict?.status !== "error" || (asksManager && verdict.symptom !== "service-down")) return undefined;
+  const message = asksManager ? verdict.message : `all processes of ${resource} have exited (${verdict.message})`;
+  return { ...verdict, symptom: "service-down", message };
+}
