@@ -33,11 +33,11 @@ export interface EngineVerdict {
   /** How long the check took, and how long it was allowed to take, in milliseconds. */
   took?: { ms: number; ofMs: number };
   /**
-   * The processes of the service after a failed check. `busy`: they do real I/O, or compete for saturated processors.
-   * `blocked`: one waits for a disk, in a group with a mirror. `absent`: there are none. Left out: they are idle, or
-   * can't be seen.
+   * The processes of the service after a failed check. `busy`: they do real I/O. `starved`: they only compete for
+   * saturated processors. `blocked`: one waits for a disk, in a group with a mirror. `absent`: there are none. Left
+   * out: they are idle, or can't be seen.
    */
-  activity?: "busy" | "blocked" | "absent";
+  activity?: "busy" | "starved" | "blocked" | "absent";
 }
 
 /** A failure that has a numeric code. */

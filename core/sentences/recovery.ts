@@ -20,6 +20,7 @@ export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
         mirror: "is waiting for its mirrored disk",
         starting: "reports that it is starting",
         overload: "is overloaded",
+        progress: "is busy with I/O, as in a crash recovery",
       }[because]
     }, so recovery is deferred.`,
 };

@@ -390,8 +390,8 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `failing all tcpw1 20s SYMPTOM [ACTIVITY|died]`: the check fails every second for this time, where it runs. */
   failing: (world, { plain: [server, monitor = "", time, symptom = "", word] }) => {
-    const activity = (["busy", "blocked", "absent"] as const).find((one) => one === word);
-    const found = word === "died" ? { died: true } : activity && { activity };
+    const activity = (["busy", "starved", "blocked", "absent"] as const).find((one) => one === word);
+    const found = word === "died" ? { died: true } as const : activity && { activity };
     const verdict: EngineVerdict = { status: "error", code: 6, message: symptom, symptom, ...found };
     for (let leftMs = durationOf(time); leftMs > 0; leftMs -= 1_000) {
       for (const machine of machines(world, server)) {

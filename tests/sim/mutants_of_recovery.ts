@@ -31,7 +31,7 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     within: 200,
     recovery: true,
     file: "recovery/evidence.ts",
-    from: ' || activity === "busy"',
+    from: " || isWorking(activity)",
     to: "",
   },
   {
@@ -40,6 +40,14 @@ export const MUTANTS_OF_RECOVERY: readonly Mutant[] = [
     recovery: true,
     file: "recovery/monitor_run.ts",
     from: "isOverloaded(verdict) &&",
+    to: "false &&",
+  },
+  {
+    name: "policy: a crash recovery inside the running service is aborted",
+    within: 200,
+    recovery: true,
+    file: "recovery/monitor_run.ts",
+    from: "this.#isRecovering(verdict) &&",
     to: "false &&",
   },
   {

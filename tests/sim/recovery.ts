@@ -163,6 +163,8 @@ export class RecoveryStories {
     if (random.chance(0.3) || maxReactivations === 0) {
       fails("a service that is starting", { symptom: "starting" }, errorMs);
       this.#settle();
+      fails("a service that recovers by itself", { ...WRONG, activity: "busy" }, errorMs);
+      this.#settle();
       return fails("a service that is overloaded", { ...HANGS, activity: "busy" }, errorMs);
     }
     const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;

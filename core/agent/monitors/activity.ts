@@ -19,8 +19,8 @@ import { traitsOf } from "../../plugin/stop_plan.ts";
  * a higher limit, because they include pipes and every program that a script starts.
  */
 const BUSY: ProcessIo = { diskBytes: 128 * 1024, readBytes: 4 * 1024 * 1024 };
-/** The shortest time over which a rate is measured, in milliseconds. */
-const WINDOW_MS = 1_000;
+/** The shortest time over which a rate is measured. It must fit between two checks that are a second apart. */
+const WINDOW_MS = 750;
 /** The time limit of a sample, in milliseconds. */
 const SAMPLE_MS = 2_000;
 
@@ -72,10 +72,11 @@ export class ActivityWatch {
           BUSY[key] * elapsedMs / 1_000;
       if (isAbsent) return "absent";
       if (isBlocked) return "blocked";
-      return isStarved || exceeds("diskBytes") || exceeds("readBytes") ? "busy" : undefined;
+      if (exceeds("diskBytes") || exceeds("readBytes")) return "busy";
+      return isStarved ? "starved" : undefined;
     } catch (error) {
       // On a machine that is this slow, the usual start time means nothing.
-      return isTimeout(error) ? "busy" : undefined;
+      return isTimeout(error) ? "starved" : undefined;
     }
   }
 }

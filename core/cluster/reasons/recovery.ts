@@ -12,7 +12,7 @@ export interface RecoveryHappenings {
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
   "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: Said };
   /** A failed check starts no recovery yet. */
-  "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" };
+  "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
 }
 
 /** Their words for `baton explain`. */

@@ -45,10 +45,19 @@ export function mayBeStall(verdict: Symptomatic): boolean {
 
 /** Returns whether a service that fails its check is still working on its start. */
 export function showsProgress({ symptom, activity }: EngineVerdict): boolean {
-  return symptom === "starting" || activity === "busy";
+  return symptom === "starting" || isWorking(activity);
 }
 
 /** Returns whether a service is at work, and only too slow for its check. A restart would add to its load. */
 export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): boolean {
-  return activity === "busy" && (timedOut === true || symptom === "silent" || symptom === "too-slow");
+  return isWorking(activity) && (timedOut === true || symptom === "silent" || symptom === "too-slow");
+}
+
+/** Returns whether a crash recovery could explain the failure. An answer that is wrong comes from a service that is up. */
+export function mayBeRecovery({ symptom, stopped }: Symptomatic): boolean {
+  return !stopped && (symptom === undefined || symptom === "program-failed" || symptom === "connection-refused");
+}
+
+function isWorking(activity: EngineVerdict["activity"]): boolean {
+  return activity === "busy" || activity === "starved";
 }

@@ -3,8 +3,9 @@
  * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
  * the service has answered `successes` checks in a row. During a grace (`grace.ts`) no failure counts.
  *
- * No step is taken that can't help: while the service waits for its mirror, is overloaded or says that it is starting,
- * when only the check was refused, or when the same step has been in vain in this incident (`incident.ts`).
+ * No step is taken that can't help: while the service waits for its mirror, is overloaded, recovers by itself or says
+ * that it is starting, when only the check was refused, or when the same step has been in vain in this incident
+ * (`incident.ts`).
  *
  * @module
  */
@@ -16,6 +17,7 @@ import {
   isOverloaded,
   isPass,
   isRefusal,
+  mayBeRecovery,
   mayBeStall,
   showsProgress,
   type Symptomatic,
@@ -81,6 +83,8 @@ export interface MonitorState {
   patientUntilMs: number;
   /** When the recovery was first deferred since the latest pass; null if it was not. */
   deferredMs: number | null;
+  /** When the service last did I/O while its check failed. */
+  busyMs: number;
   /** When the mirror of the group was last seen to hold writes back. */
   mirrorWaitedMs: number;
   incident: Incident;
@@ -109,6 +113,7 @@ export function newMonitor(name: string): MonitorState {
     kept: null,
     patientUntilMs: -Infinity,
     deferredMs: null,
+    busyMs: -Infinity,
     mirrorWaitedMs: -Infinity,
     incident: noIncident(),
     probation: newProbation(),
@@ -386,7 +391,7 @@ export class MonitorRun {
   }
 
   /** Defers the recovery of a running service. Returns false once it has had as long as a start gets. */
-  #defer(because: "mirror" | "starting" | "overload"): boolean {
+  #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
     const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
     if (this.state.deferredMs === null) this.local.say(info({ kind: "recovery-deferred", monitor, because }));
     this.state.deferredMs ??= this.local.nowMs;
@@ -428,8 +433,18 @@ export class MonitorRun {
     this.#keep(this.#keeps(verdict) ? "unrecovered" : null, verdict);
     if (isStarting && this.#defer("starting")) return;
     if (adaptive && this.state.hasAnswered !== false && isOverloaded(verdict) && this.#defer("overload")) return;
+    if (adaptive && this.state.hasAnswered !== false && this.#isRecovering(verdict) && this.#defer("progress")) return;
     if (this.state.kept && this.local.nowMs < this.state.patientUntilMs) return;
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, this.#steps(verdict));
+  }
+
+  /** Returns whether the service seems to recover from a crash by itself. It may be quiet for as long as it has worked. */
+  #isRecovering(verdict: EngineVerdict): boolean {
+    if (!mayBeRecovery(verdict) || this.state.forcedBy !== null) return false;
+    const { nowMs } = this.local;
+    if (verdict.activity === "busy") this.state.busyMs = nowMs;
+    const { busyMs, deferredMs } = this.state;
+    return nowMs - busyMs <= busyMs - (deferredMs ?? nowMs);
   }
 
   #keep(because: Kept | null, verdict: EngineVerdict): void {

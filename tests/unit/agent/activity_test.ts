@@ -22,7 +22,7 @@ Deno.test("activity: a crash recovery is progress, and logging or an earlier bur
   assert.equal(await after(20_000, 800), undefined);
   assert.equal(await after(1_000, 0, 50_000), "busy", "a dump is loaded from the page cache");
   more = { isStarved: true };
-  assert.equal(await after(1_000, 0), "busy");
+  assert.equal(await after(1_000, 0), "starved");
   more = { isBlocked: true };
   assert.equal(await after(1_000, 0), "blocked");
   more = { io: new Map(), isAbsent: true };
