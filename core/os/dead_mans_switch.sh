@@ -19,6 +19,7 @@ newline='
 
 # The settings, which guard_script.ts explains. They arrive as quoted assignments, after the number of their bytes.
 switch_name='' line_bytes='' mark='' cgroup='' resource_ending='' entries='' ip_batch='' pid_file=''
+tags='' user_changes='' fence_files=''
 shares=0 pool=0 stop_time=0 overtime=0 reap_time=0 kills_first=''
 addresses_share=0 stops_share=0 kill_share=0 confirm_share=0 grace_share=0
 power_action='' power_ways='' other_action='' other_ways='' way_time=0 later_file='' reason_file=''
@@ -189,23 +190,40 @@ signal_cgroup() {
   for child in "$1"/*/; do signal_cgroup "${child%/}"; done
 }
 
-# all_cgroups FUNCTION [RESOURCE]: calls it for the cgroup of the group or of one resource, and for the login sessions
-# that their programs have opened (linux/logins.ts). Fails if a call has.
+# all_cgroups FUNCTION [RESOURCE]: calls it for the cgroup of the group or of the current entry's resource, for the
+# members that the agent has listed (ServiceFence.file in fencing.ts), and for their login sessions (linux/logins.ts).
+# Fails if a call has.
 all_cgroups() {
   [ -n "$cgroup" ] || return 0
   "$1" "$cgroup${2:+/$2$resource_ending}"
   result=$?
+  for file in $fence_files; do
+    [ -z "$2" ] || [ "$file" = "$fence_file" ] || continue
+    while read -r word value; do
+      [ "$word" != member ] || "$1" "$value" || result=1
+    done <"$file"
+  done
   for file in /run/systemd/sessions/*; do
     [ -f "$file" ] || continue
-    uid='' scope='' label=''
+    uid='' scope='' label='' opener=''
     while IFS='=' read -r word value; do
-      case $word in UID) uid=$value ;; SCOPE) scope=$value ;; DESKTOP) label=$value ;; esac
+      case $word in UID) uid=$value ;; SCOPE) scope=$value ;; DESKTOP) label=$value ;; SERVICE) opener=$value ;; esac
     done <"$file"
-    if [ -n "$scope" ] && [ "$label" = "baton$mark${2:-${label#"baton$mark"}}" ]; then
-      "$1" "${cgroup%/*/*}/user.slice/user-$uid.slice/$scope" || result=1
-    fi
+    [ -n "$scope" ] || continue
+    scope=${cgroup%/*/*}/user.slice/user-$uid.slice/$scope
+    if [ "${label#baton:}" = "$label" ] && has "$user_changes" "$opener"; then read_tag "$scope"; fi
+    if [ "$label" = "baton$mark${2:-${label#"baton$mark"}}" ]; then "$1" "$scope" || result=1; fi
   done
   return "$result"
+}
+
+# read_tag CGROUP: sets $label to that of the first process that has a tag (linux/process_tags.ts).
+read_tag() {
+  for list in "$1/cgroup.procs" "$1"/*/cgroup.procs; do
+    while read -r pid; do
+      read -r value <"/proc/$pid/timerslack_ns" && read -r label <"$tags/$value" && return
+    done <"$list"
+  done
 }
 
 # Bars restarts of the current entry's service and kills it (ServiceFence.file in fencing.ts).
@@ -296,7 +314,8 @@ reap_members() {
 await_members() {
   # shellcheck disable=SC2086
   while ! all_cgroups is_empty "$name" ||
-    { files=$(marked); [ -n "$files" ] && (execute grep -qszxF -- "BATON_RESOURCE=$name" $files); }; do
+    { [ -n "$programs" ] && { files=$(marked); [ -n "$files" ]; } &&
+      (execute grep -qszxF -- "BATON_RESOURCE=$name" $files); }; do
     poll || return 1
   done
 }

@@ -12,7 +12,7 @@ import { childEnvironment, commonEnvironment } from "./environment.ts";
 import type { ExecResult } from "./exec_result.ts";
 import { ProgramPipes } from "./kept_output.ts";
 import { killTree } from "./kill_tree.ts";
-import { cgroupFor, loginLabel, MARK_VARIABLE } from "./marked_processes.ts";
+import { cgroupFor, loginLabel, MARK_VARIABLE, tagFor } from "./marked_processes.ts";
 import { programBegun } from "./programs.ts";
 import { startError, startInSession } from "./session.ts";
 import { turnToStart } from "./spawn_pacing.ts";
@@ -121,7 +121,7 @@ function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOption
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
     const whole = (commonOnly ? commonEnvironment : childEnvironment)({ ...loginLabel(env), ...env });
-    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), ...pipes });
+    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), tag: tagFor(env), ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }

@@ -17,12 +17,15 @@ export interface DroppedAddress {
 export interface ServiceFence {
   /**
    * The path of a file in memory for the dead man's switch. It has lines `bar PATH` (create that file), and then lines
-   * `cgroup PATH` (write 1 to PATH/cgroup.kill, then 0 to PATH/cgroup.freeze; the folder may be missing). It exists only
-   * while that fences the service, and is empty once the service is stopped.
+   * `cgroup PATH` (write 1 to PATH/cgroup.kill, then 0 to PATH/cgroup.freeze; the folder may be missing). Lines
+   * `member PATH` name the cgroups that the stop command does not wait for. The file exists only while all that fences
+   * the service, and is empty once the service is stopped.
    */
   readonly file: string | undefined;
   /** The reason why the service can't be paused safely; undefined if it can. */
   readonly unpausable: string | undefined;
+  /** True if the service needs no process, because a socket, timer or path starts it on demand. */
+  readonly startsOnDemand?: boolean;
   /** Resolves the cgroups and prepares the bar: before a start ("starting"), and after a start or an adoption. */
   refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void>;
   /** Sets the bar and requests the freeze. Idempotent. Throws if that fails. */
@@ -41,7 +44,7 @@ export interface ServiceFence {
 export interface Fencing {
   /** Does the slow part of `ServiceFence.refresh` in advance, so that no failover waits for it. */
   prepareFence?(service: string, signal: AbortSignal): Promise<void>;
-  /** Returns the fence of a service of the group with this mark: cheaply, and the same one for the same arguments. */
+  /** Returns the fence of a service of the resource with this mark: cheaply, and the same one for the same arguments. */
   serviceFence?(service: string, mark: string): ServiceFence;
   /** Removes a host address (/32, /128) from all interfaces. Succeeds if none has it, and throws if it stays. */
   dropAddress?(ip: string): DroppedAddress;

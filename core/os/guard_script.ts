@@ -9,6 +9,8 @@ import SCRIPT from "./dead_mans_switch.sh" with { type: "text" };
 import type { SwitchProgram } from "./dead_mans_switch.ts";
 import LAUNCH from "./launch_switch.sh" with { type: "text" };
 import { cgroupOf, RESOURCE_ENDING } from "./linux/cgroups.ts";
+import { USER_CHANGES } from "./linux/logins.ts";
+import { TAGS_DIR } from "./linux/process_tags.ts";
 import { LINE_BYTES, RELEASE_MS, SWITCH_NAME, TICK_MS } from "./switch_lines.ts";
 import { entriesOf, type SwitchEntry, type SwitchPlan } from "./switch_plan.ts";
 
@@ -46,6 +48,9 @@ function settingsOf(plan: SwitchPlan): Settings {
     mark,
     cgroup: cgroupOf(mark),
     resource_ending: RESOURCE_ENDING,
+    tags: TAGS_DIR,
+    user_changes: ` ${USER_CHANGES.join(" ")} `,
+    fence_files: plan.resources.flatMap(({ fenceFile }) => fenceFile ?? []).join(" "),
     pid_file: plan.pidFile,
     entries: [...entries.keys()].join(" "),
     ...Object.assign({}, ...entries.map(entrySettings)),
@@ -92,7 +97,7 @@ function entrySettings(entry: SwitchEntry, at: number): Settings {
     address: entry.address,
     storage: entry.storage,
     programs: entry.programs,
-    awaits_members: entry.awaitsMembers,
+    awaits_members: entry.awaitsMembers || (entry.fenceFile !== undefined && !entry.keepsLeftovers),
     stop_input: entry.input,
     stop_variables: assignments(entry.env ?? {}),
     stop_folder: entry.cwd,

@@ -20,6 +20,7 @@ import { pause } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
 import { cgroupOf, type Cgroups, inCgroup, killCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
 import { LOGIN_PREFIX, LOGIN_VARIABLE } from "./linux/logins.ts";
+import { tagOf } from "./linux/process_tags.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
 import { inJob, killJob } from "./windows/jobs.ts";
 
@@ -43,6 +44,12 @@ export function cgroupFor(env: Readonly<Record<string, string>> = {}): string | 
 export function loginLabel(env: Readonly<Record<string, string>> = {}): Record<string, string> {
   if (cgroupFor(env) === undefined) return {};
   return { [LOGIN_VARIABLE]: LOGIN_PREFIX + resourceMark(env[MARK_VARIABLE]!, env[RESOURCE_VARIABLE]!) };
+}
+
+/** Returns the tag of a program with these variables, if it has a cgroup. */
+export function tagFor(env: Readonly<Record<string, string>> = {}): number | undefined {
+  const label = loginLabel(env)[LOGIN_VARIABLE];
+  return label === undefined ? undefined : tagOf(label.slice(LOGIN_PREFIX.length), label);
 }
 
 /** Files that are read at the same time. Each takes a thread, which has the priority of the agent. */

@@ -27,6 +27,8 @@ export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "std
   cwd?: string | undefined;
   /** The folder of the cgroup in which it is born. */
   cgroup?: string | undefined;
+  /** The tag that its descendants inherit (`linux/process_tags.ts`). Only with a cgroup. */
+  tag?: number | undefined;
   /** It keeps the priority of the agent, and its protection from the OOM killer. */
   urgent?: boolean;
 }
@@ -45,7 +47,7 @@ let tools: { setsid: string; env: string; nice: string } | null | undefined;
 
 /** Starts a program. If that fails, this throws, or its result says so later: see {@linkcode startError}. */
 export function startInSession(command: readonly [string, ...string[]], options: SessionOptions): Session {
-  const { cwd, cgroup, urgent = false, ...rest } = options;
+  const { cwd, cgroup, tag, urgent = false, ...rest } = options;
   const common = { stdin: "null", stdout: "null", stderr: "null", ...rest, clearEnv: true } as const;
   if (tools === undefined) tools = findTools();
   const [program, ...args] = command;
@@ -59,7 +61,7 @@ export function startInSession(command: readonly [string, ...string[]], options:
     // Only the root folder can't hang.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
-    const born = entering(options.env, cgroup, oomScore);
+    const born = entering(options.env, cgroup, oomScore, tag);
     const words = [...enter, ...born, ...lower, ...command];
     child = new Deno.Command(tools.setsid, { ...common, ...own, args: words }).spawn();
   }
@@ -77,13 +79,13 @@ export function startInSession(command: readonly [string, ...string[]], options:
   };
 }
 
-/** Returns the words before a program that give it its cgroup and its OOM score before it can fork. */
-function entering(env: Readonly<Record<string, string>>, cgroup = "", oomScore = ""): string[] {
+/** Returns the words before a program that give it its cgroup, OOM score and tag before it can fork. */
+function entering(env: Readonly<Record<string, string>>, cgroup = "", oomScore = "", tag?: number): string[] {
   if (cgroup === "" && oomScore === "") return [];
   // Other shells drop the variables whose names they could not use themselves.
   const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
-  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore];
+  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? "")];
 }
 
 function setOomScore(pid: number, score: string): void {

@@ -25,14 +25,15 @@ import type { Invariants } from "./invariants.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */
-const SEEN: Members = { all: ["app (100)"], clients: [], outside: [], logins: [] };
+const SEEN: Members = { all: ["app (100)"], clients: [], outside: [] };
 const MEMBERS: Readonly<Record<Sight, Members>> = {
   seen: SEEN,
   "no-member": { ...SEEN, all: [] },
   "no-cgroup": { ...SEEN, outside: undefined },
   client: { ...SEEN, clients: SEEN.all },
   escaped: { ...SEEN, outside: SEEN.all },
-  login: { ...SEEN, logins: ["session-c1.scope"] },
+  // A session that has lost its tag.
+  login: { ...SEEN, outside: SEEN.all },
 };
 
 /** The timeout of a stop without a deadline. */

@@ -23,8 +23,8 @@ const REMEMBERED_MS = 300_000;
 const service: MonitorPlugin<ServiceMonitorOptions> = {
   kind: "monitor",
   description:
-    "Checks that a systemd unit or Windows service is running. For a target or oneshot unit, also checks the " +
-    "units that it starts and that declare PartOf= on it.",
+    "Checks that a systemd unit or Windows service is running, with the units that it requires and that stop with " +
+    "it. For a target or oneshot unit, also checks the units that it wants and that declare PartOf= on it.",
   options: {
     service: { type: "string", required: true, description: "name of the systemd unit or the Windows service" },
     restarts: {

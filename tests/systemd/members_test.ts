@@ -18,6 +18,7 @@ const daemon = (seconds: number): string => `'env -i setsid -f sleep ${seconds} 
 const START = `#!/bin/sh -e
 su - postgres -c ${daemon(7001)}
 runuser -l postgres -c ${daemon(7001)}
+sudo su - postgres -c ${daemon(7001)}
 [ -e /run/once ] || systemd-run -q --wait su - postgres -c ${daemon(7002)}
 touch /run/once /run/started
 `;
@@ -36,7 +37,7 @@ Deno.test("members: a daemon in a login session ends with its resource", async (
     await guest.run(`rm -f /run/started; ${command}`, SLOW_MS);
     await guest.up("test -e /run/started", SLOW_MS);
     const pids = await daemons();
-    assert.equal(pids.length, 2);
+    assert.equal(pids.length, 3);
     for (const pid of pids) assert.match(await guest.run(`cat /proc/${pid}/cgroup`), /session-\w+\.scope/);
     return pids;
   };

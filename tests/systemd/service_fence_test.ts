@@ -17,11 +17,15 @@ const UNITS = {
   "job.path": "[Path]\nPathExists=/run",
   "recovering.service": "[Service]\nExecStartPre=-/bin/sleep 7002\nExecStart=/bin/touch /run/recovered",
   "kernel.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\nExecStop=/bin/true",
+  "legacy.service": "[Service]\nType=forking\nRemainAfterExit=yes\nGuessMainPID=no\n" +
+    'ExecStart=sudo su - postgres -c "setsid -f sleep 7003"',
+  "report.service": "[Unit]\nRequires=legacy.service\n[Service]\nExecStart=sleep 7004\nRestart=always\nRestartSec=0",
+  "unrelated.service": '[Service]\nExecStart=su - postgres -c "exec sleep 7005"',
   "helper.service": `[Unit]\nPartOf=kernel.service\n[Service]\n${SLEEP}`,
 };
 
 const isDown = (unit: string) => awaits(`systemctl is-active ${unit} | grep -qE "inactive|failed"`);
-const NO_TRACE = "sh ls /run/baton-fencing/barred; ! grep -rl 1 --include=cgroup.freeze /sys/fs/cgroup";
+const NO_TRACE = "sh find -L /run/baton-fencing/barred -type f; ! grep -rl 1 --include=cgroup.freeze /sys/fs/cgroup";
 const NEVER_RAN: Call = ["sh cat /host/answers; wc -l </run/starts", /^0 1$/];
 
 const UNFROZEN = /another program unfroze the cgroup/;
@@ -111,6 +115,19 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ["kill kernel", /^false$/],
     ["switchKill kernel", /^1 .*: kernel.service$/],
     ...does(NO_TRACE),
+  );
+
+  const frozen = (seconds: number) =>
+    `grep -q "frozen 1" /sys/fs/cgroup$(sed -n "s/^0:://p" /proc/$(pgrep -xf "sleep ${seconds}")/cgroup)/cgroup.events`;
+  await calls(
+    "a login session and a dependent that starts later are fenced with the service, and another session is not",
+    ...does("start unrelated", awaits('pgrep -xf "sleep 7005" >/dev/null')),
+    ...does("activate legacy", "sh systemctl start report"),
+    ["health legacy", /^running/],
+    ...does("pause legacy", awaits(frozen(7003)), awaits(frozen(7004)), `sh ! ${frozen(7005)}`),
+    ...does("resume legacy", NO_TRACE, "pause legacy", "kill legacy", awaits('! pgrep -xf "sleep 700[34]" >/dev/null')),
+    ...does("stop legacy", NO_TRACE, "activate legacy", "stopWithin6s legacy", 'sh ! pgrep -xf "sleep 700[34]"'),
+    ...does('sh pgrep -xf "sleep 7005" >/dev/null', "stop unrelated"),
   );
 
   await calls(

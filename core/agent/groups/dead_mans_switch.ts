@@ -62,6 +62,7 @@ import {
 import { inStopOrder } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { CommandLine } from "../../os/exec.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
 import type { SwitchResource } from "../../os/switch_plan.ts";
@@ -516,7 +517,9 @@ export class GroupSwitch {
     const subject = { name, options, group: group.name, deactivateTimeoutMs, keepsLeftovers };
     const work = (within: AbortSignal) => stopCommandsOf(plugin, contexts.of(subject, within));
     const { occupies, ...traits } = traitsOf(resource, contexts.server, group.resources);
-    const fence = occupies?.kind === "service" && mark ? contexts.os.serviceFence?.(occupies.name, mark) : undefined;
+    const fence = occupies?.kind === "service" && mark
+      ? contexts.os.serviceFence?.(occupies.name, resourceMark(mark, name))
+      : undefined;
     return {
       ...{ name, address: plugin.address ?? false, timeoutMs: deactivateTimeoutMs },
       ...traits,

@@ -10,6 +10,7 @@ import { pause } from "../../base/deadline.ts";
 import type { Blindness } from "../../cluster/stopping/sight.ts";
 import type { ResourceConfig } from "../../config/config.ts";
 import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { messageOf } from "../fault_text.ts";
@@ -30,7 +31,7 @@ export class GroupFences {
   of(resource: ResourceConfig): ServiceFence | undefined {
     const { occupies } = traitsOf(resource, this.server);
     if (occupies?.kind !== "service" || this.mark === undefined) return undefined;
-    return this.os.serviceFence?.(occupies.name, this.mark);
+    return this.os.serviceFence?.(occupies.name, resourceMark(this.mark, resource.name));
   }
 
   /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */

@@ -436,7 +436,7 @@ export class GroupOrders {
       fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
     const isUnit = this.#members.isUnit(resource);
     const tellsSwitch = isUnit || this.#guard.wantsMembers(resource);
-    const unknown = { all: [], clients: [], outside: undefined, logins: [] };
+    const unknown = { all: [], clients: [], outside: undefined };
     if (tellsSwitch) this.#guard.started(resource, blindnessAfter(unknown));
     if (!isUp) await refresh("starting");
     const look = isUnit || programs
@@ -446,7 +446,9 @@ export class GroupOrders {
     return async () => {
       this.#started.add(resource.name);
       await refresh("running");
-      const blindness = look && blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      const found = look && blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
+      const blindness = isIdle ? undefined : found;
       if (tellsSwitch) this.#guard.started(resource, blindness);
       if (signal.aborted) return;
       this.#fences.started(resource, blindness);

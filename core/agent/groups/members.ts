@@ -16,9 +16,6 @@ import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { named } from "./leftover_processes.ts";
 
-/** The logins that no terminal and no SSH has opened, and so perhaps a start. */
-const PROGRAM_LOGIN = /^session-c/;
-
 /** The agent's side of the members. */
 export interface MembersParts {
   os: Pick<Os, "marked" | "killMarked" | "cgroups" | "serviceMembers">;
@@ -53,32 +50,26 @@ export class GroupMembers {
    * earlier agent has started it.
    */
   async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Members>> {
-    if (this.isUnit(resource)) return await this.#watchUnit(resource, signal, isUp);
-    const { os, mark = "" } = this.parts;
+    const { os, server, mark = "" } = this.parts;
     const { cgroups } = os;
+    if (this.isUnit(resource)) {
+      return async () => {
+        const all = await os.serviceMembers!(traitsOf(resource, server).occupies!.name, signal);
+        return { all, clients: running(ENGINE_CLIENTS, all), outside: [] };
+      };
+    }
     const clientsIn = (all: string[]) => running([...ENGINE_CLIENTS, ...REMOTE_SHELLS], all);
     if (cgroups === undefined) {
       // A job object holds all processes of the group.
       const before = isUp ? [] : await os.marked(mark, signal);
       return async () => {
         const all = without(await os.marked(mark, signal), before);
-        return { all, clients: clientsIn(all), outside: [], logins: [] };
+        return { all, clients: clientsIn(all), outside: [] };
       };
     }
-    const before = (await cgroups.logins()).filter((login) => !isUp || !PROGRAM_LOGIN.test(login));
     return async () => {
       const { all, outside } = await cgroups.members(resourceMark(mark, resource.name));
-      return { all, clients: clientsIn(all), outside, logins: without(await cgroups.logins(), before) };
-    };
-  }
-
-  async #watchUnit(resource: ResourceConfig, signal: AbortSignal, isUp: boolean): Promise<() => Promise<Members>> {
-    const { os, server } = this.parts;
-    const logins = async () => (await os.cgroups?.logins() ?? []).filter((login) => PROGRAM_LOGIN.test(login));
-    const before = isUp ? [] : await logins();
-    return async () => {
-      const all = await os.serviceMembers!(traitsOf(resource, server).occupies!.name, signal);
-      return { all, clients: running(ENGINE_CLIENTS, all), outside: [], logins: without(await logins(), before) };
+      return { all, clients: clientsIn(all), outside };
     };
   }
 

@@ -24,7 +24,7 @@ export type Blindness = Union<{
   "client": { process: string };
   /** One of its processes runs outside its cgroup, so others may too. */
   "escaped": { process: string };
-  /** A login began during its start. PAM moves `su` and `runuser -l` into one. */
+  /** A login began during its start. Only the journals of 0.3.0 and earlier have this. */
   "login": { login: string };
   /** Its processes are known, but can't be held frozen. This only costs its group the long lease. */
   "unpausable": { why: string };
@@ -37,8 +37,6 @@ export interface Members {
   clients: readonly string[];
   /** Those outside its cgroup or job object; undefined if it has none. */
   outside: readonly string[] | undefined;
-  /** The logins that may have begun during its start. */
-  logins: readonly string[];
 }
 
 /** The facts about a resource that decide. */
@@ -55,9 +53,8 @@ export function blindnessOf({ isDropIn, hasCommand }: Sighted): Blindness | unde
 }
 
 /** Returns why these may not be all processes of a resource; undefined if they are. */
-export function blindnessAfter({ all, clients: [client], outside, logins: [login] }: Members): Blindness | undefined {
+export function blindnessAfter({ all, clients: [client], outside }: Members): Blindness | undefined {
   if (outside === undefined) return { kind: "no-cgroup" };
-  if (login !== undefined) return { kind: "login", login };
   if (client !== undefined) return { kind: "client", process: client };
   if (outside[0] !== undefined) return { kind: "escaped", process: outside[0] };
   return all.length === 0 ? { kind: "no-member" } : undefined;

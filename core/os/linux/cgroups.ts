@@ -11,7 +11,7 @@
  */
 import { accessSync, constants, existsSync } from "node:fs";
 import { basename, join } from "node:path";
-import { markedLogins, marksIn } from "./logins.ts";
+import { marksIn, readLogins } from "./logins.ts";
 
 const TOP = "baton-groups";
 /** The ending of a resource's cgroup. No file of the kernel has it. */
@@ -44,7 +44,8 @@ export function cgroupOf(mark: string): string | undefined {
 function loginsOf(mark: string): string[] {
   const mount = mountPoint();
   if (mount === undefined) return [];
-  return markedLogins().filter((login) => marksIn(login.mark).includes(mark)).map(({ scope }) => join(mount, scope));
+  return readLogins((scope) => processesIn(join(mount, scope)))
+    .filter(({ owner = "" }) => marksIn(owner).includes(mark)).map(({ scope }) => join(mount, scope));
 }
 
 /** Returns the processes in the cgroup of a mark, in its login sessions, and below them. */
@@ -101,7 +102,8 @@ export function logins(mount = mountPoint()): string[] {
   if (mount === undefined) return [];
   const scopes = childrenOf(join(mount, "user.slice")).flatMap(childrenOf);
   const names = scopes.filter((scope) => /\/session-\w+\.scope$/.test(scope) && isPopulated(scope));
-  const owned = markedLogins().map(({ scope }) => basename(scope));
+  const owned = readLogins((scope) => processesIn(join(mount, scope))).filter(({ owner }) => owner !== undefined)
+    .map(({ scope }) => basename(scope));
   return names.map((scope) => basename(scope)).filter((name) => !owned.includes(name));
 }
 

@@ -1,38 +1,52 @@
 /**
- * The login sessions that the programs of resources open. PAM moves `su -` and `runuser -l` out of the resource's cgroup
- * into a new scope, and they clear the environment, so a daemon that they start has neither cgroup nor mark.
+ * The login sessions that resources open. PAM moves `su` and `runuser -l` out of the resource's cgroup into a new scope,
+ * and they clear the environment, so a daemon that they start has neither cgroup nor mark.
  *
- * pam_systemd(8) takes the desktop name of a session from `XDG_SESSION_DESKTOP` of the program that opens it, and logind
- * keeps that name until the last process of the session has exited. Baton puts the mark there. So a session belongs to a
- * resource only if one of its processes opened it, whatever else began at the same time. The agent stores nothing: the
- * dead man's switch and a later agent find the same sessions.
+ * A session belongs to a resource only if it descends from it, whatever else began at the same time. Two things show
+ * that. Both are kept in /run, so the dead man's switch and a later agent find the same sessions.
+ *
+ * - Its label. pam_systemd(8) takes the desktop name of a session from `XDG_SESSION_DESKTOP` of the program that opens
+ *   it, and logind keeps that name until the last process has exited. Baton puts the mark of a script there.
+ * - The tag of one of its processes (`process_tags.ts`). Units have only that, and it also survives `sudo`. It counts
+ *   only in a session that a change of user has opened: the logins of a managed SSH server belong to their users.
  *
  * @module
  */
 import { join } from "node:path";
+import { ownerOfProcess, SESSIONS_DIR } from "./process_tags.ts";
 
 /** The variable that labels a session. */
 export const LOGIN_VARIABLE = "XDG_SESSION_DESKTOP";
 /** A label is this word, followed by the mark of the resource. */
 export const LOGIN_PREFIX = "baton";
-/** logind's records, in tmpfs. */
-const SESSIONS = "/run/systemd/sessions";
+/** The PAM services that change the user of a program. */
+export const USER_CHANGES: readonly string[] = ["su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i"];
+/** So many processes of a session are asked for their tag. */
+const TAGS_READ = 32;
 
-/** A session that a resource has opened. */
-export interface MarkedLogin {
-  /** The mark of the resource. */
-  mark: string;
+/** A login session. */
+export interface Login {
   /** Its cgroup, relative to the mount point. */
   scope: string;
+  /** The process that opened it. It may have exited. */
+  leader: number;
+  isUserChange: boolean;
+  /** The mark of the resource, or the name of the unit, that it descends from. */
+  owner: string | undefined;
 }
 
-/** Returns the sessions that resources have opened. Reads one small file for each session of the machine. */
-export function markedLogins(folder = SESSIONS): MarkedLogin[] {
+/** Returns the sessions of the machine. Reads only files in memory. `processesOf` lists a scope. */
+export function readLogins(processesOf: (scope: string) => number[], folder = SESSIONS_DIR): Login[] {
   return recordsIn(folder).flatMap((record) => {
-    const [label, uid, scope] = [/^DESKTOP="?([^"\n]*)/m, /^UID=(\d+)$/m, /^SCOPE=(session-\w+\.scope)$/m]
-      .map((field) => field.exec(record)?.[1]);
-    if (!label?.startsWith(`${LOGIN_PREFIX}:`) || uid === undefined || scope === undefined) return [];
-    return [{ mark: label.slice(LOGIN_PREFIX.length), scope: `user.slice/user-${uid}.slice/${scope}` }];
+    const field = (name: string, value: string): string | undefined =>
+      new RegExp(`^${name}="?(${value})"?$`, "m").exec(record)?.[1];
+    const [uid, name] = [field("UID", "\\d+"), field("SCOPE", "session-\\w+\\.scope")];
+    if (uid === undefined || name === undefined) return [];
+    const scope = `user.slice/user-${uid}.slice/${name}`;
+    const isUserChange = USER_CHANGES.includes(field("SERVICE", "[\\w-]+") ?? "");
+    const owner = field("DESKTOP", `${LOGIN_PREFIX}:[^"\\n]*`)?.slice(LOGIN_PREFIX.length) ??
+      (isUserChange ? processesOf(scope).slice(0, TAGS_READ).values().map(ownerOfProcess).find(Boolean) : undefined);
+    return [{ scope, leader: Number(field("LEADER", "\\d+") ?? 0), isUserChange, owner }];
   });
 }
 

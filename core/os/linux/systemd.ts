@@ -1,6 +1,6 @@
 /**
  * Services under systemd. A service is the whole family of its unit (`unit_family.ts`), and it is stopped only when no
- * process is left in their cgroups: with `KillMode=process` or `none`, systemd calls a unit stopped before that.
+ * process is left in their cgroups and login sessions: with `KillMode=process` or `none`, systemd calls a unit stopped before that.
  *
  * @module
  */
@@ -16,30 +16,32 @@ import type { ServiceControl, StopOptions } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
 import * as commands from "./commands.ts";
 import { parseServiceState } from "./ip_output.ts";
+import { processesOf } from "./freezer.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import {
+  coreOf,
+  familyFrom,
   healthOf,
   inStopOrder,
   isDown,
   isTrigger,
   isUnchanged,
-  kinOf,
   mainProcessOf,
   membersOf,
   named,
-  reached,
   type Unit,
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
 import { runningPackageManager } from "./package_manager.ts";
 import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
-import { canBar, liftPackageBars, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
+import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
-import { targetsOf } from "./unit_reach.ts";
+import { loginsOf, type Target, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
+import { UnitStarts } from "./unit_starts.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
@@ -65,7 +67,10 @@ const STOP_ATTEMPTS = 3;
 /** The service manager of Linux. */
 export class Systemd implements ServiceControl {
   /** The services that were well when systemd was last asked. */
-  readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; untilMs: number }>();
+  readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
+  readonly #starts = new UnitStarts();
+  /** The latest family of each service that is a resource. */
+  readonly #families = new Map<string, readonly Unit[]>();
   /** The restarts that a service had when it was started: systemd counts on if it was stopped between two of them. */
   readonly #restartsBefore = new Map<string, number>();
   /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
@@ -82,10 +87,12 @@ export class Systemd implements ServiceControl {
   readonly #unbarrable = new Set<string>();
 
   async prepareFence(service: string, signal: AbortSignal): Promise<void> {
-    await this.#withDropIns(service, await familyOf(service, signal), signal);
+    this.#manage(service);
+    await this.#withDropIns(service, await this.#familyOf(service, signal), signal);
   }
 
   serviceFence(service: string, mark: string): ServiceFence {
+    this.#manage(service);
     const fences = this.#fences.get(service) ?? new Map<string, UnitFence>();
     const fence = fences.get(mark) ?? new UnitFence(service, mark, {
       show: (names, signal) => shower(signal)(names),
@@ -117,13 +124,15 @@ export class Systemd implements ServiceControl {
     const unwell = this.#unwell.get(service);
     if (unwell && (fresh || unwell.health.work !== undefined) && askedMs < unwell.untilMs) return unwell.health;
     const known = fresh ? undefined : this.#well.get(service);
+    const starts = await this.#starts.count((name) => this.#isManaged(name));
     if (
-      known && performance.now() < known.untilMs && !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
+      known?.starts === starts && performance.now() < known.untilMs &&
+      !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
     ) {
       return known.health;
     }
     this.#well.delete(service);
-    const family = await familyOf(service, signal);
+    const family = await this.#familyOf(service, signal);
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
     const uptimeMs = startedAtUptimeMs(family);
@@ -143,7 +152,7 @@ export class Systemd implements ServiceControl {
         : Math.min(DURING_JOB.mostMs, DURING_JOB.times * (performance.now() - askedMs));
       this.#unwell.set(service, { health, family, untilMs: performance.now() + Math.max(RECENT_MS, restMs) });
     } else if (health.state !== "changing") {
-      this.#well.set(service, { health, vital: vitalUnits(family), untilMs: performance.now() + KNOWN_MS });
+      this.#well.set(service, { health, vital: vitalUnits(family), starts, untilMs: performance.now() + KNOWN_MS });
     }
     return health;
   }
@@ -153,13 +162,14 @@ export class Systemd implements ServiceControl {
   }
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
-    const family = await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal);
-    const own = await Promise.all(workingUnits(family).map((unit) => membersOf([unit])));
-    return own.some((pids) => pids.length === 0) ? [] : await named(await membersOf(family));
+    const core = coreOf(await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal));
+    const logins = loginsOf(targetsOf(core));
+    const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], logins)));
+    return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, logins));
   }
 
   async selfStarts(service: string, signal: AbortSignal): Promise<SelfStarts> {
-    const by = await bootStarters(await familyOf(service, signal), shower(signal));
+    const by = await bootStarters(coreOf(await this.#familyOf(service, signal)), shower(signal));
     // A stop that is queued ends systemd's own restarts.
     return { atBoot: by.length > 0, afterFailure: false, by };
   }
@@ -172,7 +182,7 @@ export class Systemd implements ServiceControl {
     const [[own], [former]] = await Promise.all([show([agent]), show([holdOf(service)])]);
     if (own === undefined || isDown(own)) return;
     if (former?.LoadState === "loaded") await systemctlOutput(commands.stopUnits([former.Id], true), signal);
-    const command = await holdCommand(service, await familyOf(service, signal), agent, show);
+    const command = await holdCommand(service, coreOf(await this.#familyOf(service, signal)), agent, show);
     if (command !== undefined) await systemctlOutput(command, signal);
   }
 
@@ -194,7 +204,7 @@ export class Systemd implements ServiceControl {
       return await this.startService(service, signal);
     }
     // A stop has ended the triggers, and the service may count on the socket that the boot has opened.
-    const triggers = before.filter((unit) =>
+    const triggers = coreOf(before).filter((unit) =>
       isTrigger(unit) && isDown(unit) && unit.UnitFileState === "enabled" &&
       before.every((other) => !unit.Triggers.includes(other.Id) || isDown(other))
     );
@@ -214,7 +224,7 @@ export class Systemd implements ServiceControl {
     }
     let first: number | undefined;
     for (;; await pause(ASK_MS, signal)) {
-      const family = await familyOf(service, signal);
+      const family = await this.#familyOf(service, signal);
       const { state, unit = service, detail, restarts } = healthOf(family);
       first ??= restarts;
       this.#restartsBefore.set(service, restarts);
@@ -238,16 +248,19 @@ export class Systemd implements ServiceControl {
     const others = [holdOf(service), SHUTDOWN];
     const [first, manager] = await Promise.all([show([service, ...others]), runningPackageManager()]);
     const isShutdown = first.some(({ Id, Job }) => others.includes(Id) && Job !== "");
-    const family = await reached(first.filter(({ Id }) => !others.includes(Id)), kinOf, show);
-    const names = inStopOrder(family).filter((unit) => unit.LoadState !== "not-found" || !isDown(unit))
-      .map(({ Id }) => Id);
+    const family = await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal);
+    const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
+    const names = loadedNames(inStopOrder(stopping));
+    // A session without a tag is recognized only while its leader runs.
+    const logins = loginsOf(targetsOf(stopping));
+    const processes = (): Promise<number[]> => processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
     using _killing = keepKilling(killFenced(family));
     // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
     // out. This does not thaw a frozen cgroup.
-    send(await membersOf(family).catch(() => []), "SIGCONT");
+    send(await processes().catch(() => []), "SIGCONT");
     // A full /run must not keep the service up.
-    if (manager) await setPackageBars(family, manager.pid).catch(() => {});
+    if (manager) await setPackageBars(coreOf(family), manager.pid).catch(() => {});
     for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
       const command = commands.stopUnits(step, isShutdown);
       // A stop replaces the jobs of others, but a later one of theirs replaces the stop.
@@ -258,13 +271,13 @@ export class Systemd implements ServiceControl {
       }
     }
     this.#well.delete(service);
-    if (!keepsLeftovers) await endLeftovers(family, signal);
+    if (!keepsLeftovers) await endLeftovers(processes, signal);
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
     release(fenced);
     for (const fence of this.#fencesOf(service)) fence.stopped();
     // Refused starts count against the start limit.
-    if (fenced.length > 0) await systemctl(commands.resetUnits(names), signal);
+    if (fenced.length > 0) await systemctl(commands.resetUnits(loadedNames(family)), signal);
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
@@ -273,6 +286,28 @@ export class Systemd implements ServiceControl {
 
   killServiceCommand(service: string): CommandLine {
     return killCommand(service);
+  }
+
+  #manage(service: string): void {
+    if (!this.#families.has(service)) this.#families.set(service, []);
+  }
+
+  /** Returns whether a unit is in the core of a resource, other than that of `except`. */
+  #isManaged(name: string, except?: string): boolean {
+    return this.#families.entries().some(([service, family]) =>
+      service !== except &&
+      (name === service || name === `${service}.service` || family.some((unit) => unit.Id === name && !unit.isDependent))
+    );
+  }
+
+  async #familyOf(service: string, signal: AbortSignal): Promise<Unit[]> {
+    return await this.#familyFrom(service, await shower(signal)([service]), signal);
+  }
+
+  async #familyFrom(service: string, first: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
+    const family = await familyFrom(first, shower(signal), (name) => this.#isManaged(name, service));
+    if (this.#families.has(service)) this.#families.set(service, family);
+    return family;
   }
 
   #packageWork(family: readonly Unit[], signal: AbortSignal): Promise<string | undefined> {
@@ -318,18 +353,18 @@ export class Systemd implements ServiceControl {
 
   async #recentFamily(service: string, signal: AbortSignal): Promise<Unit[]> {
     const recent = this.#recent.get(service);
-    return recent && performance.now() < recent.untilMs ? recent.family : await familyOf(service, signal);
+    return recent && performance.now() < recent.untilMs ? recent.family : await this.#familyOf(service, signal);
   }
 
-  /** Installs the drop-ins of the bar where it can, and returns the family as it is then. */
+  /** Installs the drop-ins where it can, and returns the family as it is then. */
   async #withDropIns(service: string, family: Unit[], signal: AbortSignal): Promise<Unit[]> {
-    const lacking = () => targetsOf(family).filter((unit) => !canBar(unit) && !this.#unbarrable.has(unit.Id));
+    const lacking = () => targetsOf(family).filter((unit) => missingDropIns(unit).length > 0 && !this.#unbarrable.has(unit.Id));
     if (!await writeDropIns(lacking()).catch(() => false)) return family;
     // Systemd reads the files of an unused unit each time, so a standby may need no reload.
-    family = await familyOf(service, signal);
+    family = await this.#familyOf(service, signal);
     if (lacking().length === 0) return family;
     if ((await systemctl(commands.reloadUnits(), signal)).status !== 0) return family;
-    family = await familyOf(service, signal);
+    family = await this.#familyOf(service, signal);
     for (const { Id } of lacking()) this.#unbarrable.add(Id);
     return family;
   }
@@ -343,9 +378,14 @@ function startFault(service: string, unit: string, reason: string, log: string):
   });
 }
 
-async function familyOf(service: string, signal: AbortSignal): Promise<Unit[]> {
-  const show = shower(signal);
-  return await reached(await show([service]), kinOf, show);
+function loadedNames(units: readonly Unit[]): string[] {
+  return units.filter((unit) => unit.LoadState !== "not-found" || !isDown(unit)).map(({ Id }) => Id);
+}
+
+/** Returns the processes of these units, with those in their sessions among `logins`. */
+async function processesOfUnits(units: readonly Unit[], logins: readonly Target[]): Promise<number[]> {
+  const own = logins.filter((login) => units.some(({ Id }) => Id === login.Id));
+  return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 
 /** Waits until the main processes run their programs. Returns false if one has ended instead. */
@@ -368,8 +408,7 @@ function send(pids: readonly number[], name: Deno.Signal): void {
 }
 
 /** Waits for the processes that a stop has left, and ends them if they take too long. */
-async function endLeftovers(family: readonly Unit[], signal: AbortSignal): Promise<void> {
-  const list = () => membersOf(family);
+async function endLeftovers(list: () => Promise<number[]>, signal: AbortSignal): Promise<void> {
   const kill = async () => {
     for (let pids; (pids = await list()).length > 0; await pause(LOOK_MS, signal)) send(pids, "SIGKILL");
   };

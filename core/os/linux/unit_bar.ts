@@ -1,7 +1,8 @@
 /**
  * The bar keeps systemd from starting a fenced unit, whether for `Restart=`, a socket, a timer or an operator. A runtime
  * drop-in, installed in advance, refuses each start while a flag file exists. So setting the bar only creates a file.
- * Without the flag the drop-in has no effect, and neither survives a reboot.
+ * Without the flag the drop-in has no effect, and neither survives a reboot. The flag of a dependent is a link to that
+ * of its service: systemd may have forgotten the dependent by the time that the bar is lifted.
  *
  * A package upgrade may start a unit long after Baton has stopped it and released its group. So a stop during a package
  * run sets a second flag, the package bar. It makes systemd skip a start instead of failing it, which would fail the
@@ -14,10 +15,10 @@ import { dirname, join } from "node:path";
 import { rename } from "../../base/held_files.ts";
 import { entryNames, removeIfThere } from "../machine_files.ts";
 import { ignoreGone, unlessGone } from "./freezer.ts";
+import { DEFAULT_SLACK_NS, tagOf } from "./process_tags.ts";
+import { FENCING_DIR } from "./run_directory.ts";
 import type { Unit } from "./unit_family.ts";
 
-/** The folder in memory for all files of fencing. */
-export const FENCING_DIR = "/run/baton-fencing";
 /** The folder of the flags, which are named after their units. */
 export const BARS_DIR = `${FENCING_DIR}/barred`;
 /** The folder of the package bars. */
@@ -32,23 +33,40 @@ const START = { name: "zz-baton-start.conf", text: `[Unit]\nAssertPathExists=!${
  */
 const RESTART = { name: "zz-baton-restart.conf", text: `[Service]\nExecCondition=+test ! -e ${BARS_DIR}/%n\n` };
 const PACKAGE = { name: "zz-baton-package.conf", text: `[Unit]\nConditionPathExists=!${PACKAGE_BARS_DIR}/%n\n` };
-const HEADER = "# Written by Baton. Keeps systemd from starting this unit while Baton blocks it, for example after\n" +
-  "# Baton has paused or killed its processes because quorum was lost.\n";
+/** Gives the unit's processes their tag (`process_tags.ts`). */
+const TAG_NAME = "zz-baton-tag.conf";
+const HEADER = "# Written by Baton, which tracks the processes of this unit, and at times keeps systemd from starting it.\n";
 
 /** Returns whether systemd may restart a unit after a kill. */
 export function restartsItself({ Restart, RestartForceExitStatus }: Unit): boolean {
   return !["", "no"].includes(Restart) || RestartForceExitStatus.trim() !== "";
 }
 
-function missingDropIns(unit: Unit): (typeof START)[] {
-  return [START, PACKAGE, ...restartsItself(unit) ? [RESTART] : []].filter(({ name }) =>
-    !unit.DropInPaths.includes(`/${name}`)
-  );
+function isLoaded({ DropInPaths }: Unit, { name }: typeof START): boolean {
+  return DropInPaths.includes(`/${name}`);
 }
 
-/** Returns whether systemd has loaded the drop-ins that a unit needs. */
+function barDropIns(unit: Unit): (typeof START)[] {
+  return [START, PACKAGE, ...restartsItself(unit) ? [RESTART] : []];
+}
+
+/** Returns the drop-ins that systemd has yet to load. A transient dependent is not worth a reload. */
+export function missingDropIns(unit: Unit): (typeof START)[] {
+  if (unit.isDependent && unit.Transient === "yes") return [];
+  // A unit that sets its own timer slack keeps it.
+  const tag = Number(unit.TimerSlackNSec) === DEFAULT_SLACK_NS ? tagOf(unit.Id) : undefined;
+  const tagging = tag === undefined ? [] : [{ name: TAG_NAME, text: `[Service]\nTimerSlackNSec=${tag}\n` }];
+  return [...barDropIns(unit), ...tagging].filter((dropIn) => !isLoaded(unit, dropIn));
+}
+
+/** Returns whether systemd has loaded the drop-ins of the bar. */
 export function canBar(unit: Unit): boolean {
-  return missingDropIns(unit).length === 0;
+  return barDropIns(unit).every((dropIn) => isLoaded(unit, dropIn));
+}
+
+/** Returns whether the next processes of a unit get a tag. */
+export function isTagged({ DropInPaths }: Unit): boolean {
+  return DropInPaths.includes(`/${TAG_NAME}`);
 }
 
 /** Writes the drop-ins that these services lack. Returns whether there were any. */
@@ -73,7 +91,7 @@ export async function removeBars(): Promise<void> {
   await Deno.remove(FENCING_DIR, { recursive: true }).catch(ignoreGone);
   for (const entry of (await entryNames(RUNTIME_UNITS)).filter((name) => name.endsWith(".service.d"))) {
     const folder = join(RUNTIME_UNITS, entry);
-    for (const { name } of [START, PACKAGE, RESTART]) await removeIfThere(join(folder, name));
+    for (const name of await entryNames(folder)) if (name.startsWith("zz-baton-")) await removeIfThere(join(folder, name));
     if ((await entryNames(folder)).length === 0) await removeIfThere(folder);
   }
 }
@@ -85,7 +103,23 @@ export function barOf({ Id }: Unit): string {
 
 /** Creates the flag of a unit, if it has the drop-ins. */
 export function setBar(unit: Unit): void {
-  if (canBar(unit)) Deno.writeTextFileSync(barOf(unit), "");
+  if (canBar(unit) && !unit.isDependent) Deno.writeTextFileSync(barOf(unit), "");
+}
+
+/** Makes the flags of the dependents follow that of their service. */
+export function linkBars(units: readonly Unit[]): void {
+  const service = units.find((unit) => canBar(unit) && !unit.isDependent);
+  for (const unit of units) {
+    const wanted = service && unit.isDependent ? barOf(service) : undefined;
+    const now = unlessGone(() => Deno.lstatSync(barOf(unit)));
+    if (now?.isSymlink) Deno.removeSync(barOf(unit));
+    if (wanted !== undefined && !now?.isFile) Deno.symlinkSync(wanted, barOf(unit));
+  }
+}
+
+/** Removes the links that {@linkcode linkBars} has made. */
+export function unlinkBars(units: readonly Unit[]): void {
+  linkBars(units.filter(({ isDependent }) => isDependent));
 }
 
 /** Returns whether the flag of a unit exists. */
@@ -95,7 +129,7 @@ export function isBarred(unit: Unit): boolean {
 
 /** Removes the flag of a unit. */
 export function liftBar(unit: Unit): void {
-  if (isBarred(unit)) unlessGone(() => Deno.removeSync(barOf(unit)));
+  if (!unit.isDependent && isBarred(unit)) unlessGone(() => Deno.removeSync(barOf(unit)));
 }
 
 /** Makes systemd skip the starts of these units for as long as the process `pid` lives. */

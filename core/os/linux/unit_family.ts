@@ -1,7 +1,11 @@
 /**
- * The family of a systemd unit: the unit, the units that it consists of, and the sockets, timers and paths that start
- * any of them. Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of
- * its own. `unit_stop.sh` finds the same family without the agent.
+ * The family of a systemd unit: all units that belong to its resource.
+ *
+ * - Its **core** is the unit, the units that it consists of, and the sockets, timers and paths that start any of them.
+ *   Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of its own.
+ *   `unit_stop.sh` finds the same core without the agent.
+ * - Its **dependents** are the other units that systemd stops with the core. They are fenced and stopped with it, but
+ *   say nothing about its health unless it requires them.
  *
  * @module
  */
@@ -12,7 +16,7 @@ import type { ServiceHealth } from "../machine_state.ts";
 /** The properties that are lists of units. */
 const LISTS = [
   ...["ConsistsOf", "TriggeredBy", "Triggers", "Wants", "Requires", "BindsTo"],
-  ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before"],
+  ...["WantedBy", "RequiredBy", "BoundBy", "UpheldBy", "Before", "Upholds", "RequisiteOf", "PropagatesStopTo"],
 ] as const;
 const WORDS = [
   ...["Id", "LoadState", "ActiveState", "SubState", "UnitFileState", "Job", "Type", "Restart", "NRestarts", "Result"],
@@ -27,13 +31,23 @@ const WORDS = [
     "ActiveEnterTimestampMonotonic",
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
+  ...["Transient", "TimerSlackNSec"],
 ] as const;
 
 /** The properties that are asked for. */
 export const UNIT_PROPERTIES: readonly string[] = [...WORDS, ...LISTS];
 
 /** A unit as systemd shows it. A property that it does not have is empty. */
-export type Unit = Readonly<Record<(typeof WORDS)[number], string> & Record<(typeof LISTS)[number], string[]>>;
+export type Unit = Readonly<
+  Record<(typeof WORDS)[number], string> & Record<(typeof LISTS)[number], string[]> & { isDependent?: true }
+>;
+
+/** Baton's own units, and the stages of the boot (systemd.special(7)). */
+const NEVER_DEPENDENT = new RegExp(
+  "^(?:(?:baton|baton-mirror-.*|held-for-baton-.*)\\.service|" +
+    "(?:default|graphical|multi-user|basic|sysinit|rescue|emergency|shutdown|sockets|timers|paths|getty|cloud-.*|" +
+    "network.*|(?:local|remote)-fs.*|nss-.*|time-.*)\\.target)$",
+);
 
 /** Asks systemd about units. */
 export type ShowUnits = (names: readonly string[]) => Promise<Unit[]>;
@@ -74,6 +88,28 @@ export function kinOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[]
   return [...ConsistsOf, ...TriggeredBy, .../\.(?:socket|timer|path)$/.test(Id) ? Triggers : []];
 }
 
+/** Returns the family of the units `first`. It never reaches through a unit that `isForeign`. */
+export async function familyFrom(
+  first: readonly Unit[],
+  show: ShowUnits,
+  isForeign: (name: string) => boolean,
+): Promise<Unit[]> {
+  const core = await reached(first, kinOf, show);
+  const next = (unit: Unit): string[] =>
+    stoppedWith(unit).filter((name) => !NEVER_DEPENDENT.test(name) && !isForeign(name));
+  const dependents = (await reached(core, next, show)).slice(core.length);
+  return [...core, ...dependents.map((unit): Unit => ({ ...unit, isDependent: true }))];
+}
+
+function stoppedWith({ ConsistsOf, BoundBy, RequiredBy, RequisiteOf, PropagatesStopTo }: Unit): string[] {
+  return [...ConsistsOf, ...BoundBy, ...RequiredBy, ...RequisiteOf, ...PropagatesStopTo];
+}
+
+/** Returns a family without its dependents. */
+export function coreOf<One extends Unit>(family: readonly One[]): One[] {
+  return family.filter(({ isDependent }) => !isDependent);
+}
+
 /** Returns true for a unit that starts another one. */
 export function isTrigger({ Triggers }: Unit): boolean {
   return Triggers.length > 0;
@@ -98,14 +134,16 @@ export function inStopOrder(family: readonly Unit[]): Unit[] {
 }
 
 /**
- * Returns the units that must be well for the first of a family to be: itself, and if it has no lasting process, the
- * parts that its start pulls in. A part that a condition has skipped is not meant for this machine.
+ * Returns the units that must be well for the first of a family to be: itself, the units of the family that it
+ * requires, and if it has no lasting process, the parts that it wants. A unit that a condition has skipped is not meant
+ * for this machine.
  */
 export function vitalUnits(family: readonly Unit[]): Unit[] {
   const vital = new Set(family.slice(0, 1));
-  for (const { Id, Type, ConsistsOf, Wants, Requires, BindsTo } of vital) {
-    if (Type !== "oneshot" && !Id.endsWith(".target")) continue;
-    const pulled = [...Wants, ...Requires, ...BindsTo].filter((name) => ConsistsOf.includes(name));
+  for (const unit of vital) {
+    const { Id, Type, ConsistsOf, Wants, Requires, BindsTo } = unit;
+    const wanted = Type === "oneshot" || Id.endsWith(".target") ? Wants.filter((name) => ConsistsOf.includes(name)) : [];
+    const pulled = [...wanted, ...[...Requires, ...BindsTo].filter((name) => stoppedWith(unit).includes(name))];
     for (const part of family) if (pulled.includes(part.Id) && !isSkipped(part)) vital.add(part);
   }
   return [...vital];

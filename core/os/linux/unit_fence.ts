@@ -3,10 +3,13 @@
  *
  * A fenced service can't act, because
  *
- * 1. all of its work is done in its cgroups (`unit_reach.ts`);
+ * 1. all of its work is done in its cgroups and login sessions (`unit_reach.ts`);
  * 2. the processes in them are frozen or killed, whatever systemd is asked to do (`freezer.ts`);
  * 3. no new start begins: the bar is set first (`unit_bar.ts`);
  * 4. a start that is already past the bar puts its next process into a cgroup that is still frozen, also after a kill.
+ *
+ * The sessions are looked up after the units' own cgroups were fenced, so a process that PAM moves meanwhile is not
+ * missed. If logind moves a frozen process later, that process can run until the next poll, which ends the pause.
  *
  * Only `thaw`, a completed stop or a new start undo this, and the last two kill first. `WatchdogSec=` and
  * `RuntimeMaxSec=` need no rule: they make systemd stop the unit, which ends the pause like any other stop.
@@ -22,11 +25,14 @@ import { every } from "../../base/callbacks.ts";
 import { pause, withDeadline } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
 import * as freezer from "./freezer.ts";
+import { LOGIN_PREFIX } from "./logins.ts";
 import { networkLockOf } from "./network_locks.ts";
-import { barOf, BARS_DIR, canBar, FENCING_DIR, isBarred, liftBar, setBar } from "./unit_bar.ts";
-import type { Unit } from "./unit_family.ts";
+import { tagOf } from "./process_tags.ts";
+import { FENCING_DIR } from "./run_directory.ts";
+import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
+import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
-import { kernelHas, lateDelegation, type Target, targetsOf, whyUnfenceable } from "./unit_reach.ts";
+import { fenceable, kernelHas, lateDelegation, loginsOf, type Target, targetsOf, whyUnfenceable } from "./unit_reach.ts";
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
@@ -42,16 +48,18 @@ export interface UnitSource {
 /** The fence of one service. */
 export class UnitFence implements ServiceFence {
   readonly file: string;
+  startsOnDemand = false;
   #state: "starting" | "running" | "stopped" = "running";
   #fenced: "paused" | "killed" | undefined;
   #targets: readonly Target[] = [];
+  #logins: readonly Target[] = [];
   #obstacle: string | undefined = UNEXAMINED;
   /** The numbers of the latest `update` that has begun and that has taken effect. A slow one can't undo a later one. */
   #version = 0;
   #applied = 0;
   #killing: Disposable | undefined;
 
-  constructor(service: string, mark: string, private readonly source: UnitSource) {
+  constructor(service: string, private readonly mark: string, private readonly source: UnitSource) {
     this.file = join(
       FENCING_DIR,
       `${createHash("sha256").update(`${mark}\n${service}`).digest("hex").slice(0, 24)}.fence`,
@@ -78,10 +86,27 @@ export class UnitFence implements ServiceFence {
     this.#state = stage ?? this.#state;
     const version = ++this.#version;
     const obstacle = await whyUnfenceable(family, this.#state === "starting").catch(String);
+    const targets = await fenceable(family, this.#state === "starting");
     if (version < this.#applied || this.isEngaged) return;
     this.#applied = version;
-    [this.#targets, this.#obstacle] = [targetsOf(family), obstacle];
+    tryEach([this.#targets], unlinkBars);
+    [this.#targets, this.#obstacle] = [targets, obstacle];
+    this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
+    for (const { Id } of targets.filter(isTagged)) tagOf(Id, LOGIN_PREFIX + this.mark);
+    tryEach([this], () => this.#findLogins());
     this.#publish();
+  }
+
+  /** The units and their login sessions. */
+  get #all(): Target[] {
+    return [...this.#targets, ...this.#logins];
+  }
+
+  /** Returns the sessions that are new. One that is known stays so after its leader has exited. */
+  #findLogins(): Target[] {
+    const found = loginsOf(this.#targets).filter(({ cgroup }) => !this.#logins.some((one) => one.cgroup === cgroup));
+    this.#logins = [...this.#logins.filter(({ cgroup }) => freezer.isPopulated(cgroup)), ...found];
+    return found;
   }
 
   /** Forgets the last run before a new start. Nothing is fenceable until the next `update`. */
@@ -98,6 +123,7 @@ export class UnitFence implements ServiceFence {
     this.#applied = ++this.#version;
     if (this.#fenced) this.#fenced = "killed";
     this.#state = "stopped";
+    tryEach([this.#targets], unlinkBars);
     this.#publish();
   }
 
@@ -107,11 +133,12 @@ export class UnitFence implements ServiceFence {
     if (obstacle !== undefined) throw new Error(`Baton can't reliably suspend the service, because ${obstacle}`);
     this.#fenced = "paused";
     this.#targets.forEach(setBar);
-    for (const { cgroup } of this.#targets) freezer.freeze(cgroup);
+    for (const { cgroup } of this.#all) freezer.freeze(cgroup);
+    for (const { cgroup } of this.#findLogins()) freezer.freeze(cgroup);
   }
 
   async confirm(signal: AbortSignal): Promise<void> {
-    for (const { cgroup } of this.#targets) await freezer.confirmFrozen(cgroup, signal);
+    for (const { cgroup } of this.#all) await freezer.confirmFrozen(cgroup, signal);
     if (this.#fenced !== "paused") throw new Error("the service is not paused");
   }
 
@@ -132,14 +159,14 @@ export class UnitFence implements ServiceFence {
   thaw(): void {
     if (this.#fenced === "killed") throw new Error("the service was killed");
     if (this.#fenced === undefined) return;
-    release(this.#targets);
+    release(this.#all);
     this.#fenced = undefined;
   }
 
   kill(): boolean {
     try {
       if (this.#state === "stopped") {
-        return this.#obstacle === undefined && !this.#targets.some(({ cgroup }) => freezer.isPopulated(cgroup));
+        return this.#obstacle === undefined && !this.#all.some(({ cgroup }) => freezer.isPopulated(cgroup));
       }
       if (!this.#fenced && this.#currentObstacle() !== undefined) return false;
     } catch {
@@ -149,23 +176,29 @@ export class UnitFence implements ServiceFence {
     this.#killing?.[Symbol.dispose]();
     this.#killing = keepKilling(this.#targets);
     const areBarred = tryEach(this.#targets, setBar);
-    return tryEach(this.#targets, ({ cgroup }) => freezer.kill(cgroup)) && areBarred;
+    const kill = (units: readonly Target[]): boolean => tryEach(units, ({ cgroup }) => freezer.kill(cgroup));
+    const areKilled = kill(this.#all);
+    let logins: Target[] = [];
+    return tryEach([this], () => logins = this.#findLogins()) && kill(logins) && areKilled && areBarred;
   }
 
   #currentObstacle(): string | undefined {
-    return this.#obstacle ?? this.#targets.map(lateDelegation).find((reason) => reason !== undefined);
+    this.#findLogins();
+    return this.#obstacle ?? coreOf(this.#targets).map((unit) => lateDelegation(unit, this.#logins)).find(Boolean);
   }
 
   async #watchKernel(signal: AbortSignal): Promise<string> {
     if (this.#fenced !== "paused") return "the service is not paused";
-    const watched = this.#targets.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
+    const watched = this.#all.map((unit) => ({ ...unit, before: new Set(freezer.processesOf(unit.cgroup)) }));
     for (const { cgroup } of watched) await freezer.secure(cgroup, signal);
     for (;; await pause(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
-      for (const { Id, MainPID, cgroup, before } of watched) {
+      const [login] = this.#findLogins();
+      if (login) return `${login.Id} opened a login session while it was paused`;
+      for (const { Id, MainPID, isDependent, cgroup, before } of watched) {
         const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
-        if (before.size === 0 && now.length === 0) continue;
-        if (now.length === 0 || (before.has(main) && !now.includes(main))) {
+        if (now.length === 0 && (before.size === 0 || isDependent)) continue;
+        if (!isDependent && (now.length === 0 || (before.has(main) && !now.includes(main)))) {
           return `the main process of ${Id} has exited, so the service can no longer be resumed`;
         }
         if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) {
@@ -179,7 +212,7 @@ export class UnitFence implements ServiceFence {
   /** Repeats its check, because a request that was in flight can still be granted. */
   async #watchLocks(signal: AbortSignal): Promise<string> {
     for (;; await pause(SYSTEMD_POLL_MS, signal)) {
-      for (const { Id, cgroup } of this.#targets) {
+      for (const { Id, cgroup } of this.#all) {
         const path = await networkLockOf(freezer.processesOf(cgroup));
         if (path !== undefined) return `${Id} holds a network file lock on ${path}, which would block a failover`;
       }
@@ -188,7 +221,7 @@ export class UnitFence implements ServiceFence {
 
   /** Safety does not depend on these answers. They only keep a stop from waiting for frozen processes. */
   async #watchSystemd(signal: AbortSignal): Promise<string> {
-    const names = [...this.#targets.map(({ Id }) => Id), SHUTDOWN];
+    const names = [...coreOf(this.#targets).map(({ Id }) => Id), SHUTDOWN];
     for (;;) {
       await pause(SYSTEMD_POLL_MS, signal);
       const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source.show(names, within))
@@ -202,12 +235,15 @@ export class UnitFence implements ServiceFence {
   /** Replaces the file for the dead man's switch. Without it, the switch relies on its stop commands. */
   #publish(): void {
     const lines = this.#state === "stopped" ? [] : [
-      ...this.#targets.filter(canBar).map((unit) => `bar ${barOf(unit)}\n`),
-      ...this.#targets.map(({ cgroup }) => `cgroup ${cgroup}\n`),
+      ...coreOf(this.#targets).filter(canBar).map((unit) => `bar ${barOf(unit)}\n`),
+      ...this.#all.map(({ cgroup }) => `cgroup ${cgroup}\n`),
+      ...[...this.#targets.filter(({ isDependent }) => isDependent), ...this.#logins]
+        .map(({ cgroup }) => `member ${cgroup}\n`),
     ];
     try {
       if (this.#obstacle === undefined) {
         Deno.mkdirSync(BARS_DIR, { recursive: true, mode: 0o755 });
+        if (this.#state !== "stopped") linkBars(this.#targets);
         if (kernelHas("cgroup.kill")) {
           Deno.writeTextFileSync(`${this.file}.new`, lines.join(""), { mode: 0o644 });
           return Deno.renameSync(`${this.file}.new`, this.file);
@@ -258,7 +294,8 @@ function tryEach<Item>(items: readonly Item[], act: (item: Item) => unknown): bo
 
 /** Kills those units of a family that are fenced, and returns them. Throws if that fails: then nothing may thaw them. */
 export function killFenced(family: readonly Unit[]): Target[] {
-  const fenced = targetsOf(family).filter(isFenced);
+  const targets = targetsOf(family);
+  const fenced = [...targets, ...loginsOf(targets)].filter(isFenced);
   for (const { cgroup } of fenced) freezer.kill(cgroup);
   return fenced;
 }

@@ -1,6 +1,7 @@
 /**
  * Decides whether freezing or killing the cgroups of a unit family fences its service. It does if all of the work is
- * done by processes in these cgroups, and systemd starts no new ones. In doubt it does not: then only a stop counts.
+ * done by processes in these cgroups and in their login sessions, and systemd starts no new ones. In doubt it does not:
+ * then only a stop counts. A dependent that can't be fenced in this way is only stopped, and costs the service nothing.
  *
  * @module
  */
@@ -8,9 +9,11 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import { ignoreGone, processesOf, unlessGone } from "./freezer.ts";
+import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
-import { canBar, restartsItself } from "./unit_bar.ts";
-import { CGROUP_MOUNTS, cgroupOf, isDown, type Unit } from "./unit_family.ts";
+import { ownerOfProcess } from "./process_tags.ts";
+import { canBar, isTagged, restartsItself } from "./unit_bar.ts";
+import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, type Unit } from "./unit_family.ts";
 
 /** PAM may move the child of these programs into a login's cgroup. */
 const LOGIN_PROGRAMS: readonly string[] = ["su", "runuser", "sudo"];
@@ -26,6 +29,37 @@ export function targetsOf(family: readonly Unit[]): Target[] {
   if (mount === undefined) return [];
   return family.filter((unit) => unit.Id.endsWith(".service") && (unit.LoadState === "loaded" || !isDown(unit)))
     .map((unit) => ({ ...unit, cgroup: join(mount, cgroupOf(unit)!) }));
+}
+
+/** Returns the login sessions that descend from these units, each as its unit with the cgroup of the session. */
+export function loginsOf(units: readonly Target[]): Target[] {
+  const mount = units.length > 0 ? unifiedMount() : undefined;
+  if (mount === undefined) return [];
+  return readLogins((scope) => processesOf(join(mount, scope))).flatMap((login) => {
+    const cgroup = join(mount, login.scope);
+    const unit = login.owner === undefined
+      ? openerOf(login, cgroup, units)
+      : units.find(({ Id }) => Id === login.owner);
+    return unit ? [{ ...unit, cgroup }] : [];
+  });
+}
+
+/** A unit that was started before Baton has no tag. Its session is known for as long as the leader runs. */
+function openerOf({ leader, isUserChange }: Login, cgroup: string, units: readonly Target[]): Target | undefined {
+  const parent = isUserChange ? Number(/^PPid:\t(\d+)/m.exec(statusOf(leader))?.[1]) : undefined;
+  const unit = units.find((one) =>
+    Number(one.MainPID) === leader || (parent !== undefined && processesOf(one.cgroup).includes(parent))
+  );
+  return unit && processesOf(cgroup).includes(leader) ? unit : undefined;
+}
+
+/** Returns the processes of a unit, with those in its sessions among `logins`. */
+function processesWith(unit: Target, logins: readonly Target[]): number[] {
+  return [unit, ...logins.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
+}
+
+function statusOf(pid: number): string {
+  return unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? "";
 }
 
 function unifiedMount(): string | undefined {
@@ -51,17 +85,26 @@ export async function whyUnfenceable(family: readonly Unit[], isStarting: boolea
   if (!kernelHas("cgroup.freeze")) {
     return "Baton needs root, cgroup v2 and Linux 5.2 or later to freeze a service's processes";
   }
-  for (const { Id, Accept } of family) {
+  for (const { Id, Accept } of coreOf(family)) {
     if (!/\.(?:service|target|socket|timer|path)$/.test(Id)) return `${Id} is not a service`;
     if (Accept === "yes") return `${Id} starts a new unit for each connection`;
   }
-  const targets = targetsOf(family);
+  const targets = targetsOf(coreOf(family));
   if (targets.length === 0) return "the resource has no systemd service unit";
   for (const target of targets) {
     const reason = await obstacleOf(target, isStarting);
     if (reason !== undefined) return `${target.Id} ${reason}`;
   }
   return undefined;
+}
+
+/** Returns the units of a family that a fence acts on. */
+export async function fenceable(family: readonly Unit[], isStarting: boolean): Promise<Target[]> {
+  const targets: Target[] = [];
+  for (const unit of targetsOf(family)) {
+    if (!unit.isDependent || await obstacleOf(unit, isStarting).catch(String) === undefined) targets.push(unit);
+  }
+  return targets;
 }
 
 async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | undefined> {
@@ -75,14 +118,14 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   );
   const client = programs.find((name) => ENGINE_CLIENTS.includes(name));
   if (client !== undefined) return `runs its service through ${client}, outside the unit's cgroup`;
-  const pids = processesOf(unit.cgroup);
+  const pids = processesWith(unit, loginsOf([unit]));
   if (!["active", "reloading", "refreshing"].includes(unit.ActiveState) || pids.length === 0) {
     // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
     const onlyGroups = unit.ConsistsOf.length > 0 && unit.ExecStop + unit.ExecStopPost === "";
     if (unit.RemainAfterExit === "yes" && !onlyGroups) {
       return "has `RemainAfterExit=yes`, so its work may continue outside the unit's processes";
     }
-    if (unit.PAMName !== "" || programs.some((name) => LOGIN_PROGRAMS.includes(name))) {
+    if (unit.PAMName !== "" || (!isTagged(unit) && programs.some((name) => LOGIN_PROGRAMS.includes(name)))) {
       return "might start processes in a login session, outside its cgroup";
     }
   }
@@ -100,18 +143,18 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
  * Returns how a wrapper script has handed its work on since it was last examined, if it has. This runs at the deadline,
  * so it reads a few files at most.
  */
-export function lateDelegation({ Id, cgroup }: Target): string | undefined {
-  const pids = processesOf(cgroup);
-  if (pids.length > WRAPPER_PROCESSES) return undefined;
-  const how = delegationIn(pids.map((pid) => unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? ""));
-  return how && `${Id} ${how}`;
+export function lateDelegation(unit: Target, logins: readonly Target[]): string | undefined {
+  const pids = processesWith(unit, logins);
+  const how = pids.length > WRAPPER_PROCESSES ? undefined : delegationIn(pids.map(statusOf));
+  return how && `${unit.Id} ${how}`;
 }
 
 function delegationIn(statuses: readonly string[]): string | undefined {
   const processes = statuses.map((status) => /^Name:\t(.*)[^]*?\nPid:\t(\d+)\nPPid:\t(\d+)/.exec(status) ?? []);
   const found = processes.find(([, name = "", pid]) =>
     ENGINE_CLIENTS.includes(name) ||
-    (LOGIN_PROGRAMS.includes(name) && !processes.some(([, , , parent]) => parent === pid))
+    (LOGIN_PROGRAMS.includes(name) && !processes.some(([, , , parent]) => parent === pid) &&
+      ownerOfProcess(Number(pid)) === undefined)
   );
   return found && `runs its service through ${found[1]}, outside the unit's cgroup`;
 }

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import type { Happening } from "../../../core/cluster/reasons/happening.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
-import { markedLogins } from "../../../core/os/linux/logins.ts";
+import { readLogins } from "../../../core/os/linux/logins.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { CGROUPS, killMarked, marked, resourceMark } from "../../../core/os/marked_processes.ts";
 import script from "../../../plugins/script/resource.ts";
@@ -124,14 +124,19 @@ test("a kill without a scan ends one resource, or the group", [
   await eventually("all are gone", async () => (await left()).length === 0);
 });
 
-Deno.test("members: a login belongs to a resource only by its label", () =>
+Deno.test("members: a login without a tag belongs to a resource only by its label", () =>
   inFolder(async (dir) => {
     for (const [id, label] of [["c1", "DESKTOP=baton:m:db\n"], ["c2", ""], ["3", "DESKTOP=gnome\n"]]) {
       await Deno.writeTextFile(join(dir, id), `UID=105\nSCOPE=session-${id}.scope\n${label}`);
     }
     await exec(["mkfifo", join(dir, "c1.ref")], { signal });
-    assert.deepEqual(markedLogins(dir), [{ mark: ":m:db", scope: "user.slice/user-105.slice/session-c1.scope" }]);
-    assert.deepEqual(markedLogins(join(dir, "missing")), []);
+    const owners = readLogins(() => [], dir).map(({ scope, owner }) => `${scope.split("/").at(-1)} ${owner}`);
+    assert.deepEqual(owners.sort(), [
+      "session-3.scope undefined",
+      "session-c1.scope :m:db",
+      "session-c2.scope undefined",
+    ]);
+    assert.deepEqual(readLogins(() => [], join(dir, "missing")), []);
   }));
 
 const TOP = join(cgroupOf(":a:") ?? "", "..", "..", "cgroup.procs");

@@ -9,7 +9,7 @@ const INVENTORY = `ps -eo args | sed -nE 's/^shape (\\S+ \\S+) *$/the process \\
   s/.*[d]eadmans-switch\\W+([a-z-]+).*/the switch of \\1/p'
 ip -4 -o address show vec0 | grep -oE '10\\.77\\.0\\.1[0-9]{2}' | sed 's/^/the address /'
 find /sys/fs/cgroup -name cgroup.freeze -exec grep -ls 1 {} + | sed 's/^/the frozen cgroup /'
-find /run/baton-fencing/barred /run/*.lock -maxdepth 1 ! -name barred -printf 'the file %p\\n' 2>/dev/null
+find -L /run/baton-fencing/barred /run/*.lock -maxdepth 1 ! -name barred ! -type l -printf 'the file %p\\n' 2>/dev/null
 systemctl list-jobs --no-legend | sed -E 's/^ *[0-9]+/the job/'`;
 
 /** Returns a sentence for each. The sample says where each group belongs. */

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { blindnessAfter, blindnessOf } from "../../../core/cluster/stopping/sight.ts";
 import { ENGINE_CLIENTS, running } from "../../../core/os/engine_clients.ts";
 
-const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [], logins: [] };
+const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [] };
 
 Deno.test("Baton vouches for programs only if it sees all that their start has left", () => {
   const kindOf = (members) => blindnessAfter({ ...SEEN, ...members })?.kind;
@@ -11,7 +11,6 @@ Deno.test("Baton vouches for programs only if it sees all that their start has l
   assert.equal(kindOf({ clients: ["docker (process 7)"] }), "client");
   assert.equal(kindOf({ outside: undefined }), "no-cgroup");
   assert.equal(kindOf({ outside: SEEN.all }), "escaped");
-  assert.equal(kindOf({ logins: ["session-c1.scope"] }), "login");
 });
 
 Deno.test("the client of an engine is known by its whole name", () => {

@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { healthOf, inStopOrder, kinOf, parseUnits, reached, type Unit } from "../../../core/os/linux/unit_family.ts";
+import {
+  familyFrom,
+  healthOf,
+  inStopOrder,
+  kinOf,
+  parseUnits,
+  reached,
+  type Unit,
+} from "../../../core/os/linux/unit_family.ts";
 import { bootStarters, holdCommand } from "../../../core/os/linux/unit_order.ts";
 
 /** A unit as `systemctl show` prints it; `;` ends a line. */
@@ -55,6 +63,25 @@ Deno.test("units: one without a process is as well as the parts that it starts",
   assert.match(said(EMPTY, unit("a", SKIPPED)), /^running/);
   assert.match(said(unit("own", `${RUNS}; ConsistsOf=a; Wants=a`), unit("a", failed)), /^running/);
   assert.equal(healthOf([{ ...EMPTY, ActiveState: "inactive" }, unit("a", RUNS)]).runningPart, "a");
+});
+
+Deno.test("units: a family has what systemd stops with it, but no boot target and no unit of Baton or a resource", async () => {
+  const db = unit("db", "BoundBy=worker; RequiredBy=backup app baton.service multi-user.target; Requires=shared");
+  const show = showing(
+    unit("backup", "TriggeredBy=backup.timer; ConsistsOf=upload"),
+    unit("app", "RequiredBy=proxy"),
+    unit("multi-user.target", "RequiredBy=display"),
+  );
+  const family = await familyFrom([db], show, (name) => name === "app");
+  assert.equal(ids(family), "db worker backup upload");
+  assert.equal(ids(family.filter(({ isDependent }) => isDependent)), "worker backup upload");
+});
+
+Deno.test("units: the exit of a dependent is a crash only if the service requires it", () => {
+  const crashed = { ...unit("a", "ActiveState=failed; Result=signal"), isDependent: true };
+  assert.equal(said(unit("x", `${RUNS}; BoundBy=a; Requires=a`), crashed), "down: a failed (signal)");
+  assert.match(said(unit("x", `${RUNS}; BoundBy=a; Wants=a`), crashed), /^running/);
+  assert.match(said(unit("x", `${RUNS}; RequiredBy=a`), crashed), /^running/);
 });
 
 Deno.test("units: triggers stop first, then what started last", () => {

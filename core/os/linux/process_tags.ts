@@ -1,0 +1,86 @@
+/**
+ * Tags show which resource a process descends from, after PAM has moved it out of the resource's cgroup.
+ *
+ * By then, nothing else may be left of its origin: `sudo su -` clears the environment, resets the limits and starts a
+ * new session, and a daemon outlives its parents. But every process inherits the timer slack of its parent, also
+ * across a change of user, and root can read it (PR_SET_TIMERSLACK in prctl(2)). So each resource gets a slack of its
+ * own, at most 10 microseconds above the kernel's default. A program that sets its slack, or has a real-time priority,
+ * loses the tag.
+ *
+ * A file named after each tag reserves it. Its first line is the label for the dead man's switch, and its second line
+ * is the owner.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { FENCING_DIR } from "./run_directory.ts";
+
+export const TAGS_DIR = `${FENCING_DIR}/tags`;
+/** The directory of logind's records. Without it, no process is moved. */
+export const SESSIONS_DIR = "/run/systemd/sessions";
+export const DEFAULT_SLACK_NS = 50_000;
+const TAGS = 10_000;
+/** The number of tags that are tried for one owner. */
+const PROBES = 64;
+
+const reserved = new Map<string, { tag: number; label: string }>();
+
+/**
+ * Returns the tag of an owner: the mark of a resource, or the name of a unit. Undefined if there can be none. Without a
+ * `label`, the tag keeps the one that it has.
+ */
+export function tagOf(owner: string, label?: string): number | undefined {
+  const known = reserved.get(owner);
+  if (known && known.label === (label ?? known.label)) return known.tag;
+  if (Deno.build.os !== "linux" || !existsSync(SESSIONS_DIR)) return undefined;
+  try {
+    const tag = reserve(owner);
+    if (tag === undefined) return undefined;
+    if (label !== undefined) {
+      const path = join(TAGS_DIR, String(tag));
+      Deno.writeTextFileSync(`${path}.new`, `${label}\n${owner}\n`);
+      Deno.renameSync(`${path}.new`, path);
+    }
+    reserved.set(owner, { tag, label: label ?? "" });
+    return tag;
+  } catch {
+    // The agent is not root, or /run is full.
+    return undefined;
+  }
+}
+
+function reserve(owner: string): number | undefined {
+  Deno.mkdirSync(TAGS_DIR, { recursive: true, mode: 0o755 });
+  const first = createHash("sha256").update(owner).digest().readUInt32BE();
+  for (let probe = 0; probe < PROBES; probe++) {
+    const tag = DEFAULT_SLACK_NS + 1 + (first + probe) % TAGS;
+    try {
+      Deno.writeTextFileSync(join(TAGS_DIR, String(tag)), `\n${owner}\n`, { createNew: true });
+      return tag;
+    } catch (error) {
+      if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
+      if (ownerOfTag(tag) === owner) return tag;
+    }
+  }
+  return undefined;
+}
+
+/** Returns the owner of the tag that a process has; undefined if it has none. */
+export function ownerOfProcess(pid: number): string | undefined {
+  const tag = Number(read(`/proc/${pid}/timerslack_ns`));
+  return tag > DEFAULT_SLACK_NS ? ownerOfTag(tag) : undefined;
+}
+
+function ownerOfTag(tag: number): string | undefined {
+  return read(join(TAGS_DIR, String(tag))).split("\n")[1];
+}
+
+function read(path: string): string {
+  try {
+    return Deno.readTextFileSync(path);
+  } catch {
+    return "";
+  }
+}
