@@ -36,8 +36,11 @@ export interface ServiceFence {
   hold(signal: AbortSignal): Promise<string>;
   /** Resumes the service and lifts the bar. May directly follow the abort of `hold`. Throws if that fails. */
   thaw(): void;
-  /** Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. A stop must follow. */
-  kill(): boolean;
+  /**
+   * Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. A stop must
+   * follow. With `cleansUp`, that stop lets the service's own clean-up commands run.
+   */
+  kill(options?: { cleansUp?: boolean }): boolean;
 }
 
 /** The fast ways to fence. Where one is absent, only a confirmed stop fences. */

@@ -21,6 +21,7 @@ const UNITS = {
     'ExecStart=sudo su - postgres -c "setsid -f sleep 7003"',
   "report.service": "[Unit]\nRequires=legacy.service\n[Service]\nExecStart=sleep 7004\nRestart=always\nRestartSec=0",
   "unrelated.service": '[Service]\nExecStart=su - postgres -c "exec sleep 7005"',
+  "tidy.service": `[Service]\n${SLEEP}\nRestart=always\nExecStopPost=touch /run/tidied`,
   "helper.service": `[Unit]\nPartOf=kernel.service\n[Service]\n${SLEEP}`,
 };
 
@@ -128,6 +129,14 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ...does("resume legacy", NO_TRACE, "pause legacy", "kill legacy", awaits('! pgrep -xf "sleep 700[34]" >/dev/null')),
     ...does("stop legacy", NO_TRACE, "activate legacy", "stopWithin6s legacy", 'sh ! pgrep -xf "sleep 700[34]"'),
     ...does('sh pgrep -xf "sleep 7005" >/dev/null', "stop unrelated"),
+  );
+
+  await calls(
+    "ExecStopPost runs after a kill only if that is allowed, and not for long",
+    ...does("activate tidy", "pause tidy", "killAndCleanUp tidy", "sh sleep 0.5; ! test -e /run/tidied"),
+    ...does("stop tidy", "sh rm /run/tidied", NO_TRACE),
+    ...does("activate tidy", "pause tidy", "kill tidy", "stop tidy", "sh ! test -e /run/tidied"),
+    ...does("activate slow", "pause slow", "killAndCleanUp slow", "stop slow", NO_TRACE),
   );
 
   await calls(

@@ -8,7 +8,7 @@
  */
 import { pause } from "../../base/deadline.ts";
 import type { Blindness } from "../../cluster/stopping/sight.ts";
-import type { ResourceConfig } from "../../config/config.ts";
+import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
@@ -25,7 +25,12 @@ export class GroupFences {
   readonly #blindness = new Map<string, Blindness | undefined>();
   #wasKilled = false;
 
-  constructor(private readonly os: Os, private readonly server: string, private readonly mark: string | undefined) {}
+  constructor(
+    private readonly group: () => GroupConfig,
+    private readonly os: Os,
+    private readonly server: string,
+    private readonly mark: string | undefined,
+  ) {}
 
   /** Returns the fence of a service; undefined for other resources, and on a system without fences. */
   of(resource: ResourceConfig): ServiceFence | undefined {
@@ -62,15 +67,15 @@ export class GroupFences {
     return fence ? fence.unpausable : "pausing a service is not supported on this operating system";
   }
 
-  /** Returns why the resource is not fenced afterwards; undefined if it is. */
-  fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill"): string | undefined {
+  /** Returns why the resource is not fenced afterwards; undefined if it is. `isLeased`: no other server has the group. */
+  fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill", isLeased = false): string | undefined {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
       if (this.#blindness.get(resource.name)) return "Baton can't track all of the resource's processes";
       const fence = this.of(resource);
       if (how === "kill") {
-        return fence?.kill()
+        return fence?.kill({ cleansUp: isLeased || !this.#mayUseStorage(resource) })
           ? undefined
           : "Baton could not confirm that the service has stopped, and must assume that it is still running";
       }
@@ -82,6 +87,15 @@ export class GroupFences {
     } catch (error) {
       return messageOf(error);
     }
+  }
+
+  /** Returns whether a service may rest on storage that moves with its group. A program before it may mount some. */
+  #mayUseStorage(resource: ResourceConfig): boolean {
+    const { resources } = this.group();
+    return resources.some((one, index) => {
+      const { storage, programs } = traitsOf(one, this.server);
+      return storage || (programs && index < resources.indexOf(resource));
+    });
   }
 
   #remove(ip: string): string | undefined {

@@ -107,7 +107,7 @@ export class GroupOrders {
       mark: extras.mark,
       report: (happening) => extras.report?.(happening),
     });
-    this.#fences = new GroupFences(contexts.os, contexts.server, extras.mark);
+    this.#fences = new GroupFences(() => this.group, contexts.os, contexts.server, extras.mark);
     this.#stops = new GroupStops({
       group: () => this.group,
       contexts,
@@ -540,7 +540,7 @@ export class GroupOrders {
     const { name, group, explicitFinalAction, deactivateStallAction, deactivateRetries } = resource;
     if ((cause !== "recover" && cause !== "failover") || !this.extras.hasStandby?.()) return false;
     if (explicitFinalAction || deactivateStallAction || attempt <= deactivateRetries) return false;
-    if (!this.#fences.of(resource) || this.#fences.fence(resource, "kill") !== undefined) return false;
+    if (!this.#fences.of(resource) || this.#fences.fence(resource, "kill", true) !== undefined) return false;
     this.extras.report?.({ kind: "stop-killed", group, resource: name, afterMs: resource.deactivateTimeoutMs });
     return true;
   }

@@ -18,6 +18,11 @@ export function parseMounts(mountinfo: string): Mount[] {
   });
 }
 
+/** Returns whether other servers may use a mounted file system. FUSE does not say whether they do. */
+export function isShared({ fsType }: Mount): boolean {
+  return /^(?:nfs4?|cifs|smb3|ceph|lustre|gfs2|ocfs2|gpfs|beegfs|afs|9p|virtiofs|fuse(?:\..*)?)$/.test(fsType);
+}
+
 /** Writes a path as the kernel does in the table. */
 export function escaped(path: string): string {
   return path.replace(/[ \t\n\\]/g, (found) => `\\${found.charCodeAt(0).toString(8).padStart(3, "0")}`);

@@ -6,17 +6,14 @@
  */
 import { entryNames } from "../machine_files.ts";
 import { ignoreGone } from "./freezer.ts";
-import { parseMounts } from "./mount_table.ts";
-
-/** The file systems that may be shared. FUSE does not say whether it is. */
-const SHARED = /^(?:nfs4?|cifs|smb3|ceph|lustre|gfs2|ocfs2|gpfs|beegfs|afs|9p|virtiofs|fuse(?:\..*)?)$/;
+import { isShared, parseMounts } from "./mount_table.ts";
 
 /** Returns the mount point of a network file system on which a process of one unit holds a lock, if there is one. */
 export async function networkLockOf(pids: readonly number[]): Promise<string | undefined> {
   if (pids.length === 0) return undefined;
   // A unit may have mounts of its own.
   const mounts = parseMounts(await read(`${pids[0]}/mountinfo`) + await read("self/mountinfo"));
-  const shared = new Map(mounts.filter(({ fsType }) => SHARED.test(fsType)).map(({ number, path }) => [number, path]));
+  const shared = new Map(mounts.filter(isShared).map(({ number, path }) => [number, path]));
   if (shared.size === 0) return undefined;
   const locksIn = (text: string) =>
     [...text.matchAll(/ (-?\d+) ([\da-f]+):([\da-f]+):\d+ /g)].flatMap(([, pid, major, minor]) => {

@@ -36,6 +36,7 @@ import {
 import { runningPackageManager } from "./package_manager.ts";
 import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
+import { cleanUp, mayCleanUp } from "./unit_cleanup.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
 import { loginsOf, type Target, targetsOf } from "./unit_reach.ts";
@@ -254,8 +255,11 @@ export class Systemd implements ServiceControl {
     // A session without a tag is recognized only while its leader runs.
     const logins = loginsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> => processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
+    const awaiting = this.#fencesOf(service).flatMap(({ awaitingCleanup }) => awaitingCleanup);
+    const cleaning = await mayCleanUp(targetsOf(family).filter(({ Id }) => awaiting.includes(Id)));
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
-    using _killing = keepKilling(killFenced(family));
+    using _killing = keepKilling(killFenced(family.filter((unit) => !cleaning.some(({ Id }) => Id === unit.Id))));
+    using _cleanup = cleanUp(cleaning);
     // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
     // out. This does not thaw a frozen cgroup.
     send(await processes().catch(() => []), "SIGCONT");

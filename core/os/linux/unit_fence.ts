@@ -16,6 +16,7 @@
  *
  * The unit's own stop or reload command can run briefly if an operator asks for it. If such a command lands in the
  * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop.
+ * A unit that is to clean up after itself only stays frozen (`unit_cleanup.ts`).
  *
  * @module
  */
@@ -49,6 +50,8 @@ export interface UnitSource {
 export class UnitFence implements ServiceFence {
   readonly file: string;
   startsOnDemand = false;
+  /** The killed units whose `ExecStopPost=` waits for the stop. */
+  awaitingCleanup: readonly string[] = [];
   #state: "starting" | "running" | "stopped" = "running";
   #fenced: "paused" | "killed" | undefined;
   #targets: readonly Target[] = [];
@@ -113,6 +116,7 @@ export class UnitFence implements ServiceFence {
   reset(): void {
     if (this.#state !== "stopped" && !this.isEngaged) return;
     this.#killing?.[Symbol.dispose]();
+    this.awaitingCleanup = [];
     [this.#state, this.#fenced, this.#obstacle] = ["starting", undefined, UNEXAMINED];
     this.#publish();
   }
@@ -123,6 +127,7 @@ export class UnitFence implements ServiceFence {
     this.#applied = ++this.#version;
     if (this.#fenced) this.#fenced = "killed";
     this.#state = "stopped";
+    this.awaitingCleanup = [];
     tryEach([this.#targets], unlinkBars);
     this.#publish();
   }
@@ -163,7 +168,7 @@ export class UnitFence implements ServiceFence {
     this.#fenced = undefined;
   }
 
-  kill(): boolean {
+  kill({ cleansUp = false } = {}): boolean {
     try {
       if (this.#state === "stopped") {
         return this.#obstacle === undefined && !this.#all.some(({ cgroup }) => freezer.isPopulated(cgroup));
@@ -174,7 +179,9 @@ export class UnitFence implements ServiceFence {
     }
     this.#fenced = "killed";
     this.#killing?.[Symbol.dispose]();
-    this.#killing = keepKilling(this.#targets);
+    const spared = this.#targets.filter((unit) => cleansUp && unit.ExecStopPost !== "" && canBar(unit));
+    this.awaitingCleanup = spared.map(({ Id }) => Id);
+    this.#killing = keepKilling(this.#targets.filter((unit) => !spared.includes(unit)));
     const areBarred = tryEach(this.#targets, setBar);
     const kill = (units: readonly Target[]): boolean => tryEach(units, ({ cgroup }) => freezer.kill(cgroup));
     const areKilled = kill(this.#all);
@@ -280,7 +287,7 @@ export function release(units: readonly Target[]): void {
 }
 
 /** Acts on all items, even if some fail. Returns whether none has. */
-function tryEach<Item>(items: readonly Item[], act: (item: Item) => unknown): boolean {
+export function tryEach<Item>(items: readonly Item[], act: (item: Item) => unknown): boolean {
   let isDone = true;
   for (const item of items) {
     try {

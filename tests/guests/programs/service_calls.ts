@@ -55,6 +55,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
     return await holds.get(name)!.reason;
   },
   kill: (name) => Promise.resolve(fenceOf(name).kill()),
+  killAndCleanUp: (name) => Promise.resolve(fenceOf(name).kill({ cleansUp: true })),
   removeBars,
   sh: (script, signal) => run(["sh", "-c", script], signal),
 };
