@@ -527,6 +527,7 @@ export class Agent {
       ...this.#listening.troubles(),
       ...this.#probe.troubles(),
       ...this.#maintenance.troubles(),
+      ...this.#groups.orders.values().flatMap((orders) => orders.troubles()),
     ];
   }
 

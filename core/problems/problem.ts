@@ -224,6 +224,8 @@ export interface Problems {
   "power-withheld": { count: number; latest: string[] };
 
   // Notices.
+  /** The configuration promises a pause, but the running resource does not allow one. */
+  "group-unpausable": { server: string; cause: string | null };
   /** The service has been running since before the installation, and Baton does not manage it yet. */
   "service-unmanaged": { servers: readonly string[] };
   "group-stopped": { by: string | null };
@@ -313,6 +315,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "drop-in-outdated": "warning",
   "history-waits": "warning",
   "power-withheld": "warning",
+  "group-unpausable": "notice",
   "service-unmanaged": "notice",
   "group-stopped": "notice",
   "server-drained": "notice",

@@ -26,6 +26,8 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
       }
       case "maintenance":
         return [problem("maintenance-wait", resource, { server, work: trouble.message ?? null })];
+      case "unpausable":
+        return [problem("group-unpausable", resource, { server, cause: trouble.message ?? null })];
       case "unchecked": {
         const facts = { server, failure, unserved: trouble.unserved ?? false };
         return [problem("group-unchecked", { kind: "monitor", name, group }, facts)];

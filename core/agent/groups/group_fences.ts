@@ -7,6 +7,7 @@
  * @module
  */
 import { pause } from "../../base/deadline.ts";
+import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { Blindness } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
@@ -17,6 +18,8 @@ import { messageOf } from "../fault_text.ts";
 
 /** A restored address is announced this often, and this far apart: a neighbor may miss one announcement. */
 const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
+
+const UNTRACKED = "Baton can't track all of the resource's processes";
 
 export class GroupFences {
   readonly #frozen = new Set<ServiceFence>();
@@ -67,12 +70,24 @@ export class GroupFences {
     return fence ? fence.unpausable : "pausing a service is not supported on this operating system";
   }
 
+  /** Returns the running services that can't be paused, although the configuration says that their group is. */
+  troubles(): Trouble[] {
+    const { name: group, maxPauseMs, resources, servers } = this.group();
+    if (maxPauseMs === undefined || servers.length < 2) return [];
+    return resources.flatMap((resource): Trouble[] => {
+      const { name } = resource;
+      const fence = this.#blindness.has(name) ? this.of(resource) : undefined;
+      const message = fence && (fence.unpausable ?? (this.sees(resource) ? undefined : UNTRACKED));
+      return message === undefined ? [] : [{ kind: "unpausable", group, name, message }];
+    });
+  }
+
   /** Returns why the resource is not fenced afterwards; undefined if it is. `isLeased`: no other server has the group. */
   fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill", isLeased = false): string | undefined {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
-      if (this.#blindness.get(resource.name)) return "Baton can't track all of the resource's processes";
+      if (this.#blindness.get(resource.name)) return UNTRACKED;
       const fence = this.of(resource);
       if (how === "kill") {
         return fence?.kill({ cleansUp: isLeased || !this.#mayUseStorage(resource) })

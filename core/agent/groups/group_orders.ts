@@ -8,6 +8,7 @@ import { atMost, bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
+import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
 import { type Blindness, blindnessAfter } from "../../cluster/stopping/sight.ts";
@@ -318,6 +319,11 @@ export class GroupOrders {
     for (const resource of this.group.resources) {
       if (!this.#started.has(resource.name)) await (await this.#watchStart(resource, signal, true))();
     }
+  }
+
+  /** Returns what only this server knows about the running group. */
+  troubles(): Trouble[] {
+    return this.#up ? this.#fences.troubles() : [];
   }
 
   /** Returns whether the latest start of a resource left processes, and none that Baton can't track. */

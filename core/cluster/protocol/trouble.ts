@@ -12,6 +12,7 @@ import type { Kept } from "../reasons/recovery.ts";
  *
  * `awaited`: a start waits for the check `name`. `not-listening`: the check passes on loopback at `port`, but nothing
  * listens on the address `is`. `maintenance`: the active server waits for somebody's work on the resource.
+ * `unpausable`: the configuration promises a pause, but the running resource does not allow one.
  */
 export const TROUBLE_KINDS = [
   "monitor-error",
@@ -21,12 +22,14 @@ export const TROUBLE_KINDS = [
   "awaited",
   "not-listening",
   "maintenance",
+  "unpausable",
 ] as const;
 
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
   /**
-   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening or maintenance; later versions may add more.
+   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance or unpausable; later
+   * versions may add more.
    *
    * @open
    */
@@ -77,7 +80,7 @@ const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 export function toldTroubles(troubles: readonly Trouble[]): Trouble[] {
   const sorted = troubles.toSorted((a, b) => Number(b.unserved ?? false) - Number(a.unserved ?? false));
   const firsts = new Map(sorted.toReversed().map((one) => [one.group, one]));
-  const isFirst = (one: Trouble) => Number(firsts.get(one.group) === one);
+  const isFirst = (one: Trouble) => one.kind === "unpausable" ? -1 : Number(firsts.get(one.group) === one);
   return sorted.sort((a, b) => isFirst(b) - isFirst(a)).slice(0, MAX_TOLD).map(({ message, ...trouble }, index) => {
     if (message === undefined || index >= MAX_MESSAGES) return trouble;
     const isOutage = trouble.unserved || trouble.kind === "awaited";

@@ -20,6 +20,7 @@ type Kinds =
   | "service-unmanaged"
   | "resource-down"
   | "resource-stray"
+  | "group-unpausable"
   | "group-frozen"
   | "agent-restarting"
   | "group-stopped";
@@ -104,6 +105,12 @@ export const GROUP_WORDS: Words<Kinds> = {
     why: `The resource is down on ${server}${failure === null ? "" : ` after an error ${quoted(failure)}`}.` +
       (optional ? "" : ` Clients of ${group} may not be served.`),
     todo: [`fix the resource (on ${server}, see \`baton explain ${name}\`), then run: baton start ${group}`],
+  }),
+  "group-unpausable": ({ server, cause }, { name, group = "its group" }) => ({
+    what: `${group} can't be paused if ${server} loses quorum`,
+    why: `Baton can't pause the resource "${name}"${cause === null ? "" : ` (${cause})`}, and must stop it instead. ` +
+      `If that stop is too slow, a short network outage can make Baton reboot or shut down ${server}.`,
+    todo: [`allow time for the stop: add \`stopTime: 30s\` to the group ${group} in cluster.yaml`],
   }),
   "resource-stray": ({ server, is }, { name, group = "its group" }) => ({
     what: `the resource "${name}" of ${group} is running on ${server}, but its group is not active there`,

@@ -94,10 +94,10 @@ function predictionOf(group: string, check: string, agents: readonly Brief[]): P
   const [, tolerated, then] = new RegExp(`${heading}.*? runs for ([\\d.]+) s without quorum, then (is paused)?`)
     .exec(check) ?? [];
   if (tolerated === undefined) throw new Error(`baton check predicts nothing for ${group}: ${check}`);
-  const warnings = [
-    ...check.split(/Groups? /)[0]!.split("warning: ").filter((text) => text.includes(`groups.${group}:`)),
-    ...agents.flatMap(({ problems }) => problems.map(({ what }) => what)).filter((text) => text.includes(group)),
-  ];
-  const warnsOfPower = warnings.some((text) => text.includes("stopTime"));
+  const warnings = check.split(/Groups? /)[0]!.split("warning: ").filter((text) => text.includes(`groups.${group}:`));
+  const warnsOfPower = warnings.some((text) => text.includes("stopTime")) ||
+    agents.some(({ problems }) =>
+      problems.some(({ kind, what }) => kind === "group-unpausable" && what.includes(group))
+    );
   return { toleratesMs: 1_000 * Number(tolerated), pauses: then !== undefined && !warnsOfPower, warnsOfPower };
 }

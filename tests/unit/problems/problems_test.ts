@@ -59,6 +59,14 @@ const CASES: Record<ProblemKind, Case> = {
     const is = { kind: "address", name: "10.1.0.20" } as const;
     seen.troubles = [{ server: "server1", kind: "not-listening", group: "failover1", name: "tcp1", is, port: 5432 }];
   }],
+  "group-unpausable": [
+    "notice",
+    /failover1 can't be paused.*"app1" \(it runs a container\).*stopTime: 30s/s,
+    (seen) => {
+      const message = "it runs a container";
+      seen.troubles = [{ server: "server1", kind: "unpausable", group: "failover1", name: "app1", message }];
+    },
+  ],
   "resource-stray": [
     "critical",
     /the resource "app1" of failover1 is running on server2.*systemctl disable --now db/s,
