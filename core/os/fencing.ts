@@ -43,12 +43,19 @@ export interface ServiceFence {
   kill(options?: { cleansUp?: boolean }): boolean;
 }
 
+/** `skip`: the service manager must not start a service here. `allow`: its group runs here, which outweighs that. */
+export type StartPolicy = "skip" | "allow";
+
 /** The fast ways to fence. Where one is absent, only a confirmed stop fences. */
 export interface Fencing {
   /** Does the slow part of `ServiceFence.refresh` in advance, so that no failover waits for it. */
   prepareFence?(service: string, signal: AbortSignal): Promise<void>;
   /** Returns the fence of a service of the resource with this mark: cheaply, and the same one for the same arguments. */
   serviceFence?(service: string, mark: string): ServiceFence;
+  /** Sets or forgets the policy of a service, for as long as this process runs. It never throws. */
+  setStartPolicy?(service: string, policy: StartPolicy | undefined): void;
+  /** Lifts the agent's `skip` for an administrator, or restores it. Returns the units that it applies to. */
+  liftStartPolicy?(service: string, isLifted: boolean, signal: AbortSignal): Promise<string[]>;
   /** Removes a host address (/32, /128) from all interfaces. Succeeds if none has it, and throws if it stays. */
   dropAddress?(ip: string): DroppedAddress;
 }

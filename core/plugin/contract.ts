@@ -183,6 +183,8 @@ export interface ResourceTraits extends StopTraits {
   occupies?: { kind: "address" | "service" | "mount" | "volume"; name: string };
   /** True if the resource's automatic monitor runs the resource's own program to check its status. */
   monitorsItself?: true;
+  /** True if the service manager may start the resource's service on a standby. */
+  startsOnStandby?: true;
 }
 
 /** The commands that stop a resource of a built-in type without the agent. */

@@ -9,6 +9,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 /** Options of `service`. */
 export interface ServiceOptions {
   service: string;
+  startOnStandby?: boolean;
 }
 
 /** Returns how the service is. */

@@ -28,6 +28,11 @@ const service: ResourcePlugin<ServiceOptions> = {
       description: "how long Baton delays recovery while the service is being restarted or upgraded from outside " +
         "Baton; 0s disables the wait",
     },
+    startOnStandby: {
+      type: "boolean",
+      description: "let systemd start the unit on a server where the group is not active; by default, such a start " +
+        "is skipped",
+    },
   },
   defaults: { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000, activateRetries: 0 },
 
@@ -67,7 +72,11 @@ const service: ResourcePlugin<ServiceOptions> = {
 
   preflight: (context) => servicePreflight(context),
 
-  stopTraits: ({ service }) => ({ fencedBy: "processes", occupies: { kind: "service", name: service } }),
+  stopTraits: ({ service, startOnStandby }) => ({
+    fencedBy: "processes",
+    occupies: { kind: "service", name: service },
+    ...startOnStandby && { startsOnStandby: true },
+  }),
 
   stopPlan: ({ options: { service }, os, deactivation }) =>
     Promise.resolve({ stop: [os.stopServiceCommand(service, deactivation)], kill: [os.killServiceCommand(service)] }),

@@ -29,6 +29,7 @@ import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupMembers } from "./members.ts";
+import { StartPolicies } from "./start_policies.ts";
 import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
@@ -70,6 +71,7 @@ export class GroupOrders {
   readonly #members: GroupMembers;
   readonly #running = new RunningStops();
   readonly #fences: GroupFences;
+  readonly #policies: StartPolicies;
   readonly #stops: GroupStops;
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
@@ -109,6 +111,7 @@ export class GroupOrders {
       report: (happening) => extras.report?.(happening),
     });
     this.#fences = new GroupFences(() => this.group, contexts.os, contexts.server, extras.mark);
+    this.#policies = new StartPolicies(() => this.group, contexts.os, contexts.server);
     this.#stops = new GroupStops({
       group: () => this.group,
       contexts,
@@ -116,6 +119,7 @@ export class GroupOrders {
       mark: extras.mark,
       members: this.#members,
       fences: this.#fences,
+      policies: this.#policies,
       starts: this.#inFlight,
       running: this.#running,
       hasRecoveryScripts: () => extras.hasRecoveryScripts?.() ?? false,
@@ -144,6 +148,7 @@ export class GroupOrders {
   /** Goes on with other options of the same resources. Only for a group that is down. */
   change(group: GroupConfig): void {
     this.group = group;
+    if (group.resources.every(({ name }) => this.#down.has(name))) this.#policies.renew();
     this.#guard.change(group);
   }
 
@@ -270,6 +275,7 @@ export class GroupOrders {
   /** Ends the work that is in flight, and the dead man's switch. Only for a group that is down. */
   async close(): Promise<void> {
     this.#ticket += 1;
+    this.#policies.forget();
     const reason = new DOMException("the agent is stopping", "AbortError");
     this.#running.clear(reason);
     this.#current.abort(reason);
@@ -435,6 +441,7 @@ export class GroupOrders {
   async #watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<void>> {
     const { fencedBy, programs } = this.#stops.planned(resource);
     this.#fences.starting(resource);
+    this.#policies.allow();
     if (fencedBy !== "processes" && !programs) return () => Promise.resolve();
     const fence = this.#fences.of(resource);
     // A fence that could not be refreshed says so when it is needed.

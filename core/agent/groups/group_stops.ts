@@ -28,6 +28,7 @@ import type { GroupFences } from "./group_fences.ts";
 import type { InFlight, RunningStops } from "./in_flight.ts";
 import { named } from "./leftover_processes.ts";
 import type { GroupMembers } from "./members.ts";
+import type { StartPolicies } from "./start_policies.ts";
 
 /** The time between two checks of whether a pause may go on, and the timeout of one check. */
 const [CHECK_EVERY_MS, CHECK_MS] = [500, 3_000];
@@ -44,6 +45,7 @@ export interface GroupStopsParts {
   mark: string | undefined;
   members: GroupMembers;
   fences: GroupFences;
+  policies: StartPolicies;
   starts: InFlight;
   running: RunningStops;
   switchHasFired(): boolean;
@@ -157,7 +159,8 @@ export class GroupStops {
   }
 
   async #deactivate(resource: ResourceConfig, { reason, disconnects }: StopOrder, signal: AbortSignal): Promise<void> {
-    const { contexts, context, mark, members, starts } = this.parts;
+    const { contexts, context, mark, members, policies, starts } = this.parts;
+    policies.skip(resource);
     members.wake(resource);
     const down = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);

@@ -18,6 +18,13 @@ export default {
       load: async () => (await import("./restart.ts")).restart,
     },
     {
+      name: "allow-start",
+      task: "set up",
+      before: "check",
+      summary: "let systemd start a managed unit on this standby",
+      load: async () => (await import("./allow_start.ts")).allowStart,
+    },
+    {
       name: "uninstall",
       task: "set up",
       before: "check",

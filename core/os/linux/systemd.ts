@@ -9,7 +9,7 @@ import { pause, remainingMs, until } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
-import type { ServiceFence } from "../fencing.ts";
+import type { ServiceFence, StartPolicy } from "../fencing.ts";
 import { commandFault, type CommandLine } from "../exec.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ServiceControl, StopOptions } from "../service_control.ts";
@@ -42,6 +42,7 @@ import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
 import { loginsOf, type Target, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
+import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { UnitStarts } from "./unit_starts.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
@@ -72,6 +73,7 @@ export class Systemd implements ServiceControl {
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
+  readonly #standbyBars = new StandbyBars(this.#families);
   /** The restarts that a service had when it was started: systemd counts on if it was stopped between two of them. */
   readonly #restartsBefore = new Map<string, number>();
   /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
@@ -107,6 +109,15 @@ export class Systemd implements ServiceControl {
     });
     this.#fences.set(service, fences.set(mark, fence));
     return fence;
+  }
+
+  setStartPolicy(service: string, policy: StartPolicy | undefined): void {
+    this.#manage(service);
+    this.#standbyBars.set(service, policy);
+  }
+
+  async liftStartPolicy(service: string, isLifted: boolean, signal: AbortSignal): Promise<string[]> {
+    return liftStandbyBars(await this.#familyOf(service, signal), isLifted);
   }
 
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
@@ -310,7 +321,10 @@ export class Systemd implements ServiceControl {
 
   async #familyFrom(service: string, first: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
     const family = await familyFrom(first, shower(signal), (name) => this.#isManaged(name, service));
-    if (this.#families.has(service)) this.#families.set(service, family);
+    if (this.#families.has(service)) {
+      this.#families.set(service, family);
+      this.#standbyBars.update();
+    }
     return family;
   }
 

@@ -23,7 +23,9 @@ import type { Unit } from "./unit_family.ts";
 export const BARS_DIR = `${FENCING_DIR}/barred`;
 /** The folder of the package bars. */
 export const PACKAGE_BARS_DIR = `${FENCING_DIR}/upgrading`;
-const RUNTIME_UNITS = "/run/systemd/system";
+/** The folder of the flags of a standby (`unit_standby.ts`). Systemd's journal quotes it as the reason for a skip. */
+export const STANDBY_DIR = `${FENCING_DIR}/group-not-active-here`;
+export const RUNTIME_UNITS = "/run/systemd/system";
 
 /** The drop-ins sort last, because another one could reset their settings. */
 const START = { name: "zz-baton-start.conf", text: `[Unit]\nAssertPathExists=!${BARS_DIR}/%n\n` };
@@ -33,9 +35,11 @@ const START = { name: "zz-baton-start.conf", text: `[Unit]\nAssertPathExists=!${
  */
 const RESTART = { name: "zz-baton-restart.conf", text: `[Service]\nExecCondition=+test ! -e ${BARS_DIR}/%n\n` };
 const PACKAGE = { name: "zz-baton-package.conf", text: `[Unit]\nConditionPathExists=!${PACKAGE_BARS_DIR}/%n\n` };
+const STANDBY = { name: "zz-baton-standby.conf", text: `[Unit]\nConditionPathExists=!${STANDBY_DIR}/%n\n` };
 /** Gives the unit's processes their tag (`process_tags.ts`). */
 const TAG_NAME = "zz-baton-tag.conf";
-const HEADER = "# Written by Baton, which tracks the processes of this unit, and at times keeps systemd from starting it.\n";
+const HEADER =
+  "# Written by Baton, which tracks the processes of this unit, and at times keeps systemd from starting it.\n";
 
 /** Returns whether systemd may restart a unit after a kill. */
 export function restartsItself({ Restart, RestartForceExitStatus }: Unit): boolean {
@@ -56,7 +60,7 @@ export function missingDropIns(unit: Unit): (typeof START)[] {
   // A unit that sets its own timer slack keeps it.
   const tag = Number(unit.TimerSlackNSec) === DEFAULT_SLACK_NS ? tagOf(unit.Id) : undefined;
   const tagging = tag === undefined ? [] : [{ name: TAG_NAME, text: `[Service]\nTimerSlackNSec=${tag}\n` }];
-  return [...barDropIns(unit), ...tagging].filter((dropIn) => !isLoaded(unit, dropIn));
+  return [...barDropIns(unit), STANDBY, ...tagging].filter((dropIn) => !isLoaded(unit, dropIn));
 }
 
 /** Returns whether systemd has loaded the drop-ins of the bar. */
@@ -91,7 +95,9 @@ export async function removeBars(): Promise<void> {
   await Deno.remove(FENCING_DIR, { recursive: true }).catch(ignoreGone);
   for (const entry of (await entryNames(RUNTIME_UNITS)).filter((name) => name.endsWith(".service.d"))) {
     const folder = join(RUNTIME_UNITS, entry);
-    for (const name of await entryNames(folder)) if (name.startsWith("zz-baton-")) await removeIfThere(join(folder, name));
+    for (const name of await entryNames(folder)) {
+      if (name.startsWith("zz-baton-")) await removeIfThere(join(folder, name));
+    }
     if ((await entryNames(folder)).length === 0) await removeIfThere(folder);
   }
 }
