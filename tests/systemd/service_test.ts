@@ -195,6 +195,18 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
   );
 
   await calls(
+    "a database that was started by hand ends with its unit, and a process that only has its old number does not",
+    [`sh su - postgres -c "pg_ctlcluster ${VERSION} main start" >/dev/null`, ok],
+    ["stop postgresql", done],
+    ["sh pgrep -x postgres", none],
+    ["start patient", done],
+    [`sh f=/run/postgresql/${VERSION}-main.pid; systemctl show -P MainPID patient >$f; touch -d -1min $f`, ok],
+    ["stop postgresql", done],
+    ["health patient", /^running/],
+    ["stop patient", done],
+  );
+
+  await calls(
     "what KillMode leaves is waited for and ended, unless it is meant to stay",
     ["start leaky", done],
     ["stopAndKeep leaky", done],

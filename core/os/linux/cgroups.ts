@@ -13,7 +13,7 @@ import { accessSync, constants, existsSync } from "node:fs";
 import { basename, join } from "node:path";
 import { marksIn, readLogins } from "./logins.ts";
 
-const TOP = "baton-groups";
+export const TOP = "baton-groups";
 /** The ending of a resource's cgroup. No file of the kernel has it. */
 export const RESOURCE_ENDING = ".resource";
 

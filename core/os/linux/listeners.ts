@@ -24,8 +24,16 @@ export async function readListeners(signal: AbortSignal): Promise<Listener[]> {
   for await (const { name } of Deno.readDir("/proc/self/fd")) {
     own.add(await Deno.readLink(`/proc/self/fd/${name}`).catch(() => ""));
   }
-  const listeners: Listener[] = [];
-  for (const table of ["tcp", "tcp6", "udp", "udp6"]) {
+  const sockets = await Array.fromAsync(listeningSockets(["tcp", "tcp6", "udp", "udp6"], signal));
+  return sockets.filter(({ file }) => !own.has(file)).map(({ protocol, ip, port }) => ({ protocol, ip, port }));
+}
+
+/** Yields the listeners in these tables of `/proc/net`. `file` is the name that an open file shows for the socket. */
+export async function* listeningSockets(
+  tables: readonly string[],
+  signal: AbortSignal,
+): AsyncGenerator<Listener & { file: string }> {
+  for (const table of tables) {
     const protocol = table.startsWith("tcp") ? "tcp" : "udp";
     for await (const line of linesOf(`/proc/net/${table}`, signal)) {
       const [, local = "", , state, , , , , , inode] = line.trim().split(/\s+/);
@@ -33,11 +41,10 @@ export async function readListeners(signal: AbortSignal): Promise<Listener[]> {
       if (port === undefined) continue;
       // The kernel lists TCP listeners first, and a busy server has very many connections after them.
       if (protocol === "tcp" && state !== LISTENING.tcp) break;
-      if (state !== LISTENING[protocol] || own.has(`socket:[${inode}]`)) continue;
-      listeners.push({ protocol, ip: parseIp(hex), port: parseInt(port, 16) });
+      if (state !== LISTENING[protocol]) continue;
+      yield { protocol, ip: parseIp(hex), port: parseInt(port, 16), file: `socket:[${inode}]` };
     }
   }
-  return listeners;
 }
 
 /** Yields the lines of a file, or none if it does not exist. */

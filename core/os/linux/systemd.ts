@@ -1,6 +1,6 @@
 /**
- * Services under systemd. A service is the whole family of its unit (`unit_family.ts`), and it is stopped only when no
- * process is left in their cgroups and login sessions: with `KillMode=process` or `none`, systemd calls a unit stopped before that.
+ * Services under systemd. A service is the whole family of its unit (`unit_family.ts`), and it is stopped only when
+ * none of their processes is left: with `KillMode=process` or `none`, or in a login session, they outlive their unit.
  *
  * @module
  */
@@ -39,11 +39,12 @@ import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeD
 import { cleanUp, mayCleanUp } from "./unit_cleanup.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
-import { loginsOf, type Target, targetsOf } from "./unit_reach.ts";
+import { loginsOf, strayCgroupOf, type Target, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { UnitStarts } from "./unit_starts.ts";
+import { Strays } from "./unit_strays.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
@@ -70,6 +71,7 @@ const STOP_ATTEMPTS = 3;
 export class Systemd implements ServiceControl {
   /** The services that were well when systemd was last asked. */
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
+  readonly #strays = new Strays();
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
@@ -141,10 +143,14 @@ export class Systemd implements ServiceControl {
       known?.starts === starts && performance.now() < known.untilMs &&
       !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
     ) {
+      await this.#strays.learn(targetsOf(known.vital), signal);
       return known.health;
     }
     this.#well.delete(service);
     const family = await this.#familyOf(service, signal);
+    await this.#strays.learn(targetsOf(vitalUnits(family)), signal);
+    // On a standby, a stray is only reported.
+    if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) await this.#strays.adopt(targetsOf(coreOf(family)), signal);
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
     const uptimeMs = startedAtUptimeMs(family);
@@ -263,6 +269,7 @@ export class Systemd implements ServiceControl {
     const family = await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal);
     const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
     const names = loadedNames(inStopOrder(stopping));
+    if (!keepsLeftovers) await this.#strays.adopt(targetsOf(coreOf(family)), signal);
     // A session without a tag is recognized only while its leader runs.
     const logins = loginsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> => processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
@@ -286,7 +293,11 @@ export class Systemd implements ServiceControl {
       }
     }
     this.#well.delete(service);
-    if (!keepsLeftovers) await endLeftovers(processes, signal);
+    if (!keepsLeftovers) {
+      // Systemd has not told them to stop.
+      send(targetsOf(stopping).map(strayCgroupOf).flatMap(processesOf), "SIGTERM");
+      await endLeftovers(processes, signal);
+    }
     // Again, because the service may have been fenced during the stop.
     const fenced = killFenced(family);
     release(fenced);

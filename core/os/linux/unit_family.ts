@@ -31,7 +31,7 @@ const WORDS = [
     "ActiveEnterTimestampMonotonic",
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
-  ...["Transient", "TimerSlackNSec"],
+  ...["Transient", "TimerSlackNSec", "PIDFile"],
 ] as const;
 
 /** The properties that are asked for. */
@@ -142,7 +142,9 @@ export function vitalUnits(family: readonly Unit[]): Unit[] {
   const vital = new Set(family.slice(0, 1));
   for (const unit of vital) {
     const { Id, Type, ConsistsOf, Wants, Requires, BindsTo } = unit;
-    const wanted = Type === "oneshot" || Id.endsWith(".target") ? Wants.filter((name) => ConsistsOf.includes(name)) : [];
+    const wanted = Type === "oneshot" || Id.endsWith(".target")
+      ? Wants.filter((name) => ConsistsOf.includes(name))
+      : [];
     const pulled = [...wanted, ...[...Requires, ...BindsTo].filter((name) => stoppedWith(unit).includes(name))];
     for (const part of family) if (pulled.includes(part.Id) && !isSkipped(part)) vital.add(part);
   }

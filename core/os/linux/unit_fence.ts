@@ -33,7 +33,15 @@ import { FENCING_DIR } from "./run_directory.ts";
 import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
 import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
-import { fenceable, kernelHas, lateDelegation, loginsOf, type Target, targetsOf, whyUnfenceable } from "./unit_reach.ts";
+import {
+  fenceable,
+  kernelHas,
+  lateDelegation,
+  loginsOf,
+  type Target,
+  targetsOf,
+  whyUnfenceable,
+} from "./unit_reach.ts";
 
 /** The intervals at which a fence polls the kernel and systemd, and the timeout for the latter. */
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
@@ -71,6 +79,11 @@ export class UnitFence implements ServiceFence {
 
   get unpausable(): string | undefined {
     return this.#obstacle;
+  }
+
+  /** Whether Baton has started or adopted the service, and has neither fenced nor stopped it since. */
+  get isRunning(): boolean {
+    return this.#state === "running" && this.#applied > 0 && this.#fenced === undefined;
   }
 
   /** Whether the service is paused, or killed and not yet stopped. */

@@ -8,7 +8,8 @@
 import { accessSync, constants, existsSync } from "node:fs";
 import { join } from "node:path";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
-import { ignoreGone, processesOf, unlessGone } from "./freezer.ts";
+import { TOP } from "./cgroups.ts";
+import { ignoreGone, isPopulated, processesOf, unlessGone } from "./freezer.ts";
 import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { ownerOfProcess } from "./process_tags.ts";
@@ -31,17 +32,27 @@ export function targetsOf(family: readonly Unit[]): Target[] {
     .map((unit) => ({ ...unit, cgroup: join(mount, cgroupOf(unit)!) }));
 }
 
-/** Returns the login sessions that descend from these units, each as its unit with the cgroup of the session. */
+/**
+ * Returns the other cgroups of these units: the login sessions that descend from them, and those of their strays. Each
+ * is returned as its unit with that cgroup.
+ */
 export function loginsOf(units: readonly Target[]): Target[] {
   const mount = units.length > 0 ? unifiedMount() : undefined;
   if (mount === undefined) return [];
-  return readLogins((scope) => processesOf(join(mount, scope))).flatMap((login) => {
+  const sessions = readLogins((scope) => processesOf(join(mount, scope))).flatMap((login) => {
     const cgroup = join(mount, login.scope);
     const unit = login.owner === undefined
       ? openerOf(login, cgroup, units)
       : units.find(({ Id }) => Id === login.owner);
     return unit ? [{ ...unit, cgroup }] : [];
   });
+  const strays = units.map((unit) => ({ ...unit, cgroup: strayCgroupOf(unit) }));
+  return [...sessions, ...strays.filter(({ cgroup }) => isPopulated(cgroup))];
+}
+
+/** Returns the cgroup for the processes of a unit that were started outside it (`unit_strays.ts`). */
+export function strayCgroupOf({ Id }: Target): string {
+  return join(unifiedMount()!, TOP, "strays", Id);
 }
 
 /** A unit that was started before Baton has no tag. Its session is known for as long as the leader runs. */
@@ -54,7 +65,7 @@ function openerOf({ leader, isUserChange }: Login, cgroup: string, units: readon
 }
 
 /** Returns the processes of a unit, with those in its sessions among `logins`. */
-function processesWith(unit: Target, logins: readonly Target[]): number[] {
+export function processesWith(unit: Target, logins: readonly Target[]): number[] {
   return [unit, ...logins.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
 }
 

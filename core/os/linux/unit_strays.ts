@@ -1,0 +1,144 @@
+/**
+ * Finds a service that runs outside its unit, as after `pg_ctl start`, and moves it into a cgroup of the unit's resource.
+ * From then on it is paused, killed and stopped with that resource, whoever started it.
+ *
+ * This ends somebody else's process, so the evidence must identify the service itself. A passing check does not.
+ *
+ * - The unit's PID file names the process, and was written after the process began, by its user or by root.
+ * - Or the process runs the unit's program, and listens on a TCP address that this agent saw the unit listen on.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import { entryNames } from "../machine_files.ts";
+import { ignoreGone } from "./freezer.ts";
+import { listeningSockets } from "./listeners.ts";
+import { isDown } from "./unit_family.ts";
+import { loginsOf, processesWith, strayCgroupOf, type Target } from "./unit_reach.ts";
+
+/** A server opens its listeners early, and may have very many connections after them. */
+const FILES_READ = 256;
+/** The longest pause between two attempts to find the listeners of a unit that has none yet. */
+const MAX_RETRY_MS = 300_000;
+/** The error of a start time that is computed from the uptime. */
+const CLOCK_ERROR_MS = 2_000;
+/** The unit of the times in proc_pid_stat(5). */
+const TICK_MS = 10;
+
+/** The main process of a unit, as it was last seen. */
+interface Listening {
+  program: string;
+  addresses: readonly string[];
+}
+
+/** The strays of all units of one agent. */
+export class Strays {
+  readonly #known = new Map<string, Listening>();
+  /** For each unit, its current run and when to examine that. */
+  readonly #runs = new Map<string, { run: string; sinceMs: number; dueMs: number }>();
+
+  /** Notes where running units listen. It is cheap to call often. */
+  async learn(units: readonly Target[], signal: AbortSignal): Promise<void> {
+    const nowMs = performance.now();
+    for (const unit of units.filter((one) => !isDown(one) && Number(one.MainPID) > 0)) {
+      const { Id, InvocationID: run, MainPID } = unit;
+      if (this.#runs.get(Id)?.run !== run) this.#runs.set(Id, { run, sinceMs: nowMs, dueMs: nowMs });
+      const state = this.#runs.get(Id)!;
+      if (nowMs < state.dueMs) continue;
+      const [program, addresses] = [await programOf(MainPID), await addressesOf(MainPID, await listeners(signal))];
+      if (program === undefined || addresses.length === 0) {
+        state.dueMs = nowMs + Math.min(MAX_RETRY_MS, (nowMs - state.sinceMs) / 2);
+      } else {
+        state.dueMs = Infinity;
+        this.#known.set(Id, { program, addresses });
+      }
+    }
+  }
+
+  /** Moves the strays of those units that have no process into their cgroups for strays. */
+  async adopt(units: readonly Target[], signal: AbortSignal): Promise<void> {
+    const logins = loginsOf(units);
+    const own = new Set(units.flatMap((unit) => processesWith(unit, logins)));
+    for (const unit of units.filter((one) => processesWith(one, logins).length === 0)) {
+      const found = [...await namedInPidFile(unit), ...await this.#listening(unit, signal)];
+      const strays = found.filter((pid) => pid > 1 && pid !== Deno.pid && !own.has(pid));
+      if (strays.length > 0) await moveWithDescendants(strays, strayCgroupOf(unit), signal);
+    }
+  }
+
+  async #listening({ Id }: Target, signal: AbortSignal): Promise<number[]> {
+    const known = this.#known.get(Id);
+    if (known === undefined) return [];
+    const taken = new Map([...await listeners(signal)].filter(([, address]) => known.addresses.includes(address)));
+    const found: number[] = [];
+    for (const pid of taken.size === 0 ? [] : await allProcesses()) {
+      signal.throwIfAborted();
+      if (await programOf(pid) === known.program && (await addressesOf(pid, taken)).length > 0) found.push(Number(pid));
+    }
+    return found;
+  }
+}
+
+/** Returns the address of each listening TCP socket, by the name that an open file shows for it. */
+async function listeners(signal: AbortSignal): Promise<Map<string, string>> {
+  const sockets = await Array.fromAsync(listeningSockets(["tcp", "tcp6"], signal));
+  return new Map(sockets.map(({ file, ip, port }) => [file, `${ip} ${port}`]));
+}
+
+async function addressesOf(pid: string, sockets: ReadonlyMap<string, string>): Promise<string[]> {
+  const addresses: string[] = [];
+  const files = (await entryNames(`/proc/${pid}/fd`).catch(() => [])).slice(0, FILES_READ);
+  for (const fd of files) {
+    const address = sockets.get(await Deno.readLink(`/proc/${pid}/fd/${fd}`).catch(() => ""));
+    if (address !== undefined) addresses.push(address);
+  }
+  return addresses;
+}
+
+/** An upgrade may have replaced the file. */
+async function programOf(pid: string): Promise<string | undefined> {
+  return (await Deno.readLink(`/proc/${pid}/exe`).catch(() => undefined))?.replace(/ \(deleted\)$/, "");
+}
+
+/** Only a file in /run is read: any other may lie on storage that hangs, or that another server writes. */
+async function namedInPidFile({ PIDFile: path }: Target): Promise<number[]> {
+  const file = /^(?:\/var)?\/run\//.test(path) ? await Deno.lstat(path).catch(() => undefined) : undefined;
+  const pid = file?.isFile ? /^\s*(\d+)/.exec(await Deno.readTextFile(path).catch(() => ""))?.[1] : undefined;
+  const stat = pid === undefined ? undefined : await statOf(pid);
+  if (!file || !stat) return [];
+  const user = /^Uid:\t(\d+)/m.exec(await Deno.readTextFile(`/proc/${pid}/status`).catch(() => ""))?.[1];
+  const uptimeMs = 1_000 * parseFloat(await Deno.readTextFile("/proc/uptime"));
+  const startedMs = Date.now() - uptimeMs + stat.startedMs;
+  const isFresh = startedMs <= (file.mtime?.getTime() ?? 0) + CLOCK_ERROR_MS;
+  return isFresh && (file.uid === 0 || file.uid === Number(user)) ? [Number(pid)] : [];
+}
+
+/** Parents go first, so that their later children are born in the cgroup. */
+async function moveWithDescendants(roots: readonly number[], cgroup: string, signal: AbortSignal): Promise<void> {
+  await Deno.mkdir(cgroup, { recursive: true });
+  const moved = new Set<number>();
+  for (let next = roots; next.length > 0;) {
+    for (const pid of next) {
+      await Deno.writeTextFile(join(cgroup, "cgroup.procs"), String(pid), { create: false }).catch(ignoreGone);
+      moved.add(pid);
+    }
+    const children: number[] = [];
+    for (const pid of await allProcesses()) {
+      signal.throwIfAborted();
+      if (!moved.has(Number(pid)) && next.includes((await statOf(pid))?.parent ?? 0)) children.push(Number(pid));
+    }
+    next = children.filter((pid) => pid !== Deno.pid);
+  }
+}
+
+async function allProcesses(): Promise<string[]> {
+  return (await entryNames("/proc")).filter((name) => /^\d+$/.test(name));
+}
+
+/** `startedMs` counts from the boot. */
+async function statOf(pid: string): Promise<{ parent: number; startedMs: number } | undefined> {
+  const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => "");
+  // Fields 3, 4 and 22, after a name that may contain anything.
+  const { 0: state, 1: parent, 19: started } = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+  return started === undefined || state === "Z" ? undefined : { parent: Number(parent), startedMs: TICK_MS * +started };
+}
