@@ -27,6 +27,8 @@ export interface ServiceControl extends Fencing {
    * Absent: Baton sees all of every service.
    */
   serviceMembers?(service: string, signal: AbortSignal): Promise<string[]>;
+  /** Returns the other units that are paused, killed and stopped with a service. Only Linux tells. */
+  relatedUnits?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Returns when the manager starts a service that nobody has asked for. Absent: it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
   /** Returns the services that a stop of this one stops too, and that its start does not start. Only Windows tells. */

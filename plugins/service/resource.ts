@@ -138,7 +138,10 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
         `add each dependent service to the group as a service resource after ${name}, or disable it`,
       ));
     }
-    return found.length > 0 ? found : [fine(name, `the service ${unit} is installed (${state})`)];
+    if (found.length > 0) return found;
+    const related = context.thorough ? await os.relatedUnits?.(unit, signal) ?? [] : [];
+    const others = related.length === 0 ? "" : `; these units stop with it: ${related.join(", ")}`;
+    return [fine(name, `the service ${unit} is installed (${state})${others}`)];
   } catch (thrown) {
     signal.throwIfAborted();
     return [findingOfThrown(name, thrown)];

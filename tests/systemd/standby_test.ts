@@ -44,6 +44,7 @@ Deno.test("systemd: a managed unit starts only where its group runs", async (tes
     assert.deepEqual(await startedBy("db"), []);
     assert.deepEqual(await startedBy("app"), ["app"]);
     assert.match(await standby.run("journalctl -u db"), /skipped.*group-not-active-here/);
+    assert.match((await active.try("baton check --here --json")).out, /stop with it: [^"]*worker\.service/);
     await active.run("systemctl restart db && systemctl is-active db");
   });
 
@@ -66,7 +67,10 @@ Deno.test("systemd: a managed unit starts only where its group runs", async (tes
 
   await step("it ends when the resource is removed", async () => {
     assert.deepEqual(await startedBy("extra"), []);
-    await active.run("baton stop other && sed -i /extra1/d /etc/baton/cluster.yaml && baton reload --allow-restart", SLOW_MS);
+    await active.run(
+      "baton stop other && sed -i /extra1/d /etc/baton/cluster.yaml && baton reload --allow-restart",
+      SLOW_MS,
+    );
     await standby.up("! test -e /run/baton-fencing/group-not-active-here/extra.service", SLOW_MS);
     assert.deepEqual(await startedBy("extra"), ["extra"]);
   });

@@ -150,7 +150,9 @@ export class Systemd implements ServiceControl {
     const family = await this.#familyOf(service, signal);
     await this.#strays.learn(targetsOf(vitalUnits(family)), signal);
     // On a standby, a stray is only reported.
-    if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) await this.#strays.adopt(targetsOf(coreOf(family)), signal);
+    if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) {
+      await this.#strays.adopt(targetsOf(coreOf(family)), signal);
+    }
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
     const uptimeMs = startedAtUptimeMs(family);
@@ -184,6 +186,10 @@ export class Systemd implements ServiceControl {
     const logins = loginsOf(targetsOf(core));
     const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], logins)));
     return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, logins));
+  }
+
+  async relatedUnits(service: string, signal: AbortSignal): Promise<string[]> {
+    return loadedNames((await this.#recentFamily(service, signal)).slice(1));
   }
 
   async selfStarts(service: string, signal: AbortSignal): Promise<SelfStarts> {
@@ -272,7 +278,8 @@ export class Systemd implements ServiceControl {
     if (!keepsLeftovers) await this.#strays.adopt(targetsOf(coreOf(family)), signal);
     // A session without a tag is recognized only while its leader runs.
     const logins = loginsOf(targetsOf(stopping));
-    const processes = (): Promise<number[]> => processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
+    const processes = (): Promise<number[]> =>
+      processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
     const awaiting = this.#fencesOf(service).flatMap(({ awaitingCleanup }) => awaitingCleanup);
     const cleaning = await mayCleanUp(targetsOf(family).filter(({ Id }) => awaiting.includes(Id)));
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
@@ -322,7 +329,8 @@ export class Systemd implements ServiceControl {
   #isManaged(name: string, except?: string): boolean {
     return this.#families.entries().some(([service, family]) =>
       service !== except &&
-      (name === service || name === `${service}.service` || family.some((unit) => unit.Id === name && !unit.isDependent))
+      (name === service || name === `${service}.service` ||
+        family.some((unit) => unit.Id === name && !unit.isDependent))
     );
   }
 
@@ -387,7 +395,8 @@ export class Systemd implements ServiceControl {
 
   /** Installs the drop-ins where it can, and returns the family as it is then. */
   async #withDropIns(service: string, family: Unit[], signal: AbortSignal): Promise<Unit[]> {
-    const lacking = () => targetsOf(family).filter((unit) => missingDropIns(unit).length > 0 && !this.#unbarrable.has(unit.Id));
+    const lacking = () =>
+      targetsOf(family).filter((unit) => missingDropIns(unit).length > 0 && !this.#unbarrable.has(unit.Id));
     if (!await writeDropIns(lacking()).catch(() => false)) return family;
     // Systemd reads the files of an unused unit each time, so a standby may need no reload.
     family = await this.#familyOf(service, signal);
