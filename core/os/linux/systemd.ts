@@ -39,12 +39,12 @@ import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeD
 import { cleanUp, mayCleanUp } from "./unit_cleanup.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
-import { loginsOf, strayCgroupOf, type Target, targetsOf } from "./unit_reach.ts";
+import { externalCgroupOf, extraCgroupsOf, type Target, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { killCommand, stopCommand } from "./unit_scripts.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { UnitStarts } from "./unit_starts.ts";
-import { Strays } from "./unit_strays.ts";
+import { ExternalProcesses } from "./unit_external.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
@@ -71,7 +71,7 @@ const STOP_ATTEMPTS = 3;
 export class Systemd implements ServiceControl {
   /** The services that were well when systemd was last asked. */
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
-  readonly #strays = new Strays();
+  readonly #external = new ExternalProcesses();
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
@@ -143,15 +143,15 @@ export class Systemd implements ServiceControl {
       known?.starts === starts && performance.now() < known.untilMs &&
       !(await Promise.all(known.vital.map(isUnchanged))).includes(false)
     ) {
-      await this.#strays.learn(targetsOf(known.vital), signal);
+      await this.#external.learn(targetsOf(known.vital), signal);
       return known.health;
     }
     this.#well.delete(service);
     const family = await this.#familyOf(service, signal);
-    await this.#strays.learn(targetsOf(vitalUnits(family)), signal);
-    // On a standby, a stray is only reported.
+    await this.#external.learn(targetsOf(vitalUnits(family)), signal);
+    // On a standby, such a process is left alone.
     if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) {
-      await this.#strays.adopt(targetsOf(coreOf(family)), signal);
+      await this.#external.adopt(targetsOf(coreOf(family)), signal);
     }
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
@@ -183,9 +183,9 @@ export class Systemd implements ServiceControl {
 
   async serviceMembers(service: string, signal: AbortSignal): Promise<string[]> {
     const core = coreOf(await this.#familyDuringJob(service, signal) ?? await this.#recentFamily(service, signal));
-    const logins = loginsOf(targetsOf(core));
-    const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], logins)));
-    return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, logins));
+    const extras = extraCgroupsOf(targetsOf(core));
+    const own = await Promise.all(workingUnits(core).map((unit) => processesOfUnits([unit], extras)));
+    return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, extras));
   }
 
   async relatedUnits(service: string, signal: AbortSignal): Promise<string[]> {
@@ -275,11 +275,11 @@ export class Systemd implements ServiceControl {
     const family = await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal);
     const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
     const names = loadedNames(inStopOrder(stopping));
-    if (!keepsLeftovers) await this.#strays.adopt(targetsOf(coreOf(family)), signal);
+    if (!keepsLeftovers) await this.#external.adopt(targetsOf(coreOf(family)), signal);
     // A session without a tag is recognized only while its leader runs.
-    const logins = loginsOf(targetsOf(stopping));
+    const extras = extraCgroupsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> =>
-      processesOfUnits(stopping, [...logins, ...loginsOf(targetsOf(stopping))]);
+      processesOfUnits(stopping, [...extras, ...extraCgroupsOf(targetsOf(stopping))]);
     const awaiting = this.#fencesOf(service).flatMap(({ awaitingCleanup }) => awaitingCleanup);
     const cleaning = await mayCleanUp(targetsOf(family).filter(({ Id }) => awaiting.includes(Id)));
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
@@ -302,7 +302,7 @@ export class Systemd implements ServiceControl {
     this.#well.delete(service);
     if (!keepsLeftovers) {
       // Systemd has not told them to stop.
-      send(targetsOf(stopping).map(strayCgroupOf).flatMap(processesOf), "SIGTERM");
+      send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
       await endLeftovers(processes, signal);
     }
     // Again, because the service may have been fenced during the stop.
@@ -420,9 +420,9 @@ function loadedNames(units: readonly Unit[]): string[] {
   return units.filter((unit) => unit.LoadState !== "not-found" || !isDown(unit)).map(({ Id }) => Id);
 }
 
-/** Returns the processes of these units, with those in their sessions among `logins`. */
-async function processesOfUnits(units: readonly Unit[], logins: readonly Target[]): Promise<number[]> {
-  const own = logins.filter((login) => units.some(({ Id }) => Id === login.Id));
+/** Returns the processes of these units, with those in their cgroups among `extras`. */
+async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
+  const own = extras.filter((login) => units.some(({ Id }) => Id === login.Id));
   return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 

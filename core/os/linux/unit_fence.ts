@@ -34,10 +34,10 @@ import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar,
 import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
+  extraCgroupsOf,
   fenceable,
   kernelHas,
   lateDelegation,
-  loginsOf,
   type Target,
   targetsOf,
   whyUnfenceable,
@@ -63,7 +63,7 @@ export class UnitFence implements ServiceFence {
   #state: "starting" | "running" | "stopped" = "running";
   #fenced: "paused" | "killed" | undefined;
   #targets: readonly Target[] = [];
-  #logins: readonly Target[] = [];
+  #extras: readonly Target[] = [];
   #obstacle: string | undefined = UNEXAMINED;
   /** The numbers of the latest `update` that has begun and that has taken effect. A slow one can't undo a later one. */
   #version = 0;
@@ -109,19 +109,21 @@ export class UnitFence implements ServiceFence {
     [this.#targets, this.#obstacle] = [targets, obstacle];
     this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
     for (const { Id } of targets.filter(isTagged)) tagOf(Id, LOGIN_PREFIX + this.mark);
-    tryEach([this], () => this.#findLogins());
+    tryEach([this], () => this.#findExtras());
     this.#publish();
   }
 
-  /** The units and their login sessions. */
+  /** The units with their extra cgroups. */
   get #all(): Target[] {
-    return [...this.#targets, ...this.#logins];
+    return [...this.#targets, ...this.#extras];
   }
 
-  /** Returns the sessions that are new. One that is known stays so after its leader has exited. */
-  #findLogins(): Target[] {
-    const found = loginsOf(this.#targets).filter(({ cgroup }) => !this.#logins.some((one) => one.cgroup === cgroup));
-    this.#logins = [...this.#logins.filter(({ cgroup }) => freezer.isPopulated(cgroup)), ...found];
+  /** Returns the extra cgroups that are new. A session that is known stays so after its leader has exited. */
+  #findExtras(): Target[] {
+    const found = extraCgroupsOf(this.#targets).filter(({ cgroup }) =>
+      !this.#extras.some((one) => one.cgroup === cgroup)
+    );
+    this.#extras = [...this.#extras.filter(({ cgroup }) => freezer.isPopulated(cgroup)), ...found];
     return found;
   }
 
@@ -152,7 +154,7 @@ export class UnitFence implements ServiceFence {
     this.#fenced = "paused";
     this.#targets.forEach(setBar);
     for (const { cgroup } of this.#all) freezer.freeze(cgroup);
-    for (const { cgroup } of this.#findLogins()) freezer.freeze(cgroup);
+    for (const { cgroup } of this.#findExtras()) freezer.freeze(cgroup);
   }
 
   async confirm(signal: AbortSignal): Promise<void> {
@@ -198,13 +200,13 @@ export class UnitFence implements ServiceFence {
     const areBarred = tryEach(this.#targets, setBar);
     const kill = (units: readonly Target[]): boolean => tryEach(units, ({ cgroup }) => freezer.kill(cgroup));
     const areKilled = kill(this.#all);
-    let logins: Target[] = [];
-    return tryEach([this], () => logins = this.#findLogins()) && kill(logins) && areKilled && areBarred;
+    let extras: Target[] = [];
+    return tryEach([this], () => extras = this.#findExtras()) && kill(extras) && areKilled && areBarred;
   }
 
   #currentObstacle(): string | undefined {
-    this.#findLogins();
-    return this.#obstacle ?? coreOf(this.#targets).map((unit) => lateDelegation(unit, this.#logins)).find(Boolean);
+    this.#findExtras();
+    return this.#obstacle ?? coreOf(this.#targets).map((unit) => lateDelegation(unit, this.#extras)).find(Boolean);
   }
 
   async #watchKernel(signal: AbortSignal): Promise<string> {
@@ -213,7 +215,7 @@ export class UnitFence implements ServiceFence {
     for (const { cgroup } of watched) await freezer.secure(cgroup, signal);
     for (;; await pause(KERNEL_POLL_MS, signal)) {
       signal.throwIfAborted();
-      const [login] = this.#findLogins();
+      const [login] = this.#findExtras();
       if (login) return `${login.Id} opened a login session while it was paused`;
       for (const { Id, MainPID, isDependent, cgroup, before } of watched) {
         const [now, main] = [freezer.processesOf(cgroup), Number(MainPID)];
@@ -257,7 +259,7 @@ export class UnitFence implements ServiceFence {
     const lines = this.#state === "stopped" ? [] : [
       ...coreOf(this.#targets).filter(canBar).map((unit) => `bar ${barOf(unit)}\n`),
       ...this.#all.map(({ cgroup }) => `cgroup ${cgroup}\n`),
-      ...[...this.#targets.filter(({ isDependent }) => isDependent), ...this.#logins]
+      ...[...this.#targets.filter(({ isDependent }) => isDependent), ...this.#extras]
         .map(({ cgroup }) => `member ${cgroup}\n`),
     ];
     try {
@@ -315,7 +317,7 @@ export function tryEach<Item>(items: readonly Item[], act: (item: Item) => unkno
 /** Kills those units of a family that are fenced, and returns them. Throws if that fails: then nothing may thaw them. */
 export function killFenced(family: readonly Unit[]): Target[] {
   const targets = targetsOf(family);
-  const fenced = [...targets, ...loginsOf(targets)].filter(isFenced);
+  const fenced = [...targets, ...extraCgroupsOf(targets)].filter(isFenced);
   for (const { cgroup } of fenced) freezer.kill(cgroup);
   return fenced;
 }

@@ -33,10 +33,10 @@ export function targetsOf(family: readonly Unit[]): Target[] {
 }
 
 /**
- * Returns the other cgroups of these units: the login sessions that descend from them, and those of their strays. Each
- * is returned as its unit with that cgroup.
+ * Returns the extra cgroups of these units: the login sessions that descend from them, and those of their external
+ * processes. Each is returned as its unit with that cgroup.
  */
-export function loginsOf(units: readonly Target[]): Target[] {
+export function extraCgroupsOf(units: readonly Target[]): Target[] {
   const mount = units.length > 0 ? unifiedMount() : undefined;
   if (mount === undefined) return [];
   const sessions = readLogins((scope) => processesOf(join(mount, scope))).flatMap((login) => {
@@ -46,13 +46,13 @@ export function loginsOf(units: readonly Target[]): Target[] {
       : units.find(({ Id }) => Id === login.owner);
     return unit ? [{ ...unit, cgroup }] : [];
   });
-  const strays = units.map((unit) => ({ ...unit, cgroup: strayCgroupOf(unit) }));
-  return [...sessions, ...strays.filter(({ cgroup }) => isPopulated(cgroup))];
+  const external = units.map((unit) => ({ ...unit, cgroup: externalCgroupOf(unit) }));
+  return [...sessions, ...external.filter(({ cgroup }) => isPopulated(cgroup))];
 }
 
-/** Returns the cgroup for the processes of a unit that were started outside it (`unit_strays.ts`). */
-export function strayCgroupOf({ Id }: Target): string {
-  return join(unifiedMount()!, TOP, "strays", Id);
+/** Returns the cgroup for the processes of a unit that were started outside it (`unit_external.ts`). */
+export function externalCgroupOf({ Id }: Target): string {
+  return join(unifiedMount()!, TOP, "external", Id);
 }
 
 /** A unit that was started before Baton has no tag. Its session is known for as long as the leader runs. */
@@ -64,9 +64,9 @@ function openerOf({ leader, isUserChange }: Login, cgroup: string, units: readon
   return unit && processesOf(cgroup).includes(leader) ? unit : undefined;
 }
 
-/** Returns the processes of a unit, with those in its sessions among `logins`. */
-export function processesWith(unit: Target, logins: readonly Target[]): number[] {
-  return [unit, ...logins.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
+/** Returns the processes of a unit, with those in its sessions among `extras`. */
+export function processesWith(unit: Target, extras: readonly Target[]): number[] {
+  return [unit, ...extras.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
 }
 
 function statusOf(pid: number): string {
@@ -129,7 +129,7 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   );
   const client = programs.find((name) => ENGINE_CLIENTS.includes(name));
   if (client !== undefined) return `runs its service through ${client}, outside the unit's cgroup`;
-  const pids = processesWith(unit, loginsOf([unit]));
+  const pids = processesWith(unit, extraCgroupsOf([unit]));
   if (!["active", "reloading", "refreshing"].includes(unit.ActiveState) || pids.length === 0) {
     // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
     const onlyGroups = unit.ConsistsOf.length > 0 && unit.ExecStop + unit.ExecStopPost === "";
@@ -154,8 +154,8 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
  * Returns how a wrapper script has handed its work on since it was last examined, if it has. This runs at the deadline,
  * so it reads a few files at most.
  */
-export function lateDelegation(unit: Target, logins: readonly Target[]): string | undefined {
-  const pids = processesWith(unit, logins);
+export function lateDelegation(unit: Target, extras: readonly Target[]): string | undefined {
+  const pids = processesWith(unit, extras);
   const how = pids.length > WRAPPER_PROCESSES ? undefined : delegationIn(pids.map(statusOf));
   return how && `${unit.Id} ${how}`;
 }

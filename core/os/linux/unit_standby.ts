@@ -1,5 +1,5 @@
 /**
- * Keeps systemd from starting a managed unit on a standby, whoever pulls it in. The start is skipped and does not fail,
+ * Keeps systemd from starting a managed unit on a standby, even for another unit. The start is skipped and does not fail,
  * so a package upgrade or the unit that asked for it goes on.
  *
  * A drop-in (`unit_bar.ts`) makes each start depend on the absence of a flag. The flag is a link that leads through an

@@ -1,6 +1,6 @@
 /**
  * Finds a service that runs outside its unit, as after `pg_ctl start`, and moves it into a cgroup of the unit's resource.
- * From then on it is paused, killed and stopped with that resource, whoever started it.
+ * From then on it is paused, killed and stopped with that resource, no matter which user started it.
  *
  * This ends somebody else's process, so the evidence must identify the service itself. A passing check does not.
  *
@@ -14,7 +14,7 @@ import { entryNames } from "../machine_files.ts";
 import { ignoreGone } from "./freezer.ts";
 import { listeningSockets } from "./listeners.ts";
 import { isDown } from "./unit_family.ts";
-import { loginsOf, processesWith, strayCgroupOf, type Target } from "./unit_reach.ts";
+import { externalCgroupOf, extraCgroupsOf, processesWith, type Target } from "./unit_reach.ts";
 
 /** A server opens its listeners early, and may have very many connections after them. */
 const FILES_READ = 256;
@@ -31,8 +31,8 @@ interface Listening {
   addresses: readonly string[];
 }
 
-/** The strays of all units of one agent. */
-export class Strays {
+/** The external processes of all units of one agent. */
+export class ExternalProcesses {
   readonly #known = new Map<string, Listening>();
   /** For each unit, its current run and when to examine that. */
   readonly #runs = new Map<string, { run: string; sinceMs: number; dueMs: number }>();
@@ -55,14 +55,14 @@ export class Strays {
     }
   }
 
-  /** Moves the strays of those units that have no process into their cgroups for strays. */
+  /** Takes the external processes of those units that have none of their own into the resource. */
   async adopt(units: readonly Target[], signal: AbortSignal): Promise<void> {
-    const logins = loginsOf(units);
-    const own = new Set(units.flatMap((unit) => processesWith(unit, logins)));
-    for (const unit of units.filter((one) => processesWith(one, logins).length === 0)) {
+    const extras = extraCgroupsOf(units);
+    const own = new Set(units.flatMap((unit) => processesWith(unit, extras)));
+    for (const unit of units.filter((one) => processesWith(one, extras).length === 0)) {
       const found = [...await namedInPidFile(unit), ...await this.#listening(unit, signal)];
-      const strays = found.filter((pid) => pid > 1 && pid !== Deno.pid && !own.has(pid));
-      if (strays.length > 0) await moveWithDescendants(strays, strayCgroupOf(unit), signal);
+      const external = found.filter((pid) => pid > 1 && pid !== Deno.pid && !own.has(pid));
+      if (external.length > 0) await moveWithDescendants(external, externalCgroupOf(unit), signal);
     }
   }
 
