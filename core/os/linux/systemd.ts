@@ -71,7 +71,7 @@ const STOP_ATTEMPTS = 3;
 export class Systemd implements ServiceControl {
   /** The services that were well when systemd was last asked. */
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
-  readonly #external = new ExternalProcesses();
+  readonly #external = new ExternalProcesses((name) => this.#isManaged(name));
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
@@ -151,7 +151,8 @@ export class Systemd implements ServiceControl {
     await this.#external.learn(targetsOf(vitalUnits(family)), signal);
     // On a standby, such a process is left alone.
     if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) {
-      await this.#external.adopt(targetsOf(coreOf(family)), signal);
+      // A failure must not hide the state of the service. The stop tries again.
+      await this.#external.adopt(targetsOf(coreOf(family)), signal).catch(() => {});
     }
     await this.#updateFences(service, family, signal);
     const health: ServiceHealth = { ...healthOf(family), run: runOf(family) };
@@ -422,7 +423,7 @@ function loadedNames(units: readonly Unit[]): string[] {
 
 /** Returns the processes of these units, with those in their cgroups among `extras`. */
 async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
-  const own = extras.filter((login) => units.some(({ Id }) => Id === login.Id));
+  const own = extras.filter((extra) => units.some(({ Id }) => Id === extra.Id));
   return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 

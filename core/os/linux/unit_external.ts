@@ -11,8 +11,10 @@
  */
 import { join } from "node:path";
 import { entryNames } from "../machine_files.ts";
+import { TOP } from "./cgroups.ts";
 import { ignoreGone } from "./freezer.ts";
 import { listeningSockets } from "./listeners.ts";
+import { cgroupIn } from "./process_cgroups.ts";
 import { isDown } from "./unit_family.ts";
 import { externalCgroupOf, extraCgroupsOf, processesWith, type Target } from "./unit_reach.ts";
 
@@ -37,6 +39,8 @@ export class ExternalProcesses {
   /** For each unit, its current run and when to examine that. */
   readonly #runs = new Map<string, { run: string; sinceMs: number; dueMs: number }>();
 
+  constructor(private readonly isManaged: (unit: string) => boolean) {}
+
   /** Notes where running units listen. It is cheap to call often. */
   async learn(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const nowMs = performance.now();
@@ -58,12 +62,22 @@ export class ExternalProcesses {
   /** Takes the external processes of those units that have none of their own into the resource. */
   async adopt(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const extras = extraCgroupsOf(units);
-    const own = new Set(units.flatMap((unit) => processesWith(unit, extras)));
     for (const unit of units.filter((one) => processesWith(one, extras).length === 0)) {
-      const found = [...await namedInPidFile(unit), ...await this.#listening(unit, signal)];
-      const external = found.filter((pid) => pid > 1 && pid !== Deno.pid && !own.has(pid));
+      const external: number[] = [];
+      for (const pid of [...await namedInPidFile(unit), ...await this.#listening(unit, signal)]) {
+        // Systemd may have started the unit meanwhile.
+        if (pid > 1 && pid !== Deno.pid && !await this.#hasResource(pid, units)) external.push(pid);
+      }
       if (external.length > 0) await moveWithDescendants(external, externalCgroupOf(unit), signal);
     }
+  }
+
+  /** Returns whether a process belongs to these units or to another resource. */
+  async #hasResource(pid: number, units: readonly Target[]): Promise<boolean> {
+    const cgroup = cgroupIn(await Deno.readTextFile(`/proc/${pid}/cgroup`).catch(() => ""), "unified") ?? "";
+    const extras = extraCgroupsOf(units);
+    return cgroup.split("/").some((name) => name === TOP || (name.endsWith(".service") && this.isManaged(name))) ||
+      units.some((unit) => processesWith(unit, extras).includes(pid));
   }
 
   async #listening({ Id }: Target, signal: AbortSignal): Promise<number[]> {
