@@ -204,6 +204,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     ["stop postgresql", done],
     ["health patient", /^running/],
     ["stop patient", done],
+    [`sh rm /run/postgresql/${VERSION}-main.pid`, ok],
   );
 
   await calls(
