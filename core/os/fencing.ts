@@ -38,7 +38,7 @@ export interface ServiceFence {
   thaw(): void;
   /**
    * Sets the bar and kills the processes, without thawing them. Returns true if that fences the service. A stop must
-   * follow. With `cleansUp`, that stop lets the service's own clean-up commands run.
+   * follow. With `cleansUp`, the service's own clean-up commands may run meanwhile.
    */
   kill(options?: { cleansUp?: boolean }): boolean;
 }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { startContainers } from "../guests/container.ts";
 import { RELEASE } from "../guests/image.ts";
 import { awaits, type Call, does, serviceCalls } from "../guests/service_calls.ts";
-import { installFenced, PAUSE_DB } from "../guests/shared/fence.ts";
+import { installFenced, isSecured, PAUSE_DB } from "../guests/shared/fence.ts";
 
 const SLEEP = "ExecStart=/bin/sleep infinity";
 const UNITS = {
@@ -133,10 +133,10 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
 
   await calls(
     "ExecStopPost runs after a kill only if that is allowed, and not for long",
-    ...does("activate tidy", "pause tidy", "killAndCleanUp tidy", "sh sleep 0.5; ! test -e /run/tidied"),
+    ...does("activate tidy", "pause tidy", isSecured("tidy"), "killAndCleanUp tidy"),
     ...does("stop tidy", "sh rm /run/tidied", NO_TRACE),
     ...does("activate tidy", "pause tidy", "kill tidy", "stop tidy", "sh ! test -e /run/tidied"),
-    ...does("activate slow", "pause slow", "killAndCleanUp slow", "stop slow", NO_TRACE),
+    ...does("activate slow", "pause slow", isSecured("slow"), "killAndCleanUp slow", "stop slow", NO_TRACE),
   );
 
   await calls(

@@ -33,6 +33,11 @@ export function freeze(cgroup: string): void {
   write(cgroup, "cgroup.freeze", 1);
 }
 
+/** Lets later processes of a cgroup run. Those that `secure` has moved stay frozen. */
+export function unfreeze(cgroup: string): void {
+  write(cgroup, "cgroup.freeze", 0);
+}
+
 /** Returns whether the freeze of this cgroup itself is requested. */
 export function isFrozen(cgroup: string): boolean {
   return read(cgroup, "cgroup.freeze").startsWith("1");
@@ -100,7 +105,7 @@ export function thaw(cgroup: string): void {
       for (const pid of ids(child, "cgroup.procs")) write(dirname(child), "cgroup.procs", pid);
     }
   }
-  write(cgroup, "cgroup.freeze", 0);
+  unfreeze(cgroup);
 }
 
 /** Sends SIGKILL to all processes. The cgroup stays frozen, so that nothing that is started in it later can run. */

@@ -36,7 +36,6 @@ import {
 import { runningPackageManager } from "./package_manager.ts";
 import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
-import { cleanUp, mayCleanUp } from "./unit_cleanup.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
 import { externalCgroupOf, extraCgroupsOf, type Target, targetsOf } from "./unit_reach.ts";
@@ -281,11 +280,9 @@ export class Systemd implements ServiceControl {
     const extras = extraCgroupsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> =>
       processesOfUnits(stopping, [...extras, ...extraCgroupsOf(targetsOf(stopping))]);
-    const awaiting = this.#fencesOf(service).flatMap(({ awaitingCleanup }) => awaitingCleanup);
-    const cleaning = await mayCleanUp(targetsOf(family).filter(({ Id }) => awaiting.includes(Id)));
+    const cleaning = this.#fencesOf(service).flatMap((fence) => fence.cleaning);
     // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
-    using _killing = keepKilling(killFenced(family.filter((unit) => !cleaning.some(({ Id }) => Id === unit.Id))));
-    using _cleanup = cleanUp(cleaning);
+    using _killing = keepKilling(killFenced(family.filter(({ Id }) => !cleaning.includes(Id))));
     // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
     // out. This does not thaw a frozen cgroup.
     send(await processes().catch(() => []), "SIGCONT");

@@ -234,13 +234,17 @@ async function processesBelow(folder: string): Promise<number[]> {
   return [...text.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
 }
 
+/** Returns the link to a unit's `InvocationID`. Systemd keeps it from the first process of a run to its end. */
+export function invocationLinkOf({ Id }: Unit): string {
+  return `/run/systemd/units/invocation:${Id}`;
+}
+
 /** Returns true while a unit is in the run in which it was shown, with the same main process. */
 export async function isUnchanged(unit: Unit): Promise<boolean> {
   const { Id, InvocationID, MainPID } = unit;
   // They have no run of their own on record, and change only on request.
   if (/\.(?:target|timer|path|socket)$/.test(Id)) return true;
-  // Systemd keeps this link from the first process of a run to its end.
-  const run = await Deno.readLink(`/run/systemd/units/invocation:${Id}`).catch(() => undefined);
+  const run = await Deno.readLink(invocationLinkOf(unit)).catch(() => undefined);
   if (isDown(unit)) return run === undefined;
   return run === InvocationID && (Number(MainPID) === 0 || await programOf(MainPID) !== undefined);
 }

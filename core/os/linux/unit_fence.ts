@@ -16,13 +16,13 @@
  *
  * The unit's own stop or reload command can run briefly if an operator asks for it. If such a command lands in the
  * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop.
- * A unit that is to clean up after itself only stays frozen (`unit_cleanup.ts`).
+ * A unit that is to clean up after itself is thawed instead, for a limited time (`unit_cleanup.ts`).
  *
  * @module
  */
 import { createHash } from "node:crypto";
 import { join } from "node:path";
-import { every } from "../../base/callbacks.ts";
+import { every, later, soon } from "../../base/callbacks.ts";
 import { pause, withDeadline } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
 import * as freezer from "./freezer.ts";
@@ -31,6 +31,7 @@ import { networkLockOf } from "./network_locks.ts";
 import { tagOf } from "./process_tags.ts";
 import { FENCING_DIR } from "./run_directory.ts";
 import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
+import { CLEANUP_MS, mayCleanUp } from "./unit_cleanup.ts";
 import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
@@ -58,8 +59,8 @@ export interface UnitSource {
 export class UnitFence implements ServiceFence {
   readonly file: string;
   startsOnDemand = false;
-  /** The killed units whose `ExecStopPost=` waits for the stop. */
-  awaitingCleanup: readonly string[] = [];
+  /** The killed units whose `ExecStopPost=` may run. */
+  cleaning: readonly string[] = [];
   #state: "starting" | "running" | "stopped" = "running";
   #fenced: "paused" | "killed" | undefined;
   #targets: readonly Target[] = [];
@@ -131,7 +132,7 @@ export class UnitFence implements ServiceFence {
   reset(): void {
     if (this.#state !== "stopped" && !this.isEngaged) return;
     this.#killing?.[Symbol.dispose]();
-    this.awaitingCleanup = [];
+    this.cleaning = [];
     [this.#state, this.#fenced, this.#obstacle] = ["starting", undefined, UNEXAMINED];
     this.#publish();
   }
@@ -142,7 +143,7 @@ export class UnitFence implements ServiceFence {
     this.#applied = ++this.#version;
     if (this.#fenced) this.#fenced = "killed";
     this.#state = "stopped";
-    this.awaitingCleanup = [];
+    this.cleaning = [];
     tryEach([this.#targets], unlinkBars);
     this.#publish();
   }
@@ -194,14 +195,36 @@ export class UnitFence implements ServiceFence {
     }
     this.#fenced = "killed";
     this.#killing?.[Symbol.dispose]();
-    const spared = this.#targets.filter((unit) => cleansUp && unit.ExecStopPost !== "" && canBar(unit));
-    this.awaitingCleanup = spared.map(({ Id }) => Id);
-    this.#killing = keepKilling(this.#targets.filter((unit) => !spared.includes(unit)));
+    this.#killing = keepKilling(this.#targets);
     const areBarred = tryEach(this.#targets, setBar);
     const kill = (units: readonly Target[]): boolean => tryEach(units, ({ cgroup }) => freezer.kill(cgroup));
     const areKilled = kill(this.#all);
     let extras: Target[] = [];
-    return tryEach([this], () => extras = this.#findExtras()) && kill(extras) && areKilled && areBarred;
+    const isFenced = tryEach([this], () => extras = this.#findExtras()) && kill(extras) && areKilled && areBarred;
+    this.cleaning = [];
+    // The other resources of the group are fenced first.
+    if (isFenced && cleansUp) soon("a unit's clean-up", () => tryEach([this], () => this.#letCleanUp()));
+    return isFenced;
+  }
+
+  #letCleanUp(): void {
+    const units = this.isEngaged && this.#fenced === "killed" ? mayCleanUp(this.#targets) : [];
+    if (units.length === 0) return;
+    this.cleaning = units.map(({ Id }) => Id);
+    this.#killing?.[Symbol.dispose]();
+    let killing = keepKilling(this.#targets.filter((unit) => !units.includes(unit)));
+    const timer = later("the end of a unit's clean-up", CLEANUP_MS, () => {
+      killing[Symbol.dispose]();
+      killing = keepKilling(this.#targets);
+    });
+    Deno.unrefTimer(timer);
+    this.#killing = {
+      [Symbol.dispose](): void {
+        clearTimeout(timer);
+        killing[Symbol.dispose]();
+      },
+    };
+    for (const { cgroup } of units) freezer.unfreeze(cgroup);
   }
 
   #currentObstacle(): string | undefined {
