@@ -68,6 +68,13 @@ Deno.test("systemd: a fenced service can't act", async (test) => {
     ]),
   );
 
+  await calls(
+    "a job that begins together with the pause ends it too, and does not hang systemd",
+    ...does("activate db", "freeze db", "sh systemctl reload --no-block db; sleep 1", "hold db"),
+    ["held db", duringJob(/a new process was started in db.service/)],
+    ...does("kill db", "stop db", NO_TRACE),
+  );
+
   for (const verb of ["stop", "switchStop"]) {
     await calls("an agent dies during a pause", ...PAUSE_DB);
     await calls(

@@ -35,6 +35,7 @@ import { CLEANUP_MS, mayCleanUp } from "./unit_cleanup.ts";
 import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
+  blocksSystemd,
   extraCgroupsOf,
   fenceable,
   kernelHas,
@@ -249,7 +250,9 @@ export class UnitFence implements ServiceFence {
         if (!freezer.isFrozen(cgroup) || !freezer.isSecured(cgroup)) {
           return `another program unfroze the cgroup of ${Id}, so the service could run without quorum`;
         }
-        if (now.some((pid) => !before.has(pid))) return `a new process was started in ${Id} while the unit was paused`;
+        if (now.some((pid) => !before.has(pid)) || blocksSystemd(now)) {
+          return `a new process was started in ${Id} while the unit was paused`;
+        }
       }
     }
   }

@@ -69,6 +69,12 @@ export function processesWith(unit: Target, extras: readonly Target[]): number[]
   return [unit, ...extras.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
 }
 
+/** Returns whether systemd waits for one of these frozen processes to execute its program, as it does since 255. */
+export function blocksSystemd(pids: readonly number[]): boolean {
+  return /^State:\s+D/m.test(statusOf(1)) &&
+    pids.some((pid) => /^Name:\tsystemd\n[^]*\nPPid:\t1\n/.test(statusOf(pid)));
+}
+
 function statusOf(pid: number): string {
   return unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? "";
 }

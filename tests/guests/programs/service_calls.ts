@@ -44,8 +44,13 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   async pause(name, signal) {
     fenceOf(name).freeze();
     await fenceOf(name).confirm(signal);
+    await VERBS.hold!(name, signal);
+  },
+  freeze: (name) => Promise.resolve(fenceOf(name).freeze()),
+  hold(name) {
     const abort = new AbortController();
     holds.set(name, { abort, reason: fenceOf(name).hold(abort.signal).catch(() => undefined) });
+    return Promise.resolve();
   },
   held: async (name, signal) => await until(holds.get(name)!.reason, signal),
   /** Answers with the reason if the hold had already ended. */
