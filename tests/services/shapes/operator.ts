@@ -36,7 +36,11 @@ export class Operator {
     const hasFailed = (step: Step): boolean => steps.commands.some((one) => one.step === step && one.status !== 0);
     const choresOf = (step: Step): Chore[] => {
       const { verb, on = "n1" } = step;
-      if (verb === "typo") return [{ on, line: `sed -i /^grops/d ${CONFIGURATION}` }];
+      if (verb === "typo") {
+        // The status takes seconds to show an edit that was refused together with the typo.
+        const hasEdit = plan.steps.some((one) => one.verb === "edit" && one.on === step.on && hasFailed(one));
+        return [{ on, line: `sed -i /^grops/d ${CONFIGURATION}${hasEdit ? "; baton reload --wait 20" : ""}` }];
+      }
       if (verb === "edit" && hasFailed(step)) {
         return [{ on, line: "baton reload --wait 20", problems: ["file-differs"] }];
       }
