@@ -43,6 +43,17 @@ Deno.test("oracle: one act of an old process after a new one began is an overlap
   assert.equal(violated("long-outage +15", { runs: [{ ...run("n1", -5, 8), actsMs: [-5_000, 8_000, 16_000] }] }), "");
 });
 
+Deno.test("oracle: an operator's restart of a script that does not wait excuses an overlap only on that server", () => {
+  const group = "init-script-su";
+  const overlaps = (steps, server) => {
+    const runs = [run("n1", -5, 11), run(server, 10, 30)].map((one) => ({ ...one, group }));
+    const changes = { plan: planOf(steps, group), runs, predictions: { [group]: PAUSES }, before: { [group]: "n1" } };
+    return violated("", changes).includes("overlap");
+  };
+  const restart = `service-restart ${group} +0`;
+  assert.deepEqual([overlaps(restart, "n1"), overlaps(restart, "n2"), overlaps("", "n1")], [false, true, true]);
+});
+
 Deno.test("oracle: a restart needs a step that justifies it", () => {
   const justified = ["crash simple +0", "agent-kill n1 +0", "drain n1 on n2 +0", "power n2 +1; cut-witness n1 +0"];
   for (const steps of justified) assert.equal(violated(steps, { ...MOVED, samples: samples(30, "n1") }), "", steps);

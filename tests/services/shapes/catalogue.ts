@@ -33,6 +33,8 @@ export interface Shape {
   isPeriodic?: true;
   /** Its first start on each standby fails. */
   failsOnce?: true;
+  /** Systemd calls its unit stopped while the daemon still shuts down. */
+  outlivesUnit?: true;
   /** A crash ends only a child of the main process, which then recovers by itself. */
   recoversInPlace?: true;
 }
@@ -184,7 +186,7 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
 
   // Legacy software.
   "init-script": initScript("DAEMON --fork", STOP),
-  "init-script-su": initScript(`${LOGINS["su-login"]} 'DAEMON --fork --stop 8'`, SIGNAL),
+  "init-script-su": { ...initScript(`${LOGINS["su-login"]} 'DAEMON --fork --stop 8'`, SIGNAL), outlivesUnit: true },
   ...withLogins("unit", (login) => ({
     files: {
       "NAME.service": service("ExecStart=/opt/NAME/run"),

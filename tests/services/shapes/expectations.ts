@@ -44,6 +44,12 @@ export function justifiesRestart({ plan, before, predictions }: EpisodeRecord, n
   });
 }
 
+/** Returns whether an operator's own restart starts a second daemon on one server, as it would without Baton. */
+export function restartsBesideItself(plan: Plan, name: string): boolean {
+  return groupsOf(plan).some((group) => group.name === name && group.shape.outlivesUnit) &&
+    plan.steps.some(({ verb, group }) => verb === "service-restart" && group === name);
+}
+
 /** Returns whether a step made this server self-fence, and the operator had been warned of what that may cost. */
 export function justifiesPowerAction({ plan, predictions }: EpisodeRecord, server: string): boolean {
   const selfFences = mayCombine(plan, server) ||

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Brief } from "../../../core/status/brief.ts";
-import { failoversDue, justifiesPowerAction, justifiesRestart } from "./expectations.ts";
+import { failoversDue, justifiesPowerAction, justifiesRestart, restartsBesideItself } from "./expectations.ts";
 import { groupsOf } from "./groups.ts";
 import { serversOf, stepText } from "./plan.ts";
 import type { Command, EpisodeRecord, Run } from "./record.ts";
@@ -25,10 +25,11 @@ const brief = (text: string): string => text.replaceAll(/\s+/g, " ").trim().slic
 /** The rules by their names. Each returns its violations. */
 export const RULES = {
   /** Once a process has begun, no earlier one acts on another server, or in the same role. */
-  "overlap": ({ runs }) =>
+  "overlap": ({ plan, runs }) =>
     runs.flatMap((old) =>
       runs.filter((next) =>
-        next !== old && next.group === old.group && (next.server !== old.server || next.role === old.role) &&
+        next !== old && next.group === old.group &&
+        (next.server !== old.server || (next.role === old.role && !restartsBesideItself(plan, old.group))) &&
         next.actsMs[0]! >= old.actsMs[0]! && old.actsMs.at(-1)! > next.actsMs[0]!
       ).slice(0, 1).map((next) =>
         `${old.group}: the ${next.role} began on ${next.server} at ${seconds(next.actsMs[0]!)}, and the ${old.role} ` +
