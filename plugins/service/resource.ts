@@ -139,7 +139,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
       ));
     }
     if (found.length > 0) return found;
-    const related = context.thorough ? await os.relatedUnits?.(unit, signal) ?? [] : [];
+    const related = await os.relatedUnits?.(unit, signal) ?? [];
     const others = related.length === 0 ? "" : `; these units stop with it: ${related.join(", ")}`;
     return [fine(name, `the service ${unit} is installed (${state})${others}`)];
   } catch (thrown) {
