@@ -107,7 +107,7 @@ export const GROUP_WORDS: Words<Kinds> = {
     todo: [`fix the resource (on ${server}, see \`baton explain ${name}\`), then run: baton start ${group}`],
   }),
   "group-unpausable": ({ server, cause }, { name, group = "its group" }) => ({
-    what: `${group} can't be paused if ${server} loses quorum`,
+    what: `${group} needs a stopTime, because it can't be paused on ${server}`,
     why: `Baton can't pause the resource "${name}"${cause === null ? "" : ` (${cause})`}, and must stop it instead. ` +
       `If that stop is too slow, a short network outage can make Baton reboot or shut down ${server}.`,
     todo: [`allow time for the stop: add \`stopTime: 30s\` to the group ${group} in cluster.yaml`],

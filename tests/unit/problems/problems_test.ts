@@ -61,7 +61,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "group-unpausable": [
     "notice",
-    /failover1 can't be paused.*"app1" \(it runs a container\).*stopTime: 30s/s,
+    /failover1 needs a stopTime.*"app1" \(it runs a container\).*stopTime: 30s/s,
     (seen) => {
       const message = "it runs a container";
       seen.troubles = [{ server: "server1", kind: "unpausable", group: "failover1", name: "app1", message }];
