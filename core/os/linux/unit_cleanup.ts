@@ -13,7 +13,7 @@
  */
 import { unlessGone } from "./freezer.ts";
 import { isShared, parseMounts } from "./mount_table.ts";
-import { canBar } from "./unit_bar.ts";
+import { isBarred } from "./unit_bar.ts";
 import { invocationLinkOf } from "./unit_family.ts";
 import type { Target } from "./unit_reach.ts";
 
@@ -22,10 +22,10 @@ export const CLEANUP_MS = 10_000;
 /** Container managers and desktops mount these on many machines. */
 const PRIVATE_FUSE = /^fuse\.(?:lxcfs|portal|gvfsd-fuse|snapfuse)$/;
 
-/** Returns those of the barred units that may clean up. It reads only kernel memory. */
-export function mayCleanUp(barred: readonly Target[]): Target[] {
-  const units = barred.filter((unit) =>
-    unit.ExecStopPost !== "" && canBar(unit) && unit.ActiveState === "active" &&
+/** Returns those of the killed units that may clean up. It reads only kernel memory. */
+export function mayCleanUp(killed: readonly Target[]): Target[] {
+  const units = killed.filter((unit) =>
+    unit.ExecStopPost !== "" && isBarred(unit) && unit.ActiveState === "active" &&
     unlessGone(() => Deno.readLinkSync(invocationLinkOf(unit))) === unit.InvocationID
   );
   if (units.length === 0) return [];
