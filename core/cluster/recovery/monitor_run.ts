@@ -55,8 +55,9 @@ export interface MonitorState {
   running: boolean;
   message: string;
   code: number | undefined;
-  /** The code in the latest line of the journal. */
+  /** The code and the symptom in the latest line of the journal. */
   saidCode?: number | undefined;
+  saidSymptom?: EngineVerdict["symptom"];
   symptom: string | undefined;
   /** True if the latest check has found the service stopped. */
   stopped: boolean;
@@ -505,11 +506,12 @@ export class MonitorRun {
   }
 
   #become(status: MonitorStatus, verdict: EngineVerdict): void {
-    const { status: before, code, saidCode } = this.state;
+    const { status: before, code, saidCode, saidSymptom } = this.state;
     if (status !== "error") this.state.kept = null;
     // A check that can't tell may do so for another reason than at first.
-    if (before === status && (status !== "unknown" || code === saidCode)) return;
+    if (before === status && (status !== "unknown" || (code === saidCode && verdict.symptom === saidSymptom))) return;
     this.state.saidCode = code;
+    this.state.saidSymptom = verdict.symptom;
     this.state.status = status;
     const { name: monitor } = this.spec;
     const failure = this.#said(verdict);

@@ -167,6 +167,14 @@ Deno.test("unknown recovers nothing and is no success: ignored, warned of, or co
   assert.deepEqual(counted.done, ["reactivate"]);
 });
 
+Deno.test("a check that can't tell is reported again when it has another reason under the same code", () => {
+  const { run, desk } = bench({ onUnknown: "warn" });
+  for (const symptom of ["no-credentials", "no-credentials", "no-zone"]) {
+    run.judge({ status: "unknown", code: 5, symptom, message: symptom });
+  }
+  assert.deepEqual(desk.reasons.flatMap(({ failure }) => failure?.message ?? []), ["no-credentials", "no-zone"]);
+});
+
 Deno.test("the recovery script comes before everything else, and nothing else while it runs", () => {
   const { done, judge, run, scripts } = bench({ maxScripts: 2, maxReactivations: 1, maxFailovers: 0 });
   judge("error");
