@@ -1,6 +1,12 @@
 import process from "node:process";
 import { HOST_COMMAND } from "./core/drop_ins/protocol.ts";
-import { DEACTIVATE_COMMAND, RELEASE_COMMAND, SWITCH_COMMAND } from "./core/base/own_command.ts";
+import {
+  DEACTIVATE_COMMAND,
+  RELEASE_COMMAND,
+  SERVICE_COMMAND,
+  SUPERVISOR_COMMAND,
+  SWITCH_COMMAND,
+} from "./core/base/own_command.ts";
 import { takeExporter } from "./core/base/telemetry.ts";
 
 if (import.meta.main) {
@@ -11,6 +17,8 @@ if (import.meta.main) {
   const [first, ...rest] = Deno.args;
   if (first === HOST_COMMAND) Deno.exit(await (await import("./core/drop_ins/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));
+  if (first === SUPERVISOR_COMMAND) Deno.exit(await (await import("./core/os/linux/supervisor_main.ts")).main(rest));
+  if (first === SERVICE_COMMAND) Deno.exit(await (await import("./core/os/linux/service_main.ts")).main(rest));
   if (first === RELEASE_COMMAND) Deno.exit(await (await import("./core/os/send_release.ts")).main(rest));
   if (first === DEACTIVATE_COMMAND) Deno.exit(await (await import("./core/cli/deactivate_drop_in.ts")).main());
   const { FEATURES } = await import("./core/features/registry.ts");

@@ -17,7 +17,7 @@ import { warning } from "../cluster/reasons.ts";
 import { openStatusWarning } from "../compat/open_status.ts";
 import { withAddressesOf } from "../config/servers.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
-import { keepOwnProgram, letGoOfOwnProgram } from "../drop_ins/own_program.ts";
+import { keepOwnProgram, letGoOfOwnProgram } from "../os/own_program.ts";
 import type { Attempt } from "../features/feature.ts";
 import { EXTENSIONS, FEATURES } from "../features/registry.ts";
 import { writeToken } from "../http/tokens.ts";

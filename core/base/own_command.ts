@@ -10,6 +10,10 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 export const SWITCH_COMMAND = "__deadmans-switch";
 /** Its argument in the process that only starts the switch. */
 export const SWITCH_LAUNCH = "launch";
+/** The hidden command of the supervisor, which stops groups for the dead man's switches on Linux. */
+export const SUPERVISOR_COMMAND = "__supervisor";
+/** The hidden command that stops or kills a systemd unit. */
+export const SERVICE_COMMAND = "__service";
 /** The hidden command with which a dead man's switch sends its release. */
 export const RELEASE_COMMAND = "__release";
 /** The hidden command with which a dead man's switch stops a drop-in resource. */
@@ -51,6 +55,12 @@ export const PACKAGE_FLAGS: readonly string[] = [
 ];
 
 let keptScripts: string | undefined;
+let mainModule = Deno.mainModule;
+
+/** Tells a worker thread the entry of its process, which the runtime hides from it. */
+export function useMainModule(url: string): void {
+  mainModule = url;
+}
 
 /** Lets {@linkcode ownScript} return the copies in `folder`. */
 export function useScriptsIn(folder: string): void {
@@ -61,14 +71,14 @@ export function useScriptsIn(folder: string): void {
 export function ownScript(name: string): URL {
   if (FORM === "source") return new URL(`../../${name}.ts`, import.meta.url);
   // The bundler keeps the folders of its entries.
-  return keptScripts ? pathToFileURL(join(keptScripts, `${name}.js`)) : new URL(`./${name}.js`, Deno.mainModule);
+  return keptScripts ? pathToFileURL(join(keptScripts, `${name}.js`)) : new URL(`./${name}.js`, mainModule);
 }
 
 /** Returns the command line of `baton` with `args`. `program` is another name of the running file. */
 export function ownCommand(args: readonly string[], program?: string): [string, ...string[]] {
   if (FORM === "executable") return [program ?? Deno.execPath(), ...args];
   // Without another name, the command has to work after the end of this process too.
-  const main = fileURLToPath(program === undefined && FORM === "package" ? Deno.mainModule : ownScript("main"));
+  const main = fileURLToPath(program === undefined && FORM === "package" ? mainModule : ownScript("main"));
   const flags = FORM === "source"
     ? ["run", "--quiet", "--allow-all"]
     : [...PACKAGE_FLAGS, `--env-file=${join(main, "..", RUNTIME_VARIABLES)}`];

@@ -23,7 +23,7 @@ import { DropIn, type DropInOrigin, type DropInState, fingerprintOf } from "./dr
 import type { HostPipeParts } from "./host_pipe.ts";
 import { HostProcess } from "./host_process.ts";
 import { HostSupervisor } from "./host_supervisor.ts";
-import { ownProgram } from "./own_program.ts";
+import { ownProgram } from "../os/own_program.ts";
 import { permissionKey, permissionsOf } from "./permissions.ts";
 import { HOST_COMMAND, type LoadRequest } from "./protocol.ts";
 import { proxyOf } from "./proxy.ts";

@@ -130,6 +130,7 @@ export class HostMain {
       typescript: importsTypeScript(),
       machine: Deno.env.get(SANDBOX_VARIABLE) ?? "",
       hostname: this.machine.hostname(),
+      mainModule: Deno.mainModule,
     };
     thread.postMessage(start, [port2]);
   }

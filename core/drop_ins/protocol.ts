@@ -115,6 +115,7 @@ export interface ThreadStart {
   /** The folder of the simulated machine; empty: the real one. */
   machine: string;
   hostname: string;
+  mainModule: string;
 }
 
 /** Messages to the plugins' thread. */

@@ -5,11 +5,13 @@
  *
  * @module
  */
+import { useMainModule } from "../base/own_command.ts";
 import { createOs, SANDBOX_VARIABLE } from "../os/mod.ts";
 import { PluginThread } from "./plugin_thread.ts";
 import type { ThreadStart } from "./protocol.ts";
 
 self.addEventListener("message", async ({ data: start }: MessageEvent<ThreadStart>) => {
+  useMainModule(start.mainModule);
   const local = await createOs({ [SANDBOX_VARIABLE]: start.machine });
   const thread = new PluginThread(start, { local, hostname: start.hostname });
   // An uncaught error would end the thread without a hint about its cause.

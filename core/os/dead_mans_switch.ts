@@ -1,5 +1,5 @@
 /**
- * The dead man's switch: a shell that reads from a pipe. Only the agent holds the other end, and the kernel closes it
+ * The dead man's switch: a process that reads from a pipe. Only the agent holds the other end, and the kernel closes it
  * however the agent dies. An agent that is alive but does not run (stopped, starved, stuck in a loop) closes nothing,
  * so the switch also fires when the agent has announced a line and none arrives in time.
  *
@@ -43,14 +43,22 @@ const DISARM_TIMEOUT_MS = 2_000;
 const KILL_GRACE_MS = 1_000;
 /** Most lines that may wait for a switch that does not read. They are tiny; the pipe holds thousands. */
 const MAX_UNREAD = 256;
-/** The lines of a new release that go with one of the lease. A switch that had more to read would fire late. */
-const SEAL_LINES = 8;
+
+/** The parts of a switch that differ between systems. */
+export interface SwitchHooks {
+  /** Takes a process out of the agent's cgroup. Returns why that has failed. */
+  leave?(pid: number): Promise<string | undefined>;
+  /** Delivers a new input for the release. Default: as a line. */
+  reseal?(input: string): void;
+  /** Runs when the switch has ended, or has been left to the next agent. */
+  ended?(): Promise<void>;
+}
 
 /** Starts a switch and resolves once it reports on its standard output that it is armed. */
 export async function startDeadMansSwitch(
   { command, env, plan, mark }: SwitchProgram,
-  leave: (pid: number) => Promise<string | undefined> = leaveCgroup,
-): Promise<DeadMansSwitch> {
+  hooks: SwitchHooks = {},
+): Promise<ArmedSwitch> {
   await turnToStart();
   let session: Session;
   try {
@@ -74,12 +82,12 @@ export async function startDeadMansSwitch(
     const pid = await reportedPid(output, "armed");
     takeSessionAhead(pid);
     await starter.status;
-    // A stop command that is at work has a process group of its own, and must not meet the next start of the group.
+    // A power command that is at work has a process group of its own.
     const killAll = () => {
       kill();
       return killSession(starter.pid);
     };
-    return new ArmedSwitch(pid, pipe, output, killAll, await leave(pid), mark);
+    return new ArmedSwitch(pid, pipe, output, killAll, await (hooks.leave ?? leaveCgroup)(pid), mark, hooks);
   } catch (error) {
     // A switch that reads this later must not take the end of the pipe for the death of the agent.
     void pipe.write(new TextEncoder().encode(LINES.disarm())).catch(() => {});
@@ -97,13 +105,13 @@ export async function startDeadMansSwitch(
 export class ArmedSwitch implements DeadMansSwitch {
   readonly ended: Promise<void>;
   readonly fired: Promise<boolean>;
+  readonly #weakness = Promise.withResolvers<string>();
+  readonly weakened: Promise<string> = this.#weakness.promise;
   readonly #unwatch: () => void;
   #unread = 0;
   /** The time at which it fires unless it hears more, on the clock of `performance.now()`. */
   #firesMs = Infinity;
   #disarmed: Promise<void> | undefined;
-  /** The lines of a new release that are not sent yet. */
-  #sealing: string[] = [];
   /** The line of a deadline that is not sent yet. */
   #deadline = "";
   #hasFired = false;
@@ -115,9 +123,10 @@ export class ArmedSwitch implements DeadMansSwitch {
     private readonly kill: () => void | Promise<void>,
     readonly tied: string | undefined,
     mark?: string,
+    private readonly hooks: SwitchHooks = {},
   ) {
     this.fired = saysFired(output).then((fired) => this.#hasFired = fired);
-    this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch());
+    this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch()).then(hooks.ended);
     this.#unwatch = watchPrograms({
       mark,
       begun: (pid) => this.#say(LINES.begun(pid)),
@@ -127,8 +136,7 @@ export class ArmedSwitch implements DeadMansSwitch {
 
   alive(ms: number): void {
     this.#firesMs = performance.now() + ms;
-    // They wait while the switch has anything else to read, so none of them is dropped.
-    this.#say(this.#unread === 0 ? this.#sealing.splice(0, SEAL_LINES).join("") : "");
+    this.#say("");
   }
 
   /** It goes with the next line. */
@@ -138,7 +146,17 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   reseal(input: string): void {
-    this.#sealing = LINES.reseal(input);
+    if (this.hooks.reseal) this.hooks.reseal(input);
+    else void this.#insist(LINES.release(input));
+  }
+
+  weaken(why: string): void {
+    this.#weakness.resolve(why);
+  }
+
+  /** Tells the switch which supervisor has its plan. */
+  introduce(pid: number, fd: number): Promise<void> {
+    return this.#insist(LINES.to(pid, fd));
   }
 
   hurry(): void {

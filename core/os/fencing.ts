@@ -17,9 +17,8 @@ export interface DroppedAddress {
 export interface ServiceFence {
   /**
    * The path of a file in memory for the dead man's switch. It has lines `bar PATH` (create that file), and then lines
-   * `cgroup PATH` (write 1 to PATH/cgroup.kill, then 0 to PATH/cgroup.freeze; the folder may be missing). Lines
-   * `member PATH` name the cgroups that the stop command does not wait for. The file exists only while all that fences
-   * the service, and is empty once the service is stopped.
+   * `cgroup PATH` (write 1 to PATH/cgroup.kill, then 0 to PATH/cgroup.freeze; the folder may be missing). The file exists
+   * only while all that fences the service, and is empty once the service is stopped.
    */
   readonly file: string | undefined;
   /** The reason why the service can't be paused safely; undefined if it can. */

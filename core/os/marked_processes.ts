@@ -49,7 +49,7 @@ export function loginLabel(env: Readonly<Record<string, string>> = {}): Record<s
 /** Returns the tag of a program with these variables, if it has a cgroup. */
 export function tagFor(env: Readonly<Record<string, string>> = {}): number | undefined {
   const label = loginLabel(env)[LOGIN_VARIABLE];
-  return label === undefined ? undefined : tagOf(label.slice(LOGIN_PREFIX.length), label);
+  return label === undefined ? undefined : tagOf(label.slice(LOGIN_PREFIX.length));
 }
 
 /** Files that are read at the same time. Each takes a thread, which has the priority of the agent. */
@@ -76,7 +76,7 @@ export interface ProcessRow {
 export function belonging(rows: readonly ProcessRow[], spared: number): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const found = new Set(rows.filter(({ marked, pid }) => marked && pid !== spared).map(({ pid }) => pid));
-  // The stop commands of a dead man's switch are in its session, and it must outlive them.
+  // The switch of an earlier release runs its stop commands in its own session, and must outlive them.
   const switches = new Set(rows.filter(({ name }) => name === SWITCH_NAME).map(({ session }) => session));
   const sessions = new Set(
     rows.filter(({ pid }) => found.has(pid)).map(({ session }) => session)
@@ -109,6 +109,20 @@ export async function killMarked(mark: string, signal: AbortSignal, proc = "/pro
     }
   }
   return left.map(called);
+}
+
+/**
+ * Sends SIGKILL to all processes that belong to `mark` on Linux, without waiting for their exit. Returns whether it has
+ * reached all of them. It kills nothing once `signal` has aborted.
+ */
+export async function signalMarked(mark: string, signal: AbortSignal): Promise<boolean> {
+  for (let round = 0, signalled = new Set<number>(); round < MAX_ROUNDS; round++) {
+    const found = belonging(await processes(mark, "/proc"), Deno.pid).filter(({ pid }) => !signalled.has(pid));
+    signal.throwIfAborted();
+    if (found.length === 0) return true;
+    for (const { pid } of found) if (kill(pid)) signalled.add(pid);
+  }
+  return false;
 }
 
 /** Kills all processes of a session on Linux, whatever their process groups are. Never throws. */
@@ -229,10 +243,12 @@ async function environmentOf(folder: string): Promise<string> {
   }
 }
 
-function kill(pid: number, signal: Deno.Signal = "SIGKILL"): void {
+function kill(pid: number, signal: Deno.Signal = "SIGKILL"): boolean {
   try {
     Deno.kill(pid, signal);
+    return true;
   } catch {
-    // It has ended meanwhile.
+    // It has ended meanwhile, or belongs to another user.
+    return false;
   }
 }

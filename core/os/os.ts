@@ -118,6 +118,8 @@ export interface DeadMansSwitch {
   readonly pid: number;
   /** The reason why it could not leave the cgroup or job of the agent: then whatever kills that ends the switch too. */
   readonly tied?: string | undefined;
+  /** Resolves with the reason if the switch can still fence, but probably can't run the stop commands. */
+  readonly weakened?: Promise<string>;
   /** Resolves when the switch has ended: disarmed, fired, or killed from outside. */
   readonly ended: Promise<void>;
   /** Resolves with true when the switch begins to fire, or with false when it has ended without that. */
@@ -127,7 +129,7 @@ export interface DeadMansSwitch {
    * Resolves when the switch will learn this even if the agent dies.
    */
   settle(settled: boolean): Promise<void>;
-  /** Replaces the `input` of its release, which takes some calls of `alive`. It is ASCII without white space. */
+  /** Replaces the `input` of its release. It is ASCII without white space. */
   reseal(input: string): void;
   /** From now on the switch fires unless the agent calls again within `ms`. Before the first call it waits for ever. */
   alive(ms: number): void;

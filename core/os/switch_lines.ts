@@ -26,15 +26,14 @@ const MAX_WAIT_MS = 99_999_999;
  *     fenced           the agent has fenced the group: no last resort is needed
  *     calm             takes both back
  *     by 123456        the deadline, in ticks since the boot: the group is fenced by then, or the last resort follows
- *     at 123456        the agent restarts: read only its successor's lines, and fire at this tick (shell only)
+ *     at 123456        the agent restarts: read only its successor's lines, and fire at this tick (Linux only)
  *     down 2           the resource with this index is known to be down
  *     up 2             not any more
  *     other            the last resort takes its other ways
  *     settled          the agent has nothing in flight: release the group if the agent dies
  *     unsettled        not any more
- *     unseal           a new input for the release begins
- *     seal 0123456789  a part of it
- *     sealed           it is whole, and replaces the old one
+ *     to 12345/6       the process id of the supervisor, and its descriptor for orders (Linux only)
+ *     release TEXT     a new input for the release; this line has no fixed length (Windows only)
  */
 export const LINES = {
   disarm: () => line("disarm"),
@@ -53,12 +52,12 @@ export const LINES = {
   excuse: (resource: number, isDown: boolean) => line(`${isDown ? "down" : "up"} ${resource}`),
   other: () => line("other"),
   settle: (settled: boolean) => line(settled ? "settled" : "unsettled"),
+  to: (pid: number, fd: number) => line(`to ${pid}/${fd}`),
   /** `input` is ASCII without white space. */
-  reseal: (input: string) =>
-    ["unseal", ...(input.match(/.{1,10}/g) ?? []).map((part) => `seal ${part}`), "sealed"].map(line),
+  release: (input: string) => line(`release ${input}`),
 } as const;
 
-/** Returns the pipe from which a switch that waits for the next agent reads that agent's lines. */
+/** Returns the pipe from which a switch on Linux reads the lines of the next agent and of the supervisor. */
 export function successorPipe(pid: number): string {
   return `/proc/${pid}/fd/5`;
 }

@@ -1,10 +1,14 @@
 /**
  * The plan of a dead man's switch: the stop plan of its group, with commands that work without the agent.
- * `switch_run.ts` has the rules by which it is carried out.
+ * `switch_run.ts` carries it out.
  *
  * @module
  */
 import type { PlannedResource } from "../cluster/stopping/stop_plan.ts";
+import type { SwitchTimes } from "../cluster/stopping/switch_rules.ts";
+
+/** The last lines of a command's standard error that are kept, and their length. */
+const STDERR = { lines: 5, characters: 200 };
 
 /** A program with its arguments; never text for a shell. */
 type Command = readonly [string, ...string[]];
@@ -17,30 +21,22 @@ export interface SwitchResource extends PlannedResource {
   env?: Readonly<Record<string, string>>;
   /** Their working folder. */
   cwd?: string;
-  /** `ServiceFence.file` of its service. */
+  /** The address that it puts on this machine. */
+  ip?: string;
+  /** `ServiceFence.file` of its processes, and the option of `ServiceFence.kill`. */
   fenceFile?: string;
+  cleansUp?: boolean;
   /** A graceful stop does not wait for its members. */
   keepsLeftovers?: boolean;
 }
 
-/** Times are in milliseconds. */
-export interface SwitchPlan {
+export interface SwitchPlan extends SwitchTimes {
   /** Shown in the process list. */
   group: string;
   /** In their stop order. */
   resources: readonly SwitchResource[];
   /** The mark of the group's processes. */
   mark?: string;
-  /** The time for fencing, which `emergencyStopBudget` divides. */
-  sharesMs: number;
-  /** Further time for a graceful stop, as far as the deadline allows. */
-  poolMs?: number;
-  /** The part of `poolMs` that is not the rest of a lease. */
-  stopTimeMs?: number;
-  /** Without such time, it kills before it runs a stop command. */
-  killsFirst?: boolean;
-  /** The time for each stop command in the first retry. */
-  overtimeMs: number;
   lastResort?: LastResort;
   /** The file with the process id of the switch. When the group is down, the switch writes `down` into it instead. */
   pidFile?: string;
@@ -91,4 +87,19 @@ function shown(command: Command, { programs, input }: SwitchResource): string {
   const [program = "", flag, , name] = start < 0 ? [] : command.slice(start);
   // Baton's own scripts have their name in $0.
   return (!programs && flag === "-c" && name || program).replaceAll(/\s+/g, " ");
+}
+
+/** The end of a command. */
+export interface Outcome {
+  status: number;
+  stderr: string;
+}
+
+/** Returns the lines of the reason file for an entry that is not fenced. Without an outcome, it was cut off. */
+export function reasonLines(entry: SwitchEntry, { status, stderr }: Outcome = { status: 137, stderr: "" }): string[] {
+  const last = stderr.split("\n").map((line) => line.replaceAll("\0", "").trim()).filter(Boolean).slice(-STDERR.lines);
+  return [
+    ...[`resource ${entry.name}`, `command ${entry.shown}`, `status ${status}`],
+    ...last.map((line) => `stderr ${line.slice(0, STDERR.characters)}`),
+  ];
 }

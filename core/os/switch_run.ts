@@ -1,169 +1,231 @@
 /**
- * Carries out the plan of a dead man's switch that has fired: runs the executor through a port of commands. This is
- * the switch of Windows. `dead_mans_switch.sh` follows the same rules, and one table of tests runs against both.
- *
- * 1. The first run is graceful if there is time for that and the group can't be frozen. Otherwise it kills first.
- * 2. If the group is not down, the run is repeated with more time: once, and with a last resort until the deadline.
- * 3. The last resort begins if the group is not fenced at the deadline.
- * 4. A switch that gives up on a resource still cleans up the others, since no agent may come to do that.
+ * Carries out the plan of a dead man's switch that has fired. It connects the rules of a switch
+ * (`core/cluster/stopping/switch_rules.ts`) and the stop executor with the commands of the plan.
  *
  * @module
  */
-import { later } from "../base/callbacks.ts";
-import { atMost, elapsed, until } from "../base/deadline.ts";
+import { later, onAbort, soon } from "../base/callbacks.ts";
+import { atMost, elapsed, until, withDeadline } from "../base/deadline.ts";
 import { defined } from "../base/defined.ts";
 import { runStop, type StopPort, type StopRequest, type StopStep } from "../cluster/stopping/executor.ts";
 import { isFencedByOthers } from "../cluster/stopping/stop_plan.ts";
-import { type CommandLine, exec } from "./exec.ts";
+import { type AgentReport, fireSwitch, type SwitchFiring } from "../cluster/stopping/switch_rules.ts";
+import { type CommandLine, exec, type ExecOptions } from "./exec.ts";
 import { uptimeMs } from "./machine_facts.ts";
-import { MARK_VARIABLE } from "./marked_processes.ts";
-import { TICK_MS } from "./switch_lines.ts";
-import { entriesOf, type LastResort, type SwitchEntry, type SwitchPlan } from "./switch_plan.ts";
+import { MARK_VARIABLE, RESOURCE_VARIABLE } from "./marked_processes.ts";
+import { DOWN, RELEASE_MS, TICK_MS } from "./switch_lines.ts";
+import {
+  entriesOf,
+  type LastResort,
+  type Outcome,
+  reasonLines,
+  type SwitchEntry,
+  type SwitchPlan,
+} from "./switch_plan.ts";
 
-/** The pause before a retry, and the interval of polls. */
-const [RETRY_MS, POLL_MS] = [200, 50];
-/** Less time than this is not worth a graceful stop. */
-const MIN_POOL_MS = 100;
-/** The time of a retry doubles up to this. */
-const MAX_RETRY_MS = 3_600_000;
-/** The longest wait for the disk after the last resort. */
+const POLL_MS = 50;
+/** The longest wait for the disk at the end. */
 const DISK_MS = 2_000;
 /** The statuses that a shell reports for a command that was killed, or could not be started. */
 const [KILLED, NOT_STARTED] = [137, 127];
-/** The last lines of a command's standard error that are kept, and their length. */
-const STDERR = { lines: 5, characters: 200 };
 
-/** The state that the agent has sent (`switch_lines.ts`). */
-export interface SwitchState {
-  hurried: boolean;
-  fenced: boolean;
-  /** Since the boot; 0 if there is none. */
-  deadlineMs: number;
+/** The state of a switch when it fires. Its deadline counts from the boot. */
+export interface SwitchState extends AgentReport {
+  /** The process id that the agent knows the switch by. */
+  pid: number;
   /** The indexes of the resources that are known to be down. */
-  excused: Set<number>;
-  otherWays: boolean;
+  excused: ReadonlySet<number>;
+  /** Returns whether the agent has died with nothing in flight. */
+  mayRelease(): boolean;
 }
+
+/** A step forward, for a process that would have to take over. */
+export type SwitchProgress =
+  /** The first kill has been tried. */
+  | { kind: "killed" }
+  | { kind: "fenced" }
+  | { kind: "down"; resource: number }
+  | { kind: "postponed"; deadlineMs: number }
+  /** The lines that would now explain a power action. */
+  | { kind: "reason"; lines: string[] };
 
 /** The parts that differ between systems. */
 export interface SwitchMachine {
-  hasMembers(mark: string): boolean | Promise<boolean>;
+  /** Removes the address of a resource or kills its processes, without a program. Returns whether that has fenced it. */
+  fence?(entry: SwitchEntry, how: "remove" | "kill"): boolean;
+  /** Runs a command of a resource. Default: `exec`. */
+  exec?(command: CommandLine, options: ExecOptions, entry: SwitchEntry): Promise<Outcome>;
+  /** Returns whether a process with the mark is left; with `entry`, one that has to end with that resource. */
+  hasMembers(mark: string, entry?: SwitchEntry): boolean | Promise<boolean>;
   /** Kills the processes of a mark without waiting for their exit. Returns whether that has worked. */
-  killMembers(mark: string): boolean | Promise<boolean>;
-  endMachine(ways: LastResort["ways"], withinMs: number): Promise<void>;
+  killMembers(mark: string, signal: AbortSignal): boolean | Promise<boolean>;
+  /** Takes the last resort. `reason` has the lines that explain it. */
+  endMachine(lastResort: LastResort, reason: string[]): Promise<void>;
+  report?(progress: SwitchProgress): void;
 }
 
-interface Outcome {
-  status: number;
-  stderr: string;
-}
+/** The latest read of a later deadline. A disk that hangs must not take a thread for each switch. */
+let reading: Promise<unknown> = Promise.resolve();
 
 export class SwitchRun {
   readonly #entries: SwitchEntry[];
   readonly #down = new Set<SwitchEntry>();
   readonly #fenced = new Set<SwitchEntry>();
-  /** The executor's names (the indexes) of the entries whose kill commands have succeeded. */
-  readonly #killed = new Set<string>();
+  /** The entries whose kill commands have succeeded. */
+  readonly #killed = new Set<SwitchEntry>();
   readonly #failures = new Map<SwitchEntry, Outcome>();
   readonly #stopping = new Map<SwitchEntry, Promise<boolean>>();
+  readonly #steps = new Set<Promise<unknown>>();
   readonly #groupFenced = new AbortController();
-  #deadlineMs = 0;
+  #cancelRun = (): void => {};
   #membersCanAct: boolean;
 
+  /** An abort of `signal` kills the commands in flight, and begins no others. */
   constructor(
     private readonly plan: SwitchPlan,
     private readonly state: SwitchState,
     private readonly machine: SwitchMachine,
+    private readonly signal: AbortSignal = new AbortController().signal,
   ) {
     this.#entries = entriesOf(plan).map((entry) => ({ ...entry, excused: state.excused.has(entry.resource) }));
     for (const entry of this.#entries) if (entry.excused || isFencedByOthers(entry)) this.#fenced.add(entry);
     this.#membersCanAct = this.#entries.some(({ programs }) => programs);
   }
 
-  /** Takes the group down. `succeeded`: without excusing a failure. */
-  async fire(): Promise<{ isDown: boolean; succeeded: boolean }> {
-    const { overtimeMs } = this.plan;
-    const lastResort = this.state.fenced ? undefined : this.plan.lastResort;
-    const first = this.#run(this.#firstRequest(lastResort !== undefined), this.#entries);
-    let isPending = lastResort !== undefined;
-    const power = lastResort && this.#lastResort(lastResort).catch(() => {}).then(() => isPending = false);
-    let isDown = await first;
-    let budgetMs = overtimeMs * (this.#entries.length + 1);
-    for (let retries = 0; !isDown; retries++, budgetMs = Math.min(2 * budgetMs, MAX_RETRY_MS)) {
-      if (retries > 0 && !isPending && !(lastResort && uptimeMs() < this.#deadlineMs)) break;
-      if (retries > 0) await elapsed(RETRY_MS, new AbortController().signal);
-      isDown = await this.#run({ mode: "kill", budgetMs }, this.#entries);
-    }
-    if (!isDown) {
-      const untried = this.#entries.filter((entry) =>
-        this.#fenced.has(entry) && !this.#failures.has(entry) && !(entry.storage && this.#hasLiveServiceAbove(entry))
-      );
-      await this.#run({ mode: "kill", budgetMs }, untried, true);
-    }
+  /** Takes the group down, releases it if it may, and leaves word for the next agent. Returns whether it is down. */
+  async fire(): Promise<boolean> {
+    const { plan: { overtimeMs, release, pidFile }, state, signal } = this;
+    let isDown = await this.#follow();
     // Stop commands may have left processes too.
     isDown = await this.#step({ do: "reap-members" }, overtimeMs) && isDown;
-    await power;
-    return { isDown, succeeded: isDown && this.#failures.size === 0 };
+    if (signal.aborted) await Promise.all(this.#steps);
+    if (!isDown || signal.aborted) return false;
+    if (release && this.#failures.size === 0 && state.mayRelease()) {
+      const { command, env, input: stdin } = release;
+      await withDeadline(signal, RELEASE_MS, (within) => exec(command, { env, stdin, signal: within })).catch(() => {});
+    }
+    if (pidFile !== undefined) await atMost(DISK_MS, noteDown(pidFile, state.pid));
+    return true;
   }
 
-  #firstRequest(hasLastResort: boolean): Omit<StopRequest, "resources"> {
-    const { sharesMs, poolMs: wholePoolMs = 0, stopTimeMs = 0, killsFirst = false } = this.plan;
-    const { hurried, fenced, deadlineMs } = this.state;
-    const nowMs = uptimeMs();
-    // A switch that is this late was suspended with its machine. Like an agent that wakes up, it counts from now.
-    const wasSuspended = hasLastResort && !hurried && deadlineMs - nowMs < sharesMs / 2;
-    this.#deadlineMs = deadlineMs === 0
-      ? nowMs + sharesMs + wholePoolMs
-      : wasSuspended
-      ? nowMs + sharesMs + stopTimeMs
-      : deadlineMs;
-    const leftMs = this.#deadlineMs - nowMs;
-    const poolMs = Math.max(0, Math.min(wholePoolMs, leftMs - sharesMs));
-    const mayBeFrozen = fenced || (hurried && stopTimeMs === 0);
-    return {
-      mode: !mayBeFrozen && (poolMs >= MIN_POOL_MS || !(hurried || killsFirst)) ? "graceful" : "kill",
-      budgetMs: poolMs + (hasLastResort ? Math.max(0, Math.min(sharesMs, leftMs)) : sharesMs),
-      timing: { stopTimeMs: poolMs, killsFirst },
+  /** Follows the rules to their end. Returns whether the group is down. */
+  async #follow(): Promise<boolean> {
+    const { plan, plan: { lastResort }, state, machine, signal } = this;
+    const { promise, resolve } = Promise.withResolvers<boolean>();
+    const firing = fireSwitch({ ...plan, commands: this.#entries.length }, state, {
+      nowMs: uptimeMs,
+      after,
+      run: (request, fenced, done) => this.#run(request, this.#entries, done, fenced),
+      cleanUp: (budgetMs, done) => this.#cleanUp(budgetMs, done),
+      lastResort: lastResort && ((done) => void machine.endMachine(lastResort, this.#reason()).then(done, done)),
+    }, resolve);
+    const off = onAbort("the end of a switch", signal, () => {
+      firing.cancel();
+      this.#cancelRun();
+      resolve(false);
+    });
+    const ended = new AbortController();
+    const watching = lastResort && this.#watchDeadline(firing, lastResort, ended.signal);
+    const isDown = await promise.finally(off);
+    ended.abort();
+    await watching;
+    return isDown;
+  }
+
+  /** An agent that holds the lease writes later deadlines to a file. */
+  async #watchDeadline(firing: SwitchFiring, { later: file }: LastResort, ended: AbortSignal): Promise<void> {
+    const signal = AbortSignal.any([ended, this.#groupFenced.signal]);
+    let { deadlineMs } = this.state;
+    let isReading = false;
+    const read = async (path: string): Promise<void> => {
+      const [pid, ticks = 0] = (await Deno.readTextFile(path).catch(() => "")).split(" ").map(Number);
+      isReading = false;
+      if (pid !== this.state.pid || !(ticks * TICK_MS > deadlineMs) || signal.aborted) return;
+      deadlineMs = ticks * TICK_MS;
+      firing.postpone(deadlineMs);
+      this.machine.report?.({ kind: "postponed", deadlineMs });
     };
+    for (; !signal.aborted; await elapsed(POLL_MS, signal)) {
+      firing.postpone(deadlineMs);
+      if (file === undefined || isReading) continue;
+      isReading = true;
+      reading = reading.then(() => read(file));
+    }
   }
 
-  /** Runs the executor on those of `entries` that are not down. Returns whether nothing is left. */
-  async #run(
+  #cleanUp(budgetMs: number, done: () => void): void {
+    const untried = this.#entries.filter((entry) =>
+      this.#fenced.has(entry) && !this.#failures.has(entry) && !(entry.storage && this.#hasLiveServiceAbove(entry))
+    );
+    this.#run({ mode: "kill", budgetMs }, untried, done);
+  }
+
+  /**
+   * Runs the executor on those of `entries` that are not down. `done` learns whether nothing is left. Without `fenced`,
+   * it passes over failures, and proves nothing.
+   */
+  #run(
     request: Omit<StopRequest, "resources">,
     entries: SwitchEntry[],
-    ignoresFailures = false,
-  ): Promise<boolean> {
+    done: (isDown: boolean) => void,
+    fenced?: () => void,
+  ): void {
     const resources = entries.filter((entry) => !this.#down.has(entry) || (entry.programs && this.#membersCanAct))
       .map((entry) => ({
         ...entry,
         name: String(this.#entries.indexOf(entry)),
-        ...ignoresFailures && { excused: true },
+        ...!fenced && { excused: true },
       }));
     const port: StopPort = {
       nowMs: () => performance.now(),
-      after(ms, then) {
-        const timer = later("a phase of the switch", ms, then);
-        return () => clearTimeout(timer);
-      },
+      after,
       fence: (name, how) =>
-        how === "kill" && this.#killed.has(name)
-          ? undefined
-          : "Baton's helper process can stop this resource only by running its stop or kill commands",
-      run: (step, { timeoutMs }, done) => {
-        const finish = async () =>
-          done(await this.#step(step, timeoutMs).catch(() => false) ? undefined : { message: step.do });
-        void finish();
+        how !== "freeze" && this.#fence(this.#entries[Number(name)]!, how) ? undefined : "it needs its commands",
+      run: (step, { timeoutMs }, stepDone) => {
+        const work = this.#step(step, timeoutMs).then((is) => {
+          this.#steps.delete(work);
+          stepDone(is ? undefined : { message: step.do });
+        });
+        this.#steps.add(work);
       },
-      report: () => ignoresFailures || this.#groupFenced.abort(),
+      report: () => fenced && this.#noteFenced(fenced),
     };
-    return await new Promise<boolean>((resolve) =>
-      runStop({ ...request, resources }, port, (left) => resolve(left.length === 0))
-    );
+    const ended = (left: unknown[]): void => soon("the end of a switch's run", () => done(left.length === 0));
+    this.#cancelRun = runStop({ ...request, resources }, port, ended);
   }
 
-  async #step(step: StopStep, timeoutMs: number): Promise<boolean> {
+  #fence(entry: SwitchEntry, how: "remove" | "kill"): boolean {
+    const isFenced = (how === "kill" && this.#killed.has(entry)) || this.machine.fence?.(entry, how) === true;
+    if (isFenced) this.#fenced.add(entry);
+    // The other resources are fenced first.
+    soon("the report of a switch", () => this.#reportChange(how === "kill"));
+    return isFenced;
+  }
+
+  #noteFenced(fenced: () => void): void {
+    if (this.#groupFenced.signal.aborted) return;
+    fenced();
+    this.machine.report?.({ kind: "fenced" });
+    this.#groupFenced.abort();
+  }
+
+  #reportChange(hasKilled = false): void {
+    if (this.#groupFenced.signal.aborted) return;
+    if (hasKilled) this.machine.report?.({ kind: "killed" });
+    this.machine.report?.({ kind: "reason", lines: this.#reason() });
+  }
+
+  /** Returns whether a step has succeeded. Never rejects. */
+  #step(step: StopStep, timeoutMs: number): Promise<boolean> {
+    if (this.signal.aborted) return Promise.resolve(false);
+    return withDeadline(this.signal, Math.max(1, timeoutMs), (signal) => this.#take(step, signal)).catch(() => false);
+  }
+
+  async #take(step: StopStep, signal: AbortSignal): Promise<boolean> {
     const { plan: { mark }, machine } = this;
-    const signal = AbortSignal.timeout(Math.max(1, Math.ceil(timeoutMs)));
     const entry = this.#entries["resource" in step ? Number(step.resource) : 0]!;
+    const hasMembers = async (of?: SwitchEntry): Promise<boolean> =>
+      mark !== undefined && await until(Promise.resolve(machine.hasMembers(mark, of)), signal);
     switch (step.do) {
       case "stop":
         // The removal of an address may outlast the run that began it.
@@ -172,19 +234,18 @@ export class SwitchRun {
         }
         return await this.#stopping.get(entry)!;
       case "kill":
-        if (await this.#kill(entry, signal)) this.#killed.add(step.resource);
-        return this.#killed.has(step.resource);
+        if (await this.#kill(entry, signal)) this.#killed.add(entry);
+        return this.#killed.has(entry);
       case "await-members":
-        // A job object does not tell resources apart, so its members are awaited after the last one that has some.
-        if (mark === undefined || entry !== this.#entries.findLast(({ awaitsMembers }) => awaitsMembers)) return true;
-        while (await machine.hasMembers(mark)) if (!await elapsed(POLL_MS, signal)) return false;
+        while (entry.awaitsMembers && await hasMembers(entry)) if (!await elapsed(POLL_MS, signal)) return false;
         return true;
       case "kill-members":
-        if (mark === undefined || await machine.killMembers(mark)) this.#membersCanAct = false;
+        if (mark === undefined || await machine.killMembers(mark, signal)) this.#membersCanAct = false;
+        this.#reportChange(true);
         return !this.#membersCanAct;
       case "reap-members":
-        while (mark !== undefined && await machine.hasMembers(mark)) {
-          await machine.killMembers(mark);
+        while (await hasMembers()) {
+          await machine.killMembers(mark!, signal);
           if (!await elapsed(POLL_MS, signal)) return false;
         }
         return true;
@@ -198,9 +259,11 @@ export class SwitchRun {
     // A clean-up that has failed, such as the unmount of a busy file system, needs force.
     if (this.#groupFenced.signal.aborted && this.#failures.has(entry)) await this.#kill(entry, signal);
     // Addresses are removed while the members are killed, so their commands must not be members.
-    const env = { ...entry.env, ...defined({ [MARK_VARIABLE]: entry.address ? undefined : this.plan.mark }) };
-    const outcome = entry.stop &&
-      await outcomeOf(entry.stop, { env, signal, ...defined({ stdin: entry.input, cwd: entry.cwd }) });
+    const marks = entry.address
+      ? {}
+      : defined({ [MARK_VARIABLE]: this.plan.mark, [RESOURCE_VARIABLE]: entry.programs && entry.name });
+    const options = { env: { ...entry.env, ...marks }, signal, ...defined({ stdin: entry.input, cwd: entry.cwd }) };
+    const outcome = entry.stop && await this.#outcomeOf(entry.stop, options, entry);
     if (!outcome?.status) this.#failures.delete(entry);
     // A retry that is cut off says less than the failure before it.
     else if (outcome.status !== KILLED || !this.#failures.has(entry)) this.#failures.set(entry, outcome);
@@ -208,14 +271,36 @@ export class SwitchRun {
       this.#down.add(entry);
       this.#fenced.add(entry);
     }
+    const { resource } = entry;
+    if (this.#entries.every((one) => one.resource !== resource || this.#down.has(one))) {
+      this.machine.report?.({ kind: "down", resource });
+    }
+    this.#reportChange();
     return this.#down.has(entry);
   }
 
   async #kill(entry: SwitchEntry, signal: AbortSignal): Promise<boolean> {
     let succeeded = entry.kill.length > 0;
-    for (const command of entry.kill) succeeded = (await outcomeOf(command, { signal })).status === 0 && succeeded;
+    for (const command of entry.kill) {
+      succeeded = (await this.#outcomeOf(command, { signal }, entry)).status === 0 && succeeded;
+    }
     if (succeeded && entry.fencedBy === "processes") this.#fenced.add(entry);
     return succeeded;
+  }
+
+  async #outcomeOf(command: CommandLine, options: ExecOptions, entry: SwitchEntry): Promise<Outcome> {
+    const { signal } = options;
+    try {
+      signal.throwIfAborted();
+      const running = this.machine.exec?.(command, options, entry) ?? exec(command, options);
+      // The switch ends only when its commands have, but a deadline waits for none.
+      const ended: Promise<unknown> = running.catch(() => {}).then(() => this.#steps.delete(ended));
+      this.#steps.add(ended);
+      return await until(running, signal);
+    } catch (error) {
+      if (signal.aborted) return { status: KILLED, stderr: "" };
+      return { status: NOT_STARTED, stderr: error instanceof Error ? error.message : String(error) };
+    }
   }
 
   #hasLiveServiceAbove(entry: SwitchEntry): boolean {
@@ -223,48 +308,17 @@ export class SwitchRun {
       .some((above) => above.fencedBy === "processes" && !this.#fenced.has(above));
   }
 
-  async #lastResort({ action, ways, otherWays = ways, withinMs, later: file, reasonFile }: LastResort): Promise<void> {
-    const { signal } = this.#groupFenced;
-    const postpone = async (path: string) => {
-      const [pid, ticks = 0] = (await Deno.readTextFile(path)).split(" ").map(Number);
-      if (pid === Deno.pid && ticks * TICK_MS > this.#deadlineMs) this.#deadlineMs = ticks * TICK_MS;
-    };
-    while (!signal.aborted && uptimeMs() < this.#deadlineMs) {
-      const ms = Math.min(POLL_MS, this.#deadlineMs - uptimeMs());
-      await Promise.all([elapsed(ms, signal), file === undefined ? null : atMost(ms, postpone(file))]);
-    }
-    if (signal.aborted) return;
-    const other = action === "reboot" ? "shutdown" : "reboot";
-    await Promise.all([
-      reasonFile && atMost(DISK_MS, writeSynced(reasonFile, this.#reason(this.state.otherWays ? other : action))),
-      this.machine.endMachine(this.state.otherWays ? otherWays : ways, withinMs),
-    ]);
-  }
-
-  #reason(action: string): string {
-    const lines = this.#entries.filter((entry) => !this.#fenced.has(entry)).flatMap((entry) => {
-      const { status, stderr } = this.#failures.get(entry) ?? { status: KILLED, stderr: "" };
-      const last = stderr.split("\n").map((line) => line.trim()).filter(Boolean).slice(-STDERR.lines);
-      return [
-        ...[`resource ${entry.name}`, `command ${entry.shown}`, `status ${status}`],
-        ...last.map((line) => `stderr ${line.slice(0, STDERR.characters)}`),
-      ];
-    });
-    return ["format 1", `action ${action}`, ...lines, ""].join("\n");
+  #reason(): string[] {
+    return this.#entries.filter((entry) => !this.#fenced.has(entry))
+      .flatMap((entry) => reasonLines(entry, this.#failures.get(entry)));
   }
 }
 
-async function outcomeOf(command: CommandLine, options: Parameters<typeof exec>[1]): Promise<Outcome> {
-  try {
-    return await until(exec(command, options), options.signal);
-  } catch (error) {
-    if (options.signal.aborted) return { status: KILLED, stderr: "" };
-    return { status: NOT_STARTED, stderr: error instanceof Error ? error.message : String(error) };
-  }
+function after(ms: number, then: () => void): () => void {
+  const timer = later("a phase of the switch", Math.ceil(ms), then);
+  return () => clearTimeout(timer);
 }
 
-async function writeSynced(path: string, text: string): Promise<void> {
-  await Deno.writeTextFile(path, text, { mode: 0o600 });
-  using file = await Deno.open(path, { write: true });
-  await file.sync();
+async function noteDown(file: string, pid: number): Promise<void> {
+  if (Number(await Deno.readTextFile(file)) === pid) await Deno.writeTextFile(file, DOWN, { create: false });
 }

@@ -1,28 +1,26 @@
 /**
- * The dead man's switch of one group. It runs the executor with the times of the real one (`core/os/switch_run.ts`):
- * the stop commands get all that the deadline leaves, which includes the rest of the lease. If the group is not fenced
- * at the deadline, the last resort follows. Only votes move the deadline.
+ * The dead man's switch of one group. It runs the rules of the real one (`core/cluster/stopping/switch_rules.ts`) on a
+ * simulated machine. Only votes move its deadline.
  *
  * @module
  */
 import { deadlineMs, powerMs, switchBudget } from "../cluster/stopping/stop_budget.ts";
+import { fireSwitch, firingDeadlineMs, type SwitchFiring, type SwitchPort } from "../cluster/stopping/switch_rules.ts";
 import type { GroupTiming } from "../cluster/timing.ts";
-import type { GroupHost, StopJob } from "./group_host.ts";
+import type { GroupHost } from "./group_host.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The machine is off after this share of the time for the last resort. */
 const POWER_SHARE = 0.95;
 /** Stop commands that no service holds up are done within this share of the time until the deadline. */
 const WORK_SHARE = 0.95;
-/** A smaller pool is not worth a graceful stop, in milliseconds. */
-const MIN_POOL_MS = 100;
-/** The shortest time between two looks at the deadline, and between two runs, in milliseconds. */
-const LOOK_MS = 1;
+/** The shortest time between two checks of the deadline, and between two runs, in milliseconds. */
+const STEP_MS = 1;
 
 /** A switch that has fired, with those who wait for its end. */
 interface Firing {
-  cancel(): void;
-  isFenced: boolean;
+  rules?: SwitchFiring;
+  cancelRun(): void;
   waiting: (() => void)[];
 }
 
@@ -49,46 +47,50 @@ export class DeadMansSwitch {
   tell(timing: GroupTiming): void {
     const { engine, clockMs, rate } = this.machine;
     const leftMs = (engine?.leaseUntilMs(this.group) ?? -Infinity) - clockMs;
-    if (leftMs > 0) this.#deadlineMs = Math.max(this.#deadlineMs, this.world.nowMs + deadlineMs(leftMs, timing) / rate);
+    if (leftMs <= 0) return;
+    this.#deadlineMs = Math.max(this.#deadlineMs, this.world.nowMs + deadlineMs(leftMs, timing) / rate);
+    this.#firing?.rules?.postpone(this.#deadlineMs);
   }
 
   /** Fires, unless it is at work. Its commands take `share` of the stop time. `down` runs when the group is down. */
   fire(share: number, down: () => void): void {
     if (this.#firing) return;
     const { machine, world, timing, state } = this;
-    const { stopTimeMs, killsFirst } = timing;
-    const firing: Firing = this.#firing = { cancel() {}, isFenced: state === "fenced", waiting: [] };
     this.host.disturb("the dead man's switch has fired");
-    const budget = switchBudget(timing, machine.spec.emergencyStop);
-    const { sharesMs } = budget;
-    // It takes itself for one that has stood still with its machine.
-    if (state === "calm" && this.#leftMs < sharesMs / 2) this.#deadlineMs = world.nowMs + sharesMs + stopTimeMs;
-    const leftMs = Math.max(0, this.#leftMs);
-    const poolMs = Math.max(0, Math.min(budget.poolMs, leftMs - sharesMs));
-    const mayBeFrozen = state === "fenced" || (state === "hurried" && stopTimeMs === 0);
-    const offMs = POWER_SHARE * powerMs(timing.stopMs, stopTimeMs);
-    const run = (job: Omit<StopJob, "done">): void => {
-      if (this.#firing !== firing) return;
-      firing.cancel = this.host.run({
+    const times = {
+      ...switchBudget(timing, machine.spec.emergencyStop),
+      killsFirst: timing.killsFirst,
+      commands: this.host.started.size,
+    };
+    const told = { hurried: state !== "calm", fenced: state === "fenced", deadlineMs: this.#deadlineMs };
+    const mayEndMachine = this.#mayEndMachine();
+    this.#deadlineMs = firingDeadlineMs(times, told, mayEndMachine, world.nowMs);
+    const offMs = POWER_SHARE * powerMs(timing.stopMs, timing.stopTimeMs);
+    let workMs = Math.min(share * timing.stopMs, WORK_SHARE * Math.max(0, this.#deadlineMs - world.nowMs));
+    const firing: Firing = this.#firing = { cancelRun() {}, waiting: [] };
+    const run: SwitchPort["run"] = (job, fenced, done) => {
+      firing.cancelRun = this.host.run({
         ...job,
+        workMs,
         isPunctual: true,
         othersMs: () => this.#deadlineMs + offMs,
-        report: () => firing.isFenced = true,
-        done: (left) => {
-          const again = { mode: "kill", budgetMs: budget.overtimeMs, workMs: 0 } as const;
-          if (left.length > 0) return machine.after(LOOK_MS, () => run(again));
-          down();
-          this.disarm();
-        },
+        report: fenced,
+        done: (left) => left.length === 0 ? done(true) : machine.after(STEP_MS, () => done(false)),
       });
+      workMs = 0;
     };
-    run({
-      mode: !mayBeFrozen && (poolMs >= MIN_POOL_MS || (state === "calm" && !killsFirst)) ? "graceful" : "kill",
-      budgetMs: poolMs + Math.min(sharesMs, leftMs),
-      timing: { stopTimeMs: poolMs, killsFirst },
-      workMs: Math.min(share * timing.stopMs, WORK_SHARE * leftMs),
+    const port: SwitchPort = {
+      nowMs: () => world.nowMs,
+      after: (ms, then) => this.#after(ms, then),
+      run,
+      // No stop of a simulated resource fails unless the service above it still runs.
+      cleanUp: (_budgetMs, done) => machine.after(STEP_MS, done),
+      lastResort: mayEndMachine ? () => this.#endMachine(offMs) : undefined,
+    };
+    firing.rules = fireSwitch(times, { ...told, deadlineMs: this.#deadlineMs }, port, (isDown) => {
+      if (isDown) down();
+      this.disarm();
     });
-    if (this.#mayEndMachine()) this.#watch(firing, offMs);
   }
 
   /** Runs `then` when it is not at work. */
@@ -103,12 +105,9 @@ export class DeadMansSwitch {
     this.#firing = null;
     this.#deadlineMs = -Infinity;
     this.state = "calm";
-    firing?.cancel();
+    firing?.rules?.cancel();
+    firing?.cancelRun();
     for (const then of firing?.waiting ?? []) then();
-  }
-
-  get #leftMs(): number {
-    return this.#deadlineMs - this.world.nowMs;
   }
 
   #mayEndMachine(): boolean {
@@ -117,12 +116,21 @@ export class DeadMansSwitch {
       groups.some(({ name, servers }) => name === this.group && servers.length > 1);
   }
 
-  /** Begins the last resort at the deadline, whose clock goes on during a suspension. Nothing calls it off then. */
-  #watch(firing: Firing, offMs: number): void {
+  /** Sets a timer whose clock goes on during a suspension. */
+  #after(ms: number, then: () => void): () => void {
     const { machine, world } = this;
-    if (this.#firing !== firing || firing.isFenced) return;
-    const leftMs = machine.asleep ? machine.pausedForMs : this.#leftMs;
-    if (leftMs > 0) return world.after(Math.max(LOOK_MS, leftMs), () => this.#watch(firing, offMs));
+    let isSet = true;
+    const due = (): void => {
+      if (isSet && machine.asleep) world.after(Math.max(STEP_MS, machine.pausedForMs), due);
+      else if (isSet) then();
+    };
+    world.after(Math.max(STEP_MS, ms), due);
+    return () => isSet = false;
+  }
+
+  /** Nothing calls the last resort off once it has begun. */
+  #endMachine(offMs: number): void {
+    const { machine, world } = this;
     const { boots } = machine;
     machine.after(offMs, () => {
       if (boots !== machine.boots || !machine.powered) return;

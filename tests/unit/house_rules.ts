@@ -58,7 +58,9 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/compat": { "core/base": "all", "core/cluster": "all" },
   "core/os": {
     // The dead man's switch runs the stop plan.
-    "core/cluster": ["executor", "stop_budget", "stop_plan"].map((name) => `core/cluster/stopping/${name}.ts`),
+    "core/cluster": ["executor", "stop_budget", "stop_plan", "switch_rules"].map((name) =>
+      `core/cluster/stopping/${name}.ts`
+    ),
     "core/base": "all",
     "core/compat": "all",
     "core/win32": "all",

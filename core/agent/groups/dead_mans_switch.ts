@@ -62,13 +62,13 @@ import {
 import { inStopOrder } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { CommandLine } from "../../os/exec.ts";
-import { resourceMark } from "../../os/marked_processes.ts";
 import type { DeadMansSwitch, SwitchPlan } from "../../os/os.ts";
 import type { ReleaseOrder, ReleasePacket } from "../../os/send_release.ts";
 import type { SwitchResource } from "../../os/switch_plan.ts";
 import type { StopCommands } from "../../plugin/contract.ts";
 import { isDropIn, stopCommandsOf, traitsOf } from "../../plugin/stop_plan.ts";
 import type { Contexts } from "../contexts.ts";
+import { fenceOf, mayCleanUp } from "./group_fences.ts";
 import { dropInStop } from "./switch_drop_ins.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 import { switchWaitsMs } from "../../cluster/freeze/restarts.ts";
@@ -394,6 +394,7 @@ export class GroupSwitch {
       this.#toldTied = true;
       this.extras.report?.({ kind: "switch-tied", group: this.group.name, message: armed.tied });
     }
+    void armed.weakened?.then((message) => this.extras.report?.({ kind: "switch-lost", group: plan.group, message }));
     this.#firesMs = this.#deadlineMs = -Infinity;
     this.#resources = plan.resources.map(({ name }) => name);
     if (this.#isHurried) armed.hurry();
@@ -517,15 +518,14 @@ export class GroupSwitch {
     const subject = { name, options, group: group.name, deactivateTimeoutMs, keepsLeftovers };
     const work = (within: AbortSignal) => stopCommandsOf(plugin, contexts.of(subject, within));
     const { occupies, ...traits } = traitsOf(resource, contexts.server, group.resources);
-    const fence = occupies?.kind === "service" && mark
-      ? contexts.os.serviceFence?.(occupies.name, resourceMark(mark, name))
-      : undefined;
+    const fence = fenceOf(resource, contexts.os, contexts.server, mark);
     return {
       ...{ name, address: plugin.address ?? false, timeoutMs: deactivateTimeoutMs },
       ...traits,
       ...await bounded(signal, resource.activateTimeoutMs, work),
       ...dropInStop(resource, group.servers, contexts),
-      ...defined({ keepsLeftovers, fenceFile: fence?.file }),
+      ...defined({ keepsLeftovers, ip: occupies?.kind === "address" ? occupies.name : undefined }),
+      ...fence?.file !== undefined && { fenceFile: fence.file, cleansUp: mayCleanUp(resource, group, contexts.server) },
     };
   }
 

@@ -21,6 +21,24 @@ const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
 
 const UNTRACKED = "Baton can't track all of the resource's processes";
 
+/** Returns the fence of a service; undefined for other resources, and on a system without fences. */
+export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?: string): ServiceFence | undefined {
+  const { occupies } = traitsOf(resource, server);
+  if (occupies?.kind !== "service" || mark === undefined) return undefined;
+  return os.serviceFence?.(occupies.name, resourceMark(mark, resource.name));
+}
+
+/**
+ * Returns whether the clean-up commands of a killed service may run without a lease. They must not reach storage that
+ * another server may use by then. A program before the service may have mounted some.
+ */
+export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig, server: string): boolean {
+  return resources.every((one, index) => {
+    const { storage, fencedBy, programs } = traitsOf(one, server, resources);
+    return storage ? fencedBy === "exclusive-storage" : !programs || index >= resources.indexOf(resource);
+  });
+}
+
 export class GroupFences {
   readonly #frozen = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
@@ -35,11 +53,8 @@ export class GroupFences {
     private readonly mark: string | undefined,
   ) {}
 
-  /** Returns the fence of a service; undefined for other resources, and on a system without fences. */
   of(resource: ResourceConfig): ServiceFence | undefined {
-    const { occupies } = traitsOf(resource, this.server);
-    if (occupies?.kind !== "service" || this.mark === undefined) return undefined;
-    return this.os.serviceFence?.(occupies.name, resourceMark(this.mark, resource.name));
+    return fenceOf(resource, this.os, this.server, this.mark);
   }
 
   /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */
@@ -90,7 +105,7 @@ export class GroupFences {
       if (this.#blindness.get(resource.name)) return UNTRACKED;
       const fence = this.of(resource);
       if (how === "kill") {
-        return fence?.kill({ cleansUp: isLeased || !this.#mayUseStorage(resource) })
+        return fence?.kill({ cleansUp: isLeased || mayCleanUp(resource, this.group(), this.server) })
           ? undefined
           : "Baton could not confirm that the service has stopped, and must assume that it is still running";
       }
@@ -102,15 +117,6 @@ export class GroupFences {
     } catch (error) {
       return messageOf(error);
     }
-  }
-
-  /** Returns whether a service may rest on storage that moves with its group. A program before it may mount some. */
-  #mayUseStorage(resource: ResourceConfig): boolean {
-    const { resources } = this.group();
-    return resources.some((one, index) => {
-      const { storage, programs } = traitsOf(one, this.server);
-      return storage || (programs && index < resources.indexOf(resource));
-    });
   }
 
   #remove(ip: string): string | undefined {

@@ -1,6 +1,6 @@
 /**
  * The one stop path: runs a stop plan in one of the {@linkcode MODES}. It is pure and uses no promises, so the agent,
- * the dead man's switch of Windows and the simulator run the same code, each through its own {@linkcode StopPort}.
+ * the dead man's switch and the simulator run the same code, each through its own {@linkcode StopPort}.
  *
  * ## Why a group that is reported as fenced can't act
  *

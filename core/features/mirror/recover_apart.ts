@@ -8,7 +8,7 @@ import { mirroredIn } from "./context.ts";
 import { duration } from "../../base/durations.ts";
 import { ownCommand } from "../../base/own_command.ts";
 import type { ClusterConfig } from "../../config/config.ts";
-import { ownProgram } from "../../drop_ins/own_program.ts";
+import { ownProgram } from "../../os/own_program.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
 

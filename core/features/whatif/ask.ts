@@ -11,7 +11,7 @@ import { ownCommand, WHAT_IF_COMMAND } from "../../base/own_command.ts";
 import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { toSpec } from "../../config/spec.ts";
-import { ownProgram } from "../../drop_ins/own_program.ts";
+import { ownProgram } from "../../os/own_program.ts";
 import { may } from "../../http/access.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
 import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";

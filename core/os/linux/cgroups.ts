@@ -15,7 +15,7 @@ import { marksIn, readLogins } from "./logins.ts";
 
 export const TOP = "baton-groups";
 /** The ending of a resource's cgroup. No file of the kernel has it. */
-export const RESOURCE_ENDING = ".resource";
+const RESOURCE_ENDING = ".resource";
 
 let mounted: string | null | undefined;
 

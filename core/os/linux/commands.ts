@@ -75,6 +75,16 @@ export function stopUnits(units: readonly string[], atOnce: boolean): CommandLin
   return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
 }
 
+/** Queues the stop of units, as {@linkcode stopUnits} does, and does not wait. */
+export function queueStop(units: readonly string[], atOnce: boolean): CommandLine {
+  return ["systemctl", "--no-block", ...stopUnits(units, atOnce).slice(1)];
+}
+
+/** Sends SIGKILL to all processes of units. */
+export function killUnits(units: readonly string[]): CommandLine {
+  return ["systemctl", "kill", "--signal=SIGKILL", "--", ...units];
+}
+
 /** Makes systemd read its unit files again. */
 export function reloadUnits(): CommandLine {
   return ["systemctl", "daemon-reload"];

@@ -20,7 +20,7 @@
 import { basename, dirname, join } from "node:path";
 import { pause } from "../../base/deadline.ts";
 
-/** The name of the child that holds paused processes. `unit_stop.sh` knows it too. */
+/** The name of the child that holds paused processes. */
 const PAUSED = "baton-paused";
 const CONFIRM_POLL_MS = 2;
 /** So many threads or processes are handled between two turns of the event loop. A turn for each is slow under load. */

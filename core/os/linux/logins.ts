@@ -20,7 +20,7 @@ export const LOGIN_VARIABLE = "XDG_SESSION_DESKTOP";
 /** A label is this word, followed by the mark of the resource. */
 export const LOGIN_PREFIX = "baton";
 /** The PAM services that change the user of a program. */
-export const USER_CHANGES: readonly string[] = ["su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i"];
+const USER_CHANGES: readonly string[] = ["su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i"];
 /** So many processes of a session are asked for their tag. */
 const TAGS_READ = 32;
 

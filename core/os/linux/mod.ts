@@ -2,8 +2,6 @@ import type { ExecResult } from "../exec_result.ts";
 import { isTimeout, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { checked, commandFault, type CommandLine, exec, type ExecOptions } from "../exec.ts";
-import { startDeadMansSwitch } from "../dead_mans_switch.ts";
-import { posixGuard } from "../guard_script.ts";
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./commands.ts";
 import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./neighbours.ts";
@@ -16,6 +14,7 @@ import type { Nic, NicAddress } from "../machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "../os.ts";
 import { LinuxVolumes } from "./volumes.ts";
 import { endMachine } from "../power.ts";
+import { Supervisor } from "./supervisor.ts";
 import { Systemd } from "./systemd.ts";
 import { WatchdogDevice } from "../watchdog.ts";
 import { closeAddress, resetClients } from "./connections.ts";
@@ -34,6 +33,7 @@ export class LinuxOs extends Systemd implements Os {
   readonly dropAddress = dropAddress;
   readonly closeAddress = closeAddress;
   readonly resetClients = resetClients;
+  readonly #supervisor = new Supervisor();
 
   hostname(): string {
     return Deno.hostname();
@@ -124,7 +124,7 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   exec(command: CommandLine, options: ExecOptions): Promise<ExecResult> {
-    return exec(command, options);
+    return this.runServiceCommand(command, options.signal) ?? exec(command, options);
   }
 
   watchdog(device: string): WatchdogDevice {
@@ -148,7 +148,7 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
-    return startDeadMansSwitch(posixGuard(plan));
+    return this.#supervisor.arm(plan);
   }
 }
 

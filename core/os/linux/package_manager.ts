@@ -1,6 +1,6 @@
 /**
  * Finds a running package manager by the lock on its database. It never takes the lock, which could make an upgrade
- * fail. `unit_stop.sh` does the same without the agent.
+ * fail.
  *
  * @module
  */

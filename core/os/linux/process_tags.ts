@@ -7,8 +7,7 @@
  * own, at most 10 microseconds above the kernel's default. A program that sets its slack, or has a real-time priority,
  * loses the tag.
  *
- * A file named after each tag reserves it. Its first line is the label for the dead man's switch, and its second line
- * is the owner.
+ * A file named after each tag reserves it, and holds the owner.
  *
  * @module
  */
@@ -17,7 +16,7 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { FENCING_DIR } from "./run_directory.ts";
 
-export const TAGS_DIR = `${FENCING_DIR}/tags`;
+const TAGS_DIR = `${FENCING_DIR}/tags`;
 /** The directory of logind's records. Without it, no process is moved. */
 export const SESSIONS_DIR = "/run/systemd/sessions";
 export const DEFAULT_SLACK_NS = 50_000;
@@ -25,25 +24,15 @@ const TAGS = 10_000;
 /** The number of tags that are tried for one owner. */
 const PROBES = 64;
 
-const reserved = new Map<string, { tag: number; label: string }>();
+const reserved = new Map<string, number>();
 
-/**
- * Returns the tag of an owner: the mark of a resource, or the name of a unit. Undefined if there can be none. Without a
- * `label`, the tag keeps the one that it has.
- */
-export function tagOf(owner: string, label?: string): number | undefined {
-  const known = reserved.get(owner);
-  if (known && known.label === (label ?? known.label)) return known.tag;
+/** Returns the tag of an owner: the mark of a resource, or the name of a unit. Undefined if there can be none. */
+export function tagOf(owner: string): number | undefined {
+  if (reserved.has(owner)) return reserved.get(owner);
   if (Deno.build.os !== "linux" || !existsSync(SESSIONS_DIR)) return undefined;
   try {
     const tag = reserve(owner);
-    if (tag === undefined) return undefined;
-    if (label !== undefined) {
-      const path = join(TAGS_DIR, String(tag));
-      Deno.writeTextFileSync(`${path}.new`, `${label}\n${owner}\n`);
-      Deno.renameSync(`${path}.new`, path);
-    }
-    reserved.set(owner, { tag, label: label ?? "" });
+    if (tag !== undefined) reserved.set(owner, tag);
     return tag;
   } catch {
     // The agent is not root, or /run is full.
@@ -57,7 +46,7 @@ function reserve(owner: string): number | undefined {
   for (let probe = 0; probe < PROBES; probe++) {
     const tag = DEFAULT_SLACK_NS + 1 + (first + probe) % TAGS;
     try {
-      Deno.writeTextFileSync(join(TAGS_DIR, String(tag)), `\n${owner}\n`, { createNew: true });
+      Deno.writeTextFileSync(join(TAGS_DIR, String(tag)), owner, { createNew: true });
       return tag;
     } catch (error) {
       if (!(error instanceof Deno.errors.AlreadyExists)) throw error;
@@ -74,7 +63,7 @@ export function ownerOfProcess(pid: number): string | undefined {
 }
 
 function ownerOfTag(tag: number): string | undefined {
-  return read(join(TAGS_DIR, String(tag))).split("\n")[1];
+  return read(join(TAGS_DIR, String(tag))) || undefined;
 }
 
 function read(path: string): string {

@@ -11,6 +11,7 @@ import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
 import type { ServiceFence, StartPolicy } from "../fencing.ts";
 import { commandFault, type CommandLine } from "../exec.ts";
+import type { ExecResult } from "../exec_result.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
 import type { ServiceControl, StopOptions } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
@@ -26,8 +27,8 @@ import {
   isDown,
   isTrigger,
   isUnchanged,
+  loadedNames,
   mainProcessOf,
-  membersOf,
   named,
   type Unit,
   vitalUnits,
@@ -37,10 +38,12 @@ import { runningPackageManager } from "./package_manager.ts";
 import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
-import { keepKilling, killFenced, release, UnitFence } from "./unit_fence.ts";
-import { externalCgroupOf, extraCgroupsOf, type Target, targetsOf } from "./unit_reach.ts";
+import { keepKilling, killFenced, release, UnitFence, type UnitFenceState } from "./unit_fence.ts";
+import { externalCgroupOf, extraCgroupsOf, processesOfUnits, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
-import { killCommand, stopCommand } from "./unit_scripts.ts";
+import { publishedState } from "./fence_file.ts";
+import { parseServiceCommand, serviceCommand } from "./service_command.ts";
+import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
 import { UnitStarts } from "./unit_starts.ts";
 import { ExternalProcesses } from "./unit_external.ts";
@@ -89,6 +92,20 @@ export class Systemd implements ServiceControl {
   readonly #fences = new Map<string, Map<string, UnitFence>>();
   /** The units whose drop-ins a reload has not loaded. Another reload would not either. */
   readonly #unbarrable = new Set<string>();
+  /** Without the agent: the only units that are known to be no other resource. */
+  #ownUnits: readonly string[] | undefined;
+  /** Without the agent: the fence that the agent has published. */
+  adoptedFence: ServiceFence | undefined;
+
+  /** Returns the manager for a process that stops one service without the agent. `fenceFile` is that of the service. */
+  static withoutAgent(fenceFile?: string): Systemd {
+    const [systemd, state] = [new Systemd(), publishedState<UnitFenceState>(fenceFile)];
+    systemd.#ownUnits = state?.family ?? [];
+    if (state?.service === undefined) return systemd;
+    const fence = systemd.adoptedFence = UnitFence.adopt(state);
+    systemd.#fences.set(state.service, new Map([["", fence]]));
+    return systemd;
+  }
 
   async prepareFence(service: string, signal: AbortSignal): Promise<void> {
     this.#manage(service);
@@ -269,10 +286,10 @@ export class Systemd implements ServiceControl {
     this.#unwell.delete(service);
     this.#recent.delete(service);
     const show = shower(signal);
-    const others = [holdOf(service), SHUTDOWN];
-    const [first, manager] = await Promise.all([show([service, ...others]), runningPackageManager()]);
-    const isShutdown = first.some(({ Id, Job }) => others.includes(Id) && Job !== "");
-    const family = await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal);
+    const [{ family, isShutdown }, manager] = await Promise.all([
+      this.#familyToStop(service, signal),
+      runningPackageManager(),
+    ]);
     const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
     const names = loadedNames(inStopOrder(stopping));
     if (!keepsLeftovers) await this.#external.adopt(targetsOf(coreOf(family)), signal);
@@ -312,11 +329,37 @@ export class Systemd implements ServiceControl {
   }
 
   stopServiceCommand(service: string, { keepsLeftovers = false }: StopOptions = {}): CommandLine {
-    return stopCommand(service, keepsLeftovers);
+    return serviceCommand(keepsLeftovers ? "keep" : "stop", service);
   }
 
   killServiceCommand(service: string): CommandLine {
-    return killCommand(service);
+    return serviceCommand("kill", service);
+  }
+
+  /** Carries out one of those two commands in this process. Returns undefined for any other command. */
+  runServiceCommand(command: CommandLine, signal: AbortSignal): Promise<ExecResult> | undefined {
+    const parsed = parseServiceCommand(command);
+    if (parsed === undefined) return undefined;
+    const { action, service } = parsed;
+    const startedMs = performance.now();
+    const work = action === "kill"
+      ? this.#familyToStop(service, signal).then(({ family, isShutdown }) => killFamily(family, isShutdown, signal))
+      : this.stopService(service, signal, { keepsLeftovers: action === "keep" });
+    return work.then(() => "", (error: Error) => `${error.message}\n`).then((stderr) => {
+      signal.throwIfAborted();
+      const elapsedMs = performance.now() - startedMs;
+      return { status: stderr === "" ? 0 : 1, stdout: "", stderr, truncated: false, elapsedMs };
+    });
+  }
+
+  /** During a shutdown, an ordinary stop would wait for the agent. */
+  async #familyToStop(service: string, signal: AbortSignal): Promise<{ family: Unit[]; isShutdown: boolean }> {
+    const others = [holdOf(service), SHUTDOWN];
+    const first = await shower(signal)([service, ...others]);
+    return {
+      isShutdown: first.some(({ Id, Job }) => others.includes(Id) && Job !== ""),
+      family: await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal),
+    };
   }
 
   #manage(service: string): void {
@@ -325,6 +368,7 @@ export class Systemd implements ServiceControl {
 
   /** Returns whether a unit is in the core of a resource, other than that of `except`. */
   #isManaged(name: string, except?: string): boolean {
+    if (this.#ownUnits) return !this.#ownUnits.includes(name);
     return this.#families.entries().some(([service, family]) =>
       service !== except &&
       (name === service || name === `${service}.service` ||
@@ -412,16 +456,6 @@ function startFault(service: string, unit: string, reason: string, log: string):
     symptom: "command-failed",
     remedy: `see \`systemctl status ${unit}\``,
   });
-}
-
-function loadedNames(units: readonly Unit[]): string[] {
-  return units.filter((unit) => unit.LoadState !== "not-found" || !isDown(unit)).map(({ Id }) => Id);
-}
-
-/** Returns the processes of these units, with those in their cgroups among `extras`. */
-async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
-  const own = extras.filter((extra) => units.some(({ Id }) => Id === extra.Id));
-  return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 
 /** Waits until the main processes run their programs. Returns false if one has ended instead. */

@@ -7,7 +7,7 @@
  * systemd: since version 255, systemd itself blocks until a command that it starts in a frozen cgroup is killed.
  *
  * Another server may be active by then, and Baton can't know which files the command changes. So it does not run where
- * a shared file system is mounted, or in a group with storage (`group_fences.ts`).
+ * a shared file system is mounted, or in a group whose storage admits a second writer (`group_fences.ts`).
  *
  * @module
  */

@@ -3,7 +3,6 @@
  *
  * - Its **core** is the unit, the units that it consists of, and the sockets, timers and paths that start any of them.
  *   Debian's `postgresql` has no process: the database is a part of it, which starts and stops in a job of its own.
- *   `unit_stop.sh` finds the same core without the agent.
  * - Its **dependents** are the other units that systemd stops with the core. They are fenced and stopped with it, but
  *   say nothing about its health unless it requires them.
  *
@@ -31,7 +30,7 @@ const WORDS = [
     "ActiveEnterTimestampMonotonic",
   ],
   ...["RootDirectory", "RootImage", "ExecStart", "ExecStop", "ExecStopPost", "ExecMainCode", "ExecMainStatus"],
-  ...["Transient", "TimerSlackNSec", "PIDFile"],
+  ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID"],
 ] as const;
 
 /** The properties that are asked for. */
@@ -118,6 +117,11 @@ export function isTrigger({ Triggers }: Unit): boolean {
 /** Returns true when systemd has nothing running for a unit. Processes may be left all the same. */
 export function isDown({ ActiveState }: Unit): boolean {
   return ActiveState === "inactive" || ActiveState === "failed";
+}
+
+/** Returns the names of the units that systemd accepts in a command. */
+export function loadedNames(units: readonly Unit[]): string[] {
+  return units.filter((unit) => unit.LoadState !== "not-found" || !isDown(unit)).map(({ Id }) => Id);
 }
 
 /** Returns the units in the order of a stop: triggers first, and each other one before those that start before it. */

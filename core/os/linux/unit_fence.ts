@@ -20,19 +20,16 @@
  *
  * @module
  */
-import { createHash } from "node:crypto";
-import { join } from "node:path";
 import { every, later, soon } from "../../base/callbacks.ts";
 import { pause, withDeadline } from "../../base/deadline.ts";
 import type { ServiceFence } from "../fencing.ts";
+import { fenceFileOf, publishFence } from "./fence_file.ts";
 import * as freezer from "./freezer.ts";
-import { LOGIN_PREFIX } from "./logins.ts";
 import { networkLockOf } from "./network_locks.ts";
 import { tagOf } from "./process_tags.ts";
-import { FENCING_DIR } from "./run_directory.ts";
 import { barOf, BARS_DIR, canBar, isBarred, isTagged, liftBar, linkBars, setBar, unlinkBars } from "./unit_bar.ts";
 import { CLEANUP_MS, mayCleanUp } from "./unit_cleanup.ts";
-import { coreOf, isTrigger, type Unit } from "./unit_family.ts";
+import { coreOf, isTrigger, parseUnits, type Unit } from "./unit_family.ts";
 import { SHUTDOWN } from "./unit_order.ts";
 import {
   blocksSystemd,
@@ -56,6 +53,17 @@ export interface UnitSource {
   show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
 }
 
+/** The state that a fence publishes for the supervisor. */
+export interface UnitFenceState {
+  service: string;
+  /** The names of all units of the family. */
+  family: readonly string[];
+  isStopped: boolean;
+  obstacle?: string | undefined;
+  targets: readonly Target[];
+  extras: readonly Target[];
+}
+
 /** The fence of one service. */
 export class UnitFence implements ServiceFence {
   readonly file: string;
@@ -66,17 +74,26 @@ export class UnitFence implements ServiceFence {
   #fenced: "paused" | "killed" | undefined;
   #targets: readonly Target[] = [];
   #extras: readonly Target[] = [];
+  #family: readonly string[] = [];
   #obstacle: string | undefined = UNEXAMINED;
   /** The numbers of the latest `update` that has begun and that has taken effect. A slow one can't undo a later one. */
   #version = 0;
   #applied = 0;
   #killing: Disposable | undefined;
 
-  constructor(service: string, private readonly mark: string, private readonly source: UnitSource) {
-    this.file = join(
-      FENCING_DIR,
-      `${createHash("sha256").update(`${mark}\n${service}`).digest("hex").slice(0, 24)}.fence`,
-    );
+  /** Without a `source`, it can only kill, and publishes nothing. */
+  constructor(private readonly service: string, mark: string, private readonly source?: UnitSource) {
+    this.file = fenceFileOf(mark, service);
+  }
+
+  /** Returns the fence that an agent has published. */
+  static adopt({ service, isStopped, obstacle, targets, extras }: UnitFenceState): UnitFence {
+    const fence = new UnitFence(service, "");
+    fence.#state = isStopped ? "stopped" : "running";
+    [fence.#obstacle, fence.#targets, fence.#extras] = [obstacle, targets, extras];
+    // A pause has settled what the cgroups hold.
+    if (!isStopped && obstacle === undefined && targets.some(isFenced)) fence.#fenced = "paused";
+    return fence;
   }
 
   get unpausable(): string | undefined {
@@ -95,7 +112,7 @@ export class UnitFence implements ServiceFence {
 
   async refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void> {
     if (this.#state === "stopped") this.reset();
-    await this.update(await this.source.family(signal), stage);
+    await this.update(await this.source!.family(signal), stage);
   }
 
   /** Takes note of the family as systemd has just shown it. An engaged fence keeps the cgroups that it has acted on. */
@@ -109,8 +126,10 @@ export class UnitFence implements ServiceFence {
     this.#applied = version;
     tryEach([this.#targets], unlinkBars);
     [this.#targets, this.#obstacle] = [targets, obstacle];
+    this.#family = family.map(({ Id }) => Id);
     this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
-    for (const { Id } of targets.filter(isTagged)) tagOf(Id, LOGIN_PREFIX + this.mark);
+    // An uninstall removes the reservation of a tag that a running unit still has.
+    for (const { Id } of targets.filter(isTagged)) tagOf(Id);
     tryEach([this], () => this.#findExtras());
     this.#publish();
   }
@@ -272,7 +291,7 @@ export class UnitFence implements ServiceFence {
     const names = [...coreOf(this.#targets).map(({ Id }) => Id), SHUTDOWN];
     for (;;) {
       await pause(SYSTEMD_POLL_MS, signal);
-      const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source.show(names, within))
+      const units = await withDeadline(signal, SYSTEMD_TIMEOUT_MS, (within) => this.source!.show(names, within))
         .catch(() => []);
       if (units.some(({ Id, Job }) => Id === SHUTDOWN && Job !== "")) return "the machine is shutting down";
       const stopping = units.find(({ ActiveState }) => ActiveState === "deactivating");
@@ -280,28 +299,35 @@ export class UnitFence implements ServiceFence {
     }
   }
 
-  /** Replaces the file for the dead man's switch. Without it, the switch relies on its stop commands. */
+  /** Tells the dead man's switch how to fence the service. Without that, it relies on the commands of the plan. */
   #publish(): void {
-    const lines = this.#state === "stopped" ? [] : [
-      ...coreOf(this.#targets).filter(canBar).map((unit) => `bar ${barOf(unit)}\n`),
-      ...this.#all.map(({ cgroup }) => `cgroup ${cgroup}\n`),
-      ...[...this.#targets.filter(({ isDependent }) => isDependent), ...this.#extras]
-        .map(({ cgroup }) => `member ${cgroup}\n`),
+    if (this.source === undefined) return;
+    const isStopped = this.#state === "stopped";
+    const isReady = this.#obstacle === undefined && tryEach([this.#targets], (targets) => {
+      Deno.mkdirSync(BARS_DIR, { recursive: true, mode: 0o755 });
+      if (!isStopped) linkBars(targets);
+    });
+    const lines = isStopped ? [] : [
+      ...coreOf(this.#targets).filter(canBar).map((unit) => `bar ${barOf(unit)}`),
+      ...this.#all.map(({ cgroup }) => `cgroup ${cgroup}`),
     ];
-    try {
-      if (this.#obstacle === undefined) {
-        Deno.mkdirSync(BARS_DIR, { recursive: true, mode: 0o755 });
-        if (this.#state !== "stopped") linkBars(this.#targets);
-        if (kernelHas("cgroup.kill")) {
-          Deno.writeTextFileSync(`${this.file}.new`, lines.join(""), { mode: 0o644 });
-          return Deno.renameSync(`${this.file}.new`, this.file);
-        }
-      }
-    } catch {
-      // /run is full or read-only. An outdated file must not stay.
-    }
-    tryEach([this.file], (file) => Deno.removeSync(file));
+    const state: UnitFenceState = {
+      service: this.service,
+      family: this.#family,
+      isStopped,
+      obstacle: isReady ? undefined : this.#obstacle ?? UNEXAMINED,
+      targets: this.#targets,
+      extras: this.#extras,
+    };
+    publishFence(this.file, isReady && kernelHas("cgroup.kill") ? lines : undefined, state);
   }
+}
+
+/** Kills a unit that does not exist, so that the code for a real one is compiled and in memory. */
+export function rehearseKill(): void {
+  const targets = parseUnits("Id=none").map((unit) => ({ ...unit, cgroup: "/sys/fs/cgroup/none/none" }));
+  const state: UnitFenceState = { service: "", family: [], isStopped: false, targets, extras: [] };
+  UnitFence.adopt(JSON.parse(JSON.stringify(state))).kill({ cleansUp: true });
 }
 
 /** Returns whether a unit was paused or killed, by any agent or switch. `systemctl freeze` alone does not count. */

@@ -14,7 +14,7 @@ import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { ownerOfProcess } from "./process_tags.ts";
 import { canBar, isTagged, restartsItself } from "./unit_bar.ts";
-import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, type Unit } from "./unit_family.ts";
+import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, membersOf, type Unit } from "./unit_family.ts";
 
 /** PAM may move the child of these programs into a login's cgroup. */
 const LOGIN_PROGRAMS: readonly string[] = ["su", "runuser", "sudo"];
@@ -69,13 +69,20 @@ export function processesWith(unit: Target, extras: readonly Target[]): number[]
   return [unit, ...extras.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
 }
 
+/** The same for several units, with any version of cgroups. */
+export async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
+  const own = extras.filter((extra) => units.some(({ Id }) => Id === extra.Id));
+  return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
+}
+
 /** Returns whether systemd waits for one of these frozen processes to execute its program, as it does since 255. */
 export function blocksSystemd(pids: readonly number[]): boolean {
   return /^State:\s+D/m.test(statusOf(1)) &&
     pids.some((pid) => /^Name:\tsystemd\n[^]*\nPPid:\t1\n/.test(statusOf(pid)));
 }
 
-function statusOf(pid: number): string {
+/** Returns the text of proc_pid_status(5); empty if the process has ended. */
+export function statusOf(pid: number): string {
   return unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? "";
 }
 
@@ -166,7 +173,8 @@ export function lateDelegation(unit: Target, extras: readonly Target[]): string 
   return how && `${unit.Id} ${how}`;
 }
 
-function delegationIn(statuses: readonly string[]): string | undefined {
+/** Returns how one of these processes has handed its work on, if one has. */
+export function delegationIn(statuses: readonly string[]): string | undefined {
   const processes = statuses.map((status) => /^Name:\t(.*)[^]*?\nPid:\t(\d+)\nPPid:\t(\d+)/.exec(status) ?? []);
   const found = processes.find(([, name = "", pid]) =>
     ENGINE_CLIENTS.includes(name) ||

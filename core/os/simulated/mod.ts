@@ -21,9 +21,8 @@ import type { ExecResult } from "../exec_result.ts";
 import { join } from "node:path";
 import { pause } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import { startDeadMansSwitch } from "../dead_mans_switch.ts";
 import { type CommandLine, exec } from "../exec.ts";
-import { posixGuard } from "../guard_script.ts";
+import { Supervisor } from "../linux/supervisor.ts";
 import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { CGROUPS, killMarked, marked } from "../marked_processes.ts";
 import { healthByState, type Nic, type NicAddress, type ServiceHealth, type ServiceState } from "../machine_state.ts";
@@ -51,6 +50,8 @@ export class SimulatedOs implements Os {
   readonly cgroups = WINDOWS ? undefined : CGROUPS;
   readonly #fences = new Map<string, ServiceFence>();
   readonly #machine: string;
+  /** The agent of a simulated machine is not run by the service manager of the real one. */
+  readonly #supervisor = new Supervisor(() => Promise.resolve(undefined));
   readonly #endProcess: EndProcess;
 
   /** `machine` is the absolute path of the folder. */
@@ -236,9 +237,10 @@ export class SimulatedOs implements Os {
     if (WINDOWS) await prepareSwitches(dir);
   }
 
-  /** The agent of a simulated machine is not run by the service manager of the real one. */
   deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
-    return WINDOWS ? armSwitch(plan) : startDeadMansSwitch(posixGuard(plan), () => Promise.resolve(undefined));
+    if (WINDOWS) return armSwitch(plan);
+    // Its addresses are files, which only their commands remove.
+    return this.#supervisor.arm({ ...plan, resources: plan.resources.map(({ ip: _, ...resource }) => resource) });
   }
 
   #serviceFile(service: string): string {

@@ -6,25 +6,22 @@
  */
 import { atMost } from "../../base/deadline.ts";
 import { ownCommand, SWITCH_COMMAND, SWITCH_LAUNCH } from "../../base/own_command.ts";
+import { firingDeadlineMs } from "../../cluster/stopping/switch_rules.ts";
 import { kernel32 } from "../../win32/kernel32.ts";
-import { exec } from "../exec.ts";
+import { linesOf } from "../lines.ts";
+import { uptimeMs } from "../machine_facts.ts";
 import type { SwitchPlan } from "../os.ts";
 import { goAhead } from "../priority.ts";
-import { DOWN, RELEASE_MS, TICK_MS } from "../switch_lines.ts";
+import { TICK_MS } from "../switch_lines.ts";
 import { type SwitchMachine, SwitchRun, type SwitchState } from "../switch_run.ts";
 import { inJob, jobOfMark, killProgram } from "./jobs.ts";
 import { takeWays } from "./last_resort.ts";
-import { linesOf } from "./lines.ts";
 import { startWith } from "./spawn.ts";
 
 /** The lowest place in the order of a shutdown that a program may have. */
 const LAST_TO_END = 0x100;
-
-const WINDOWS: SwitchMachine = {
-  hasMembers: (mark) => inJob(mark).length > 0,
-  killMembers: (mark) => jobOfMark(mark).kill(),
-  endMachine: takeWays,
-};
+/** The longest wait for the disk after the last resort. */
+const DISK_MS = 2_000;
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main([role]: readonly string[]): Promise<number> {
@@ -49,17 +46,32 @@ export async function main([role]: readonly string[]): Promise<number> {
   const end = await watch(lines, (input) => plan.release && (plan.release.input = input));
   if (end === "disarmed") return 0;
   void say("fired");
-  const { isDown, succeeded } = await new SwitchRun(plan, end, WINDOWS).fire();
-  if (succeeded && end.mayRelease && plan.release) {
-    const { command, env, input: stdin } = plan.release;
-    await exec(command, { env, stdin, signal: AbortSignal.timeout(RELEASE_MS) }).catch(() => {});
-  }
-  if (isDown && plan.pidFile !== undefined) await noteDown(plan.pidFile).catch(() => {});
+  const deadlineMs = firingDeadlineMs(plan, end, plan.lastResort !== undefined, uptimeMs());
+  await new SwitchRun(plan, { ...end, deadlineMs }, machineFor(plan, end.otherWays)).fire();
   return 0;
 }
 
-async function noteDown(file: string): Promise<void> {
-  if (Number(await Deno.readTextFile(file)) === Deno.pid) await Deno.writeTextFile(file, DOWN, { create: false });
+function machineFor(plan: SwitchPlan, takesOtherWays: boolean): SwitchMachine {
+  const last = plan.resources.findLastIndex(({ programs, keepsLeftovers }) => programs && !keepsLeftovers);
+  return {
+    // A job object does not tell resources apart, so its members are awaited after the last one that has some.
+    hasMembers: (mark, entry) => (entry === undefined || entry.resource === last) && inJob(mark).length > 0,
+    killMembers: (mark) => jobOfMark(mark).kill(),
+    async endMachine({ action, ways, otherWays = ways, withinMs, reasonFile }, reason): Promise<void> {
+      const other = action === "reboot" ? "shutdown" : "reboot";
+      const text = ["format 1", `action ${takesOtherWays ? other : action}`, ...reason, ""].join("\n");
+      await Promise.all([
+        reasonFile && atMost(DISK_MS, writeSynced(reasonFile, text)),
+        takeWays(takesOtherWays ? otherWays : ways, withinMs),
+      ]);
+    },
+  };
+}
+
+async function writeSynced(path: string, text: string): Promise<void> {
+  await Deno.writeTextFile(path, text, { mode: 0o600 });
+  using file = await Deno.open(path, { write: true });
+  await file.sync();
 }
 
 async function say(word: string): Promise<void> {
@@ -68,8 +80,7 @@ async function say(word: string): Promise<void> {
 
 /** The last words of the agent. */
 interface Told extends SwitchState {
-  /** True if the agent has died with nothing in flight. */
-  mayRelease: boolean;
+  otherWays: boolean;
 }
 
 /** Follows the agent. Unless that disarms the switch, kills the programs that it was running at the end. */
@@ -78,7 +89,7 @@ async function watch(
   reseal: (input: string) => void,
 ): Promise<"disarmed" | Told> {
   const [running, excused] = [new Set<number>(), new Set<number>()];
-  let [parts, deadlineMs, fenced, otherWays] = ["", 0, false, false];
+  let [deadlineMs, fenced, otherWays] = [0, false, false];
   let [waitMs, hurried, settled, dead] = [Infinity, false, false, false];
   for (let next = lines.next(); waitMs === Infinity || await atMost(waitMs, next); next = lines.next()) {
     const [word, value] = (await next).value?.trim().split(" ") ?? [];
@@ -93,12 +104,11 @@ async function watch(
     if (word === "fenced" || word === "calm") fenced = word === "fenced";
     if (word === "hurry" || word === "calm") hurried = word === "hurry";
     if (word === "settled" || word === "unsettled") settled = word === "settled";
-    if (word === "unseal") parts = "";
-    if (word === "seal") parts += value;
-    if (word === "sealed") reseal(parts);
+    if (word === "release") reseal(value!);
     if (word === "begun") running.add(Number(value));
     if (word === "ended") running.delete(Number(value));
   }
   running.forEach(killProgram);
-  return { hurried, fenced, mayRelease: !hurried && dead && settled, deadlineMs, excused, otherWays };
+  const mayRelease = (): boolean => !hurried && dead && settled;
+  return { pid: Deno.pid, hurried, fenced, mayRelease, deadlineMs, excused, otherWays };
 }

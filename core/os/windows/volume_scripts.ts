@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { until } from "../../base/deadline.ts";
 import { commonEnvironment } from "../environment.ts";
 import { killProgram } from "./jobs.ts";
-import { linesOf } from "./lines.ts";
+import { linesOf } from "../lines.ts";
 import { type Child, spawn } from "./spawn.ts";
 import { INTERPRETERS } from "../../win32/command_line.ts";
 import { systemFile } from "../../win32/library.ts";

@@ -12,6 +12,11 @@ const run = async (command: readonly [string, ...string[]], signal: AbortSignal)
   const { status, stdout, stderr } = await exec(command, { signal });
   return `${status} ${stdout}${stderr}`;
 };
+/** Runs a command as the supervisor does. */
+const asSwitch = async (name: string, command: readonly [string, ...string[]], signal: AbortSignal) => {
+  const { status, stderr } = await Systemd.withoutAgent(fenceOf(name).file).runServiceCommand(command, signal)!;
+  return `${status} ${stderr}`;
+};
 const fenceOf = (name: string) => systemd.serviceFence(name, ":lab:");
 const holds = new Map<string, { abort: AbortController; reason: Promise<string | undefined> }>();
 
@@ -20,10 +25,10 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   stop: (name, signal) => systemd.stopService(name, signal),
   stopWithin6s: (name, signal) => withDeadline(signal, 6_000, (within) => systemd.stopService(name, within)),
   stopAndKeep: (name, signal) => systemd.stopService(name, signal, { keepsLeftovers: true }),
-  switchStop: (name, signal) => run(systemd.stopServiceCommand(name), signal),
+  switchStop: (name, signal) => asSwitch(name, systemd.stopServiceCommand(name), signal),
   switchStopWithin3s: (name, signal) =>
-    withDeadline(signal, 3_000, (within) => run(systemd.stopServiceCommand(name), within)),
-  switchKill: (name, signal) => run(systemd.killServiceCommand(name), signal),
+    withDeadline(signal, 3_000, (within) => asSwitch(name, systemd.stopServiceCommand(name), within)),
+  switchKill: (name, signal) => asSwitch(name, systemd.killServiceCommand(name), signal),
   members: (name, signal) => systemd.serviceMembers(name, signal),
   boot: async (name, signal) => `by ${(await systemd.selfStarts(name, signal)).by}`,
   async health(name, signal) {

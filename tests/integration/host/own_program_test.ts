@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/drop_ins/own_program.ts";
+import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/os/own_program.ts";
 
 /** A folder with a program, and a link to it as the kernel has one for what runs. */
 async function withProgram(body: (folder: string, state: string, exe: string) => Promise<void>): Promise<void> {

@@ -1,4 +1,4 @@
-/** The shell switch fences without starting a program: through cgroups, and through an `ip` that already waits. */
+/** A switch that has no supervisor still fences: through cgroups, and through an `ip` that already waits. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -12,6 +12,7 @@ import type { SwitchResource } from "../../../core/os/switch_plan.ts";
 import { lacks } from "../../needs.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { planned, stops } from "./plan.ts";
+import { alone, endOf } from "./supervised.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("fencing by a switch", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
@@ -20,21 +21,21 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   /** Lets a hurried switch fire. Returns whether it has taken its last resort. `network` sets up its own namespace. */
   const fire = async (dir: string, resource: SwitchResource, withinMs: number, network = "true") => {
     const lastResort = { action: "shutdown", ways: [["touch", join(dir, "power")]], withinMs: 10 } as const;
-    const program = posixGuard(stops([], 10_000, { resources: [resource], lastResort, killsFirst: true }), shell);
+    const program = alone(
+      posixGuard(stops([], 10_000, { resources: [resource], lastResort, killsFirst: true }), shell),
+    );
     const command = ["unshare", "--net", "sh", "-c", `${network} && exec "$@"`, "sh", ...program.command] as const;
-    const armed = await startDeadMansSwitch({ ...program, command }, () => Promise.resolve(undefined));
-    const waiting = setInterval(() => {}, 1_000);
+    const armed = await startDeadMansSwitch({ ...program, command }, { leave: () => Promise.resolve(undefined) });
     armed.hurry();
     armed.deadline!(withinMs);
     armed.alive(100);
-    await armed.ended;
-    clearInterval(waiting);
+    await endOf(armed);
     await armed.disarm();
     return existsSync(join(dir, "power"));
   };
 
   Deno.test(
-    `${shell}: a frozen service is barred and killed before its stop, and never runs again`,
+    `${shell}: a frozen service is barred and killed, and never runs again`,
     { ignore },
     () =>
       inFolder(async (dir) => {
@@ -47,11 +48,9 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
           await eventually("frozen", () => Deno.readTextFileSync(join(cgroup, "cgroup.events")).includes("frozen 1"));
           await Deno.writeTextFile(join(dir, "go"), "");
           await Deno.writeTextFile(fenceFile, `bar ${dir}/a\\x2d bar\ncgroup ${cgroup}/missing\ncgroup ${cgroup}\n`);
-          // Like systemctl, this stop thaws.
-          const stop = ["sh", "-c", 'echo 0 >"$1/cgroup.freeze"; sleep 0.2; : >"$0/stopped"', dir, cgroup] as const;
-          assert.equal(await fire(dir, planned("db", [stop], { fencedBy: "processes", fenceFile }), -30_000), false);
-          const made = ["a\\x2d bar", "stopped", "acted"].map((name) => existsSync(join(dir, name)));
-          assert.deepEqual([made, await marked(mark, signal)], [[true, true, false], []]);
+          assert.equal(await fire(dir, planned("db", [], { fencedBy: "processes", fenceFile }), -30_000), false);
+          await eventually("its end", async () => (await marked(mark, signal)).length === 0);
+          assert.deepEqual(["a\\x2d bar", "acted"].map((name) => existsSync(join(dir, name))), [true, false]);
         } finally {
           await killMarked(mark, signal);
           await removeEmptyCgroups(mark);

@@ -1,16 +1,14 @@
-/** One table of stop plans, carried out with real processes by the executor and by the shell. */
+/** One table of stop plans, carried out with real processes by the supervisor. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type CommandLine, exec } from "../../../core/os/exec.ts";
-import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
 import { removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
-import { uptimeMs } from "../../../core/os/machine_facts.ts";
+import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, marked } from "../../../core/os/marked_processes.ts";
-import { LINES } from "../../../core/os/switch_lines.ts";
 import type { SwitchPlan, SwitchResource } from "../../../core/os/switch_plan.ts";
-import { SwitchRun, type SwitchState } from "../../../core/os/switch_run.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { planned } from "./plan.ts";
+import { endOf, supervisorOf } from "./supervised.ts";
 
 const NEVER_MS = 600_000;
 const signal = new AbortController().signal;
@@ -21,7 +19,7 @@ type Row = Partial<Omit<SwitchResource, "stop" | "kill">> & { stop?: string | st
 interface Case {
   resources: Record<string, Row>;
   plan?: Partial<SwitchPlan>;
-  state?: Partial<SwitchState>;
+  state?: { hurried?: true; fenced?: true; otherWays?: true; excused?: Set<number> };
   /** The deadline from now. With one, the switch has a last resort. */
   withinMs?: number;
   /** Shell text that a member of `app` runs. */
@@ -172,76 +170,53 @@ const CASES: Record<string, Case> = {
 };
 
 /** Fires a switch, and returns whether it has found the group down. */
-type Runner = (plan: SwitchPlan, state: SwitchState) => Promise<boolean>;
-
-const byExecutor: Runner = async (plan, state) => {
-  const run = new SwitchRun(plan, state, {
-    hasMembers: async (mark) => (await marked(mark, signal)).length > 0,
-    killMembers: async (mark) => (await killMarked(mark, signal)).length === 0,
-    endMachine: async ([way]) => void await exec(way!, { signal }),
-  });
-  return (await run.fire()).isDown;
-};
-
-const byShell = (shell: GuardShell): Runner => async (plan, state) => {
-  const { command: [program, ...args], env, plan: text } = posixGuard(plan, shell);
-  const child = new Deno.Command(program, { args, env, stdin: "piped", stdout: "piped" }).spawn();
-  const [input, output] = [child.stdin.getWriter(), child.stdout.getReader()];
-  const lines = [
-    state.hurried && LINES.hurry(),
-    state.fenced && LINES.fenced(),
-    state.otherWays && LINES.other(),
-    state.deadlineMs && LINES.by(state.deadlineMs),
-    ...[...state.excused].map((resource) => LINES.excuse(resource, true)),
-  ];
-  await input.write(new TextEncoder().encode(text + lines.filter(Boolean).join("")));
-  await Deno.writeTextFile(plan.pidFile!, new TextDecoder().decode((await output.read()).value).match(/\d+/)![0]);
-  await input.close();
-  while (!(await output.read()).done);
-  await child.status;
+async function fire(plan: SwitchPlan, { state = {}, withinMs }: Case): Promise<boolean> {
+  const armed = await new Supervisor(() => Promise.resolve(undefined)).arm(plan);
+  await Deno.writeTextFile(plan.pidFile!, String(armed.pid));
+  await supervisorOf(armed.pid);
+  if (state.hurried) armed.hurry();
+  if (state.fenced) armed.fenced();
+  if (state.otherWays) await armed.yieldWays();
+  for (const resource of state.excused ?? []) await armed.excuse(resource);
+  if (withinMs) armed.deadline(withinMs);
+  armed.alive(20);
+  await endOf(armed);
+  await armed.disarm();
   return await Deno.readTextFile(plan.pidFile!) === "down";
-};
-
-const RUNNERS = { executor: byExecutor, bash: byShell("/bin/bash"), sh: byShell("/bin/sh") };
+}
 
 for (const [title, one] of Object.entries(CASES)) {
-  for (const [runner, fire] of Object.entries(RUNNERS)) {
-    Deno.test(`${runner}: ${title}`, () =>
-      inFolder(async (dir) => {
-        const mark = `:${crypto.randomUUID()}:`;
-        const command = (
-          text: string,
-        ): CommandLine => ["env", "KEY=secret", "sh", "-c", `cd "$0" || exit; ${text}`, dir];
-        const read = (name: string) => Deno.readTextFile(join(dir, name)).catch(() => "");
-        const resources = Object.entries(one.resources).map(([name, { stop = "", kill, ...traits }]) =>
-          planned(name, [stop].flat().map((text) => command(`echo ${name} >>log; ${text}`)), {
-            ...traits,
-            kill: kill === undefined ? [] : [command(`echo kill-${name} >>log; ${kill}`)],
-          })
-        );
-        const ways = [command("echo off >power")];
-        const lastResort = { action: "shutdown", ways, withinMs: 100, reasonFile: join(dir, "reason") } as const;
-        const env = { BATON_MARK: mark, BATON_RESOURCE: "app" };
-        try {
-          if (one.member) await exec(command(`(${one.member}) >/dev/null 2>&1 &`), { env, signal });
-          const isDown = await fire({
-            ...{ group: "g", resources, mark, sharesMs: 20_000, overtimeMs: 20_000, pidFile: join(dir, "pid") },
-            ...one.withinMs && { lastResort },
-            ...one.plan,
-          }, {
-            ...{ hurried: false, fenced: false, otherWays: false, excused: new Set() },
-            deadlineMs: one.withinMs ? uptimeMs() + one.withinMs : 0,
-            ...one.state,
-          });
-          assert.match((await read("log")).trim().replaceAll("\n", " "), one.log);
-          assert.equal(await read("power") ? "power" : isDown ? "down" : "up", one.ends);
-          if (one.ends === "power") await eventually("the reason", async () => await read("reason") !== "");
-          else assert.deepEqual([await read("reason"), await marked(mark, signal)], ["", []]);
-          if (one.reason) assert.equal(await read("reason"), `format 1\n${one.reason}`);
-        } finally {
-          await killMarked(mark, signal);
-          await removeEmptyCgroups(mark);
-        }
-      }));
-  }
+  Deno.test(title, () =>
+    inFolder(async (dir) => {
+      const mark = `:${crypto.randomUUID()}:`;
+      const command = (
+        text: string,
+      ): CommandLine => ["env", "KEY=secret", "sh", "-c", `cd "$0" || exit; ${text}`, dir];
+      const read = (name: string) => Deno.readTextFile(join(dir, name)).catch(() => "");
+      const resources = Object.entries(one.resources).map(([name, { stop = "", kill, ...traits }]) =>
+        planned(name, [stop].flat().map((text) => command(`echo ${name} >>log; ${text}`)), {
+          ...traits,
+          kill: kill === undefined ? [] : [command(`echo kill-${name} >>log; ${kill}`)],
+        })
+      );
+      const ways = [command("echo off >power")];
+      const lastResort = { action: "shutdown", ways, withinMs: 100, reasonFile: join(dir, "reason") } as const;
+      const env = { BATON_MARK: mark, BATON_RESOURCE: "app" };
+      try {
+        if (one.member) await exec(command(`(${one.member}) >/dev/null 2>&1 &`), { env, signal });
+        const isDown = await fire({
+          ...{ group: "g", resources, mark, sharesMs: 20_000, overtimeMs: 20_000, pidFile: join(dir, "pid") },
+          ...one.withinMs && { lastResort },
+          ...one.plan,
+        }, one);
+        assert.match((await read("log")).trim().replaceAll("\n", " "), one.log);
+        assert.equal(await read("power") ? "power" : isDown ? "down" : "up", one.ends);
+        if (one.ends === "power") await eventually("the reason", async () => await read("reason") !== "");
+        else assert.deepEqual([await read("reason"), await marked(mark, signal)], ["", []]);
+        if (one.reason) assert.equal(await read("reason"), `format 1\n${one.reason}`);
+      } finally {
+        await killMarked(mark, signal);
+        await removeEmptyCgroups(mark);
+      }
+    }));
 }

@@ -2,15 +2,17 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ownCommand, RELEASE_COMMAND } from "../../../core/base/own_command.ts";
-import { ArmedSwitch, startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
+import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
+import { Supervisor } from "../../../core/os/linux/supervisor.ts";
 import { killMarked, MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
 import type { SwitchPlan } from "../../../core/os/os.ts";
 import type { ReleaseOrder } from "../../../core/os/send_release.ts";
 import { LINES } from "../../../core/os/switch_lines.ts";
-import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { inFolder } from "../../unit/agent/helpers.ts";
 import { planned, stops } from "./plan.ts";
+import { endOf, supervisorOf } from "./supervised.ts";
 
 /** No claim about how long anything takes. In milliseconds. */
 const PATIENCE_MS = 60_000;
@@ -52,16 +54,8 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
       const log = join(folder, "log");
       const release = { command: ["sh", "-c", 'sleep 0.3; cat >"$0"', log], env: {}, input: "released" };
       await afterDeath(shell, SETTLED, { overtimeMs: 200, release });
-      assert.equal(await Deno.readTextFile(log), "released\n");
+      assert.equal(await Deno.readTextFile(log), "released");
     }));
-
-  Deno.test(`${shell}: a new release replaces the old one only when it is whole`, async () => {
-    const input = JSON.stringify({ mark: ":a*b:", bytes: "$x/+`y`\\==" });
-    const lines = LINES.reseal(input);
-    const broken = lines.slice(0, -1).join("");
-    assert.deepEqual(await afterDeath(shell, SETTLED + broken), ["stopped", "released"]);
-    assert.deepEqual(await afterDeath(shell, SETTLED + broken + lines.join("")), ["stopped", input]);
-  });
 
   Deno.test(`${shell}: a switch releases nothing if an address or a service may be left`, async () => {
     const kinds = [{}, { address: true, fencedBy: "routed-address" }, { fencedBy: "processes", kill: [["true"]] }];
@@ -91,17 +85,19 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     }));
 }
 
-Deno.test("a new release goes to the switch in small parts, each before a line of the lease", async () => {
-  const writes: string[] = [];
-  const pipe = new WritableStream({ write: (bytes) => void writes.push(new TextDecoder().decode(bytes)) }).getWriter();
-  const armed = new ArmedSwitch(2, pipe, new Response("").body!.getReader(), () => {}, undefined);
-  const input = "0123456789".repeat(30);
-  armed.reseal(input);
-  await eventually("it is whole", () => (armed.alive(PATIENCE_MS), writes.join("").includes("sealed")));
-  assert.equal(writes.join("").replaceAll(/(?:alive|begun|ended) .*\n/g, ""), LINES.reseal(input).join(""));
-  for (const text of writes) assert.match(text, /^(?:.*\n){0,8}alive .*\n$/);
-  await armed.disarm();
-});
+Deno.test("a new release replaces the old one", () =>
+  inFolder(async (folder) => {
+    const log = join(folder, "log");
+    const armed = await new Supervisor(() => Promise.resolve(undefined)).arm(planWith(log));
+    const input = JSON.stringify({ mark: ":a*b:", bytes: "$x/+`y`\\==" });
+    armed.reseal(input);
+    await supervisorOf(armed.pid);
+    await armed.settle(true);
+    // As at the death of the agent.
+    await armed.pipe.close();
+    await endOf(armed);
+    assert.equal(await Deno.readTextFile(log), `stopped\n${input}`);
+  }));
 
 Deno.test("a release is sent only if no address and no process of the group is left, and all checks agree", async () => {
   const socket = Deno.listenDatagram({ transport: "udp", hostname: "127.0.0.1", port: 0 });

@@ -53,7 +53,7 @@ async function service(properties: string, program: string) {
       }
       await eventually(() => !freezer.isPopulated(cgroup));
       release(targetsOf(family));
-      for (const path of [`${cgroup}/own`, cgroup, fence.file]) await removeIfThere(path);
+      for (const path of [`${cgroup}/own`, cgroup, fence.file, `${fence.file}.json`]) await removeIfThere(path);
       await Deno.remove(folder, { recursive: true });
     },
   };

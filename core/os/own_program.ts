@@ -1,6 +1,6 @@
 /**
- * Keeps the running program available, to start it again as a host of drop-ins. Its path can change meanwhile: an
- * update may put another file there (`mv`) whose hosts this agent would not understand, or the file may be gone.
+ * Keeps the running program available, to start it again as a helper. Its path can change meanwhile: an update may
+ * put another file there (`mv`) whose helpers this agent would not understand, or the file may be gone.
  *
  * `/proc/PID/exe` is always the running program, and is enough for the runtime alone. A compiled executable also reads
  * the rest of itself from the path that it was started from. So the running file gets an additional name: a hard link,
@@ -14,7 +14,7 @@ import { access, cp, rm } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { FORM, useScriptsIn } from "../base/own_command.ts";
-import { secondName } from "../os/windows/second_name.ts";
+import { secondName } from "./windows/second_name.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
 const PREFIX = "running-";

@@ -1,0 +1,191 @@
+/**
+ * The rules of a dead man's switch that has fired. They are pure, so the supervisor on Linux, the switch on Windows and
+ * the simulator run the same code.
+ *
+ * 1. The first run of the executor is graceful if there is time for that and the group can't be frozen. Otherwise it
+ *    kills first.
+ * 2. If the group is not down, the run is repeated with more time: once, and with a last resort until the deadline.
+ * 3. The last resort begins if the group is not fenced at the deadline.
+ * 4. A switch that gives up on a resource still cleans up the others, since no agent may come to do that.
+ *
+ * ## Why the group can't act when another server begins
+ *
+ * The deadline lies the time of a power action before that moment (`stop_budget.ts`), and only a renewed lease moves it.
+ * The last resort is called off only by the executor's report that the group is fenced, which `executor.ts` proves, or
+ * by the same report from the agent. It has a timer of its own, so no stop can hold it up.
+ *
+ * @module
+ */
+import type { StopRequest } from "./executor.ts";
+
+/** The pause before the second and every later retry. */
+const RETRY_MS = 200;
+/** Less time than this is not worth a graceful stop. */
+const MIN_POOL_MS = 100;
+/** The time of a retry doubles up to this. */
+const MAX_RETRY_MS = 3_600_000;
+
+/** The times of a switch, in milliseconds. */
+export interface SwitchTimes {
+  /** The time for fencing, which `emergencyStopBudget` divides. */
+  sharesMs: number;
+  /** Further time for a graceful stop, as far as the deadline allows. */
+  poolMs?: number;
+  /** The part of `poolMs` that is not the rest of a lease. */
+  stopTimeMs?: number;
+  /** Without such time, it kills before it runs a stop command. */
+  killsFirst?: boolean;
+  /** The time for each stop command in the first retry. */
+  overtimeMs: number;
+}
+
+/** The agent's last report on the group. */
+export interface AgentReport {
+  /** The agent had begun to self-fence. */
+  hurried: boolean;
+  /** It had fenced the group. */
+  fenced: boolean;
+  /** On the clock of the port; 0 if there is none. */
+  deadlineMs: number;
+}
+
+/** The machine of a switch. No `done` is called synchronously. */
+export interface SwitchPort {
+  /** The clock goes on while the machine is suspended. */
+  nowMs(): number;
+  /** Sets a timer. Returns a function that cancels it. */
+  after(ms: number, then: () => void): () => void;
+  /** Runs the executor on all that is not down. `fenced` passes on its report, and may be called at once. */
+  run(request: Omit<StopRequest, "resources">, fenced: () => void, done: (isDown: boolean) => void): void;
+  /** Stops the fenced resources that were not tried yet, whether or not each stop succeeds. */
+  cleanUp(budgetMs: number, done: () => void): void;
+  /** Absent if the switch may not end the machine. `done` follows if the machine still runs afterwards. */
+  lastResort?: ((done: () => void) => void) | undefined;
+}
+
+/** Returns the deadline of a switch that fires now. On Linux, `dead_mans_switch.sh` computes it. */
+export function firingDeadlineMs(
+  { sharesMs, poolMs = 0, stopTimeMs = 0 }: SwitchTimes,
+  { hurried, fenced, deadlineMs }: AgentReport,
+  mayEndMachine: boolean,
+  nowMs: number,
+): number {
+  if (deadlineMs === 0) return nowMs + sharesMs + poolMs;
+  // A switch that is this late was suspended with its machine. Like an agent that wakes up, it counts from now.
+  const wasSuspended = mayEndMachine && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
+  return wasSuspended ? nowMs + sharesMs + stopTimeMs : deadlineMs;
+}
+
+/** A switch that has fired. */
+export interface SwitchFiring {
+  /** Moves the deadline, if that makes it later. It also reads the clock again, which a suspension may have moved. */
+  postpone(deadlineMs: number): void;
+  /** Begins nothing more. The run in flight is the caller's to cancel. */
+  cancel(): void;
+}
+
+/** Fires a switch. `report.deadlineMs` is the result of {@linkcode firingDeadlineMs}. */
+export function fireSwitch(
+  times: SwitchTimes & { commands: number },
+  report: AgentReport,
+  port: SwitchPort,
+  done: (isDown: boolean) => void,
+): SwitchFiring {
+  const firing = new Firing(times, report, port, done);
+  firing.begin();
+  return firing;
+}
+
+class Firing implements SwitchFiring {
+  #deadlineMs: number;
+  readonly #hasLastResort: boolean;
+  /** The state of the last resort. */
+  #power: "pending" | "begun" | "over";
+  #cancelWatch = (): void => {};
+  #cancelRetry = (): void => {};
+  /** Whether the group is down, once the last run has ended. */
+  #result: boolean | undefined;
+  #isOver = false;
+
+  constructor(
+    private readonly times: SwitchTimes & { commands: number },
+    private readonly report: AgentReport,
+    private readonly port: SwitchPort,
+    private readonly done: (isDown: boolean) => void,
+  ) {
+    this.#deadlineMs = report.deadlineMs;
+    this.#hasLastResort = port.lastResort !== undefined && !report.fenced;
+    this.#power = this.#hasLastResort ? "pending" : "over";
+  }
+
+  begin(): void {
+    const { overtimeMs, commands } = this.times;
+    this.#run(this.#firstRequest(), 0, overtimeMs * (commands + 1));
+    this.#watch();
+  }
+
+  postpone(deadlineMs: number): void {
+    this.#deadlineMs = Math.max(this.#deadlineMs, deadlineMs);
+    this.#watch();
+  }
+
+  cancel(): void {
+    this.#isOver = true;
+    this.#cancelWatch();
+    this.#cancelRetry();
+  }
+
+  #firstRequest(): Omit<StopRequest, "resources"> {
+    const { sharesMs, poolMs: wholePoolMs = 0, stopTimeMs = 0, killsFirst = false } = this.times;
+    const { hurried, fenced } = this.report;
+    const leftMs = this.#deadlineMs - this.port.nowMs();
+    const poolMs = Math.max(0, Math.min(wholePoolMs, leftMs - sharesMs));
+    // A stop command would thaw a frozen service.
+    const mayBeFrozen = fenced || (hurried && stopTimeMs === 0);
+    return {
+      mode: !mayBeFrozen && (poolMs >= MIN_POOL_MS || !(hurried || killsFirst)) ? "graceful" : "kill",
+      budgetMs: poolMs + (this.#hasLastResort ? Math.max(0, Math.min(sharesMs, leftMs)) : sharesMs),
+      timing: { stopTimeMs: poolMs, killsFirst },
+    };
+  }
+
+  #run(request: Omit<StopRequest, "resources">, retries: number, nextBudgetMs: number): void {
+    this.port.run(request, () => this.#fenced(), (isDown) => this.#ran(isDown, retries, nextBudgetMs));
+  }
+
+  #fenced(): void {
+    if (this.#power !== "pending") return;
+    this.#power = "over";
+    this.#cancelWatch();
+  }
+
+  #ran(isDown: boolean, retries: number, budgetMs: number): void {
+    if (this.#isOver) return;
+    if (isDown) return this.#end(true);
+    const hasTime = this.#power !== "over" || (this.#hasLastResort && this.port.nowMs() < this.#deadlineMs);
+    if (retries > 0 && !hasTime) return this.port.cleanUp(budgetMs, () => this.#end(false));
+    const nextMs = Math.min(2 * budgetMs, MAX_RETRY_MS);
+    const retry = (): void => this.#run({ mode: "kill", budgetMs }, retries + 1, nextMs);
+    if (retries === 0) retry();
+    else this.#cancelRetry = this.port.after(RETRY_MS, retry);
+  }
+
+  #watch(): void {
+    this.#cancelWatch();
+    if (this.#power !== "pending" || this.#isOver) return;
+    const leftMs = this.#deadlineMs - this.port.nowMs();
+    if (leftMs > 0) return void (this.#cancelWatch = this.port.after(leftMs, () => this.#watch()));
+    this.#power = "begun";
+    this.port.lastResort!(() => {
+      this.#power = "over";
+      if (this.#result !== undefined) this.#end(this.#result);
+    });
+  }
+
+  #end(isDown: boolean): void {
+    this.#result = isDown;
+    if (this.#isOver || this.#power === "begun") return;
+    this.cancel();
+    this.done(isDown);
+  }
+}

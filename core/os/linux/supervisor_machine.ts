@@ -1,0 +1,64 @@
+/**
+ * Linux as the supervisor finds it when it stops one group. It fences with the agent's own code, from the state that the
+ * agent has last published for each resource (`ServiceFence.file`).
+ *
+ * @module
+ */
+import { until } from "../../base/deadline.ts";
+import { type CommandLine, exec, type ExecOptions } from "../exec.ts";
+import { marked, resourceMark, signalMarked } from "../marked_processes.ts";
+import type { Outcome, SwitchEntry } from "../switch_plan.ts";
+import type { SwitchMachine, SwitchProgress } from "../switch_run.ts";
+import { cgroupOf, inCgroup, killCgroup } from "./cgroups.ts";
+import { dropAddress, hasHostAddress } from "./netlink.ts";
+import { Systemd } from "./systemd.ts";
+import { rehearseKill, tryEach } from "./unit_fence.ts";
+
+const NEVER = new AbortController().signal;
+const WARM_UP_MS = 5_000;
+
+export class SupervisorMachine implements SwitchMachine {
+  /** For each resource, a service manager that knows its units. */
+  readonly #managers = new Map<number, Systemd>();
+
+  constructor(readonly report: (progress: SwitchProgress) => void) {}
+
+  fence(entry: SwitchEntry, how: "remove" | "kill"): boolean {
+    const { ip, cleansUp = false } = entry;
+    if (how === "remove") return ip !== undefined && tryEach([ip], dropAddress);
+    return this.#managerOf(entry).adoptedFence?.kill({ cleansUp }) ?? false;
+  }
+
+  exec(command: CommandLine, options: ExecOptions, entry: SwitchEntry): Promise<Outcome> {
+    return this.#managerOf(entry).runServiceCommand(command, options.signal) ?? exec(command, options);
+  }
+
+  async hasMembers(mark: string, entry?: SwitchEntry): Promise<boolean> {
+    const own = entry ? resourceMark(mark, entry.name) : mark;
+    return inCgroup(own).length > 0 || (await marked(own, NEVER)).length > 0;
+  }
+
+  /** Reading /proc may hang. That must not cost the machine once the cgroups are killed; the clean-up scans again. */
+  async killMembers(mark: string, signal: AbortSignal): Promise<boolean> {
+    const areCgroupsKilled = killCgroup(mark);
+    return await until(signalMarked(mark, signal), signal).catch(() => areCgroupsKilled);
+  }
+
+  /** The switch takes the last resort, because it has the same deadline and outlives a supervisor. */
+  endMachine(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  /** Uses the calls of a stop once, without changing anything. */
+  async warmUp(): Promise<void> {
+    tryEach(["0.0.0.0"], hasHostAddress);
+    cgroupOf(":none:");
+    rehearseKill();
+    await exec(["true"], { signal: AbortSignal.timeout(WARM_UP_MS) }).catch(() => {});
+  }
+
+  #managerOf({ resource, fenceFile }: SwitchEntry): Systemd {
+    if (!this.#managers.has(resource)) this.#managers.set(resource, Systemd.withoutAgent(fenceFile));
+    return this.#managers.get(resource)!;
+  }
+}

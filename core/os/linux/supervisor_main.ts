@@ -1,0 +1,193 @@
+/**
+ * The supervisor: one process that stops the groups of a server when their dead man's switches fire. It is this
+ * executable under a hidden command, and runs the same executor and the same code for units as the agent.
+ *
+ * It waits with its code in memory, because a machine on which the agent hangs may be too slow to start a program. It
+ * keeps nothing but the plans, so another one can take its place at any time. It ends with the last switch.
+ *
+ * @module
+ */
+import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
+import process from "node:process";
+import { every } from "../../base/callbacks.ts";
+import { linesOf } from "../lines.ts";
+import { protectFromOomKiller } from "../priority.ts";
+import { LINES, successorPipe, TICK_MS } from "../switch_lines.ts";
+import type { SwitchPlan } from "../switch_plan.ts";
+import { type SwitchProgress, SwitchRun, type SwitchState } from "../switch_run.ts";
+import { removeEmptyCgroups } from "./cgroups.ts";
+import { keepCodeResident } from "./resident.ts";
+import { FOR_ONE_SWITCH, SUPERVISOR_NAME } from "./supervisor_lines.ts";
+import { SupervisorMachine } from "./supervisor_machine.ts";
+
+/** The interval at which a run checks that its switch still lives. */
+const SWITCH_POLL_MS = 10;
+const O_CLOEXEC = 0o2000000;
+
+/** The plans by the process ids of their switches. */
+const plans = new Map<number, SwitchPlan>();
+const runs = new Set<Promise<unknown>>();
+
+/** Runs the hidden command. Returns the exit status. */
+export async function main([role]: readonly string[]): Promise<number> {
+  process.title = SUPERVISOR_NAME;
+  protectFromOomKiller();
+  // An error in one group must not end the stops of the others.
+  for (const type of ["error", "unhandledrejection"]) addEventListener(type, (event) => event.preventDefault());
+  if (role === FOR_ONE_SWITCH) await follow(Deno.stdin.readable);
+  else await serve();
+  await Promise.all(runs);
+  return 0;
+}
+
+/** Follows the agent and all of its switches, until each has closed its pipe. */
+async function serve(): Promise<void> {
+  keepCodeResident();
+  const [readEnd, writeEnd] = openPipe();
+  const orders = await Deno.open(`/proc/self/fd/${readEnd}`);
+  await rehearse();
+  say(`ready ${Deno.pid} ${readEnd}`);
+  await Promise.all([follow(orders.readable), follow(Deno.stdin.readable).then(() => writeEnd[Symbol.dispose]())]);
+}
+
+async function follow(stream: ReadableStream<Uint8Array>): Promise<void> {
+  for await (const line of linesOf(stream)) {
+    const [, word, pid, rest = ""] = /^(\w+) (\d+) (.*)$/s.exec(line) ?? [];
+    if (word === "fire") begin(Number(pid), rest);
+    if (word !== "plan") continue;
+    for (const known of plans.keys()) if (!isAlive(known)) plans.delete(known);
+    plans.set(Number(pid), JSON.parse(rest));
+    say(`has ${pid}`);
+  }
+}
+
+function begin(pid: number, order: string): void {
+  const plan = plans.get(pid);
+  if (plan === undefined || !isAlive(pid)) return;
+  const run: Promise<unknown> = stopGroup(plan, stateOf(pid, order)).catch(() => {}).then(() => runs.delete(run));
+  runs.add(run);
+}
+
+function stateOf(pid: number, order: string): SwitchState {
+  const [deadline = 0, hurried, fenced, settled, ...down] = order.trim().split(" ").map(Number);
+  return {
+    pid,
+    deadlineMs: TICK_MS * deadline,
+    hurried: hurried === 1,
+    fenced: fenced === 1,
+    excused: new Set(down),
+    mayRelease: () => settled === 1 && hasAgentDied(pid),
+  };
+}
+
+/**
+ * Works for as long as the switch lives: an agent ends that process to call the stop off, and starts the group again
+ * only after its end.
+ */
+async function stopGroup(plan: SwitchPlan, state: SwitchState): Promise<void> {
+  const { pid } = state;
+  using events = new PipeEnd(successorPipe(pid), constants.O_WRONLY);
+  // The agent waits for the end of this pipe, and so for the commands that run here.
+  using _output = new PipeEnd(`/proc/${pid}/fd/3`, constants.O_WRONLY);
+  const ended = new AbortController();
+  let reason = "";
+  const report = (progress: SwitchProgress): void => {
+    const text = lineOf(progress);
+    if (progress.kind === "reason" && text === reason) return;
+    if (progress.kind === "reason") reason = text;
+    events.write(text);
+  };
+  const stopping = new SwitchRun(plan, state, new SupervisorMachine(report), ended.signal).fire();
+  events.write("taken\n");
+  const poll = every("the check of a switch", SWITCH_POLL_MS, () => isAlive(pid) || ended.abort());
+  await stopping.finally(() => clearInterval(poll));
+  if (plan.mark !== undefined && !ended.signal.aborted) await removeEmptyCgroups(plan.mark);
+  events.write("done\n");
+}
+
+function lineOf(progress: SwitchProgress): string {
+  switch (progress.kind) {
+    case "killed":
+      return "killed\n";
+    case "fenced":
+      return LINES.fenced();
+    case "down":
+      return LINES.excuse(progress.resource, true);
+    case "postponed":
+      return LINES.by(progress.deadlineMs);
+    case "reason":
+      return `${progress.lines.map((line) => `why ${line}\n`).join("")}because\n`;
+  }
+}
+
+/** Stops a group that consists of nothing, so that the code for a real one is compiled and in memory. */
+async function rehearse(): Promise<void> {
+  const resource = { name: "", address: false, fencedBy: "processes", timeoutMs: 1_000, stop: [], kill: [] } as const;
+  const plan: SwitchPlan = { group: "", resources: [resource], sharesMs: 1_000, overtimeMs: 1_000 };
+  const machine = new SupervisorMachine(lineOf);
+  await new SwitchRun(plan, stateOf(Deno.pid, "0 1 0 0"), machine).fire();
+  using nowhere = new PipeEnd("/dev/null", constants.O_WRONLY);
+  nowhere.write(`${isAlive(Deno.pid)}\n`);
+  await machine.warmUp();
+}
+
+/** A process that has exited has no open files, even before its parent has noticed. */
+function isAlive(pid: number): boolean {
+  try {
+    return Deno.lstatSync(`/proc/${pid}/fd/4`).isSymlink;
+  } catch {
+    return false;
+  }
+}
+
+/** Returns whether the agent's pipe to a switch has ended, with no line left that the switch has not read. */
+function hasAgentDied(pid: number): boolean {
+  using input = new PipeEnd(`/proc/${pid}/fd/9`, constants.O_RDONLY);
+  return input.hasEnded();
+}
+
+/** A pipe of another process. No call blocks or throws, because that would hold up other groups. */
+class PipeEnd {
+  readonly #fd: number | undefined;
+
+  constructor(path: string, access: number) {
+    this.#fd = attempt(() => openSync(path, access | constants.O_NONBLOCK));
+  }
+
+  /** Writes each line by itself, so that no line of another writer lands inside it. */
+  write(text: string): void {
+    for (const line of text.match(/[^\n]*\n/g) ?? []) attempt(() => writeSync(this.#fd!, line));
+  }
+
+  hasEnded(): boolean {
+    return attempt(() => readSync(this.#fd!, new Uint8Array(1))) === 0;
+  }
+
+  [Symbol.dispose](): void {
+    if (this.#fd !== undefined) closeSync(this.#fd);
+  }
+}
+
+/** Returns the descriptor for reading a new pipe, and its other end. The runtime has no call for that. */
+function openPipe(): [number, Disposable] {
+  const { symbols } = Deno.dlopen("libc.so.6", {
+    pipe2: { parameters: ["buffer", "i32"], result: "i32" },
+    close: { parameters: ["i32"], result: "i32" },
+  });
+  const ends = new Int32Array(2);
+  if (symbols.pipe2(ends, O_CLOEXEC) !== 0) throw new Error("the supervisor can't open a pipe");
+  return [ends[0]!, { [Symbol.dispose]: () => void symbols.close(ends[1]!) }];
+}
+
+/** The agent may be dead, or may not read. Its pipe holds thousands of these lines, and it waits for each. */
+function say(line: string): void {
+  attempt(() => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`)));
+}
+
+function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,66 @@
+/**
+ * Kills the family of a unit that has no fence (`unit_fence.ts`): without cgroup v2 or root, without a bar, or with work
+ * that its cgroups may not hold. This asks systemd, so it is slower.
+ *
+ * It fences the service only if all of its processes were sent SIGKILL, its stop is queued, and nothing shows that it
+ * works elsewhere. Systemd restarts no unit whose stop is queued.
+ *
+ * @module
+ */
+import { ENGINE_CLIENTS } from "../engine_clients.ts";
+import * as commands from "./commands.ts";
+import { systemctl, systemctlOutput } from "./systemctl.ts";
+import { coreOf, inStopOrder, isDown, loadedNames, type Unit } from "./unit_family.ts";
+import { killFenced, tryEach } from "./unit_fence.ts";
+import { delegationIn, extraCgroupsOf, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
+
+/** Stop commands are killed too, and may begin only after a round. */
+const ROUNDS = 8;
+
+/** Throws unless that has fenced the service. With `isShutdown`, its stop waits for no other unit. */
+export async function killFamily(family: readonly Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
+  // Before the stop, because systemd would thaw them.
+  const fenced = killFenced(family).map(({ Id }) => Id);
+  const extras = extraCgroupsOf(targetsOf(family));
+  const killable: Unit[] = [];
+  const unreached: Unit[] = [];
+  for (const unit of family) {
+    const reach = fenced.includes(unit.Id) ? "all" : reachOf(unit, await processesOfUnits([unit], extras));
+    if (reach !== "none") killable.push(unit);
+    if (reach !== "all") unreached.push(unit);
+  }
+  const busy = family.filter((unit) => !isDown(unit) || unit.Job !== "");
+  if (busy.length > 0) await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(busy)), isShutdown), signal);
+  // A large service takes seconds to exit, and can't act meanwhile.
+  for (let round = 1, signalled: number[] = [];; round++) {
+    const pids = await processesOfUnits(killable, [...extras, ...extraCgroupsOf(targetsOf(killable))]);
+    if (pids.every((pid) => signalled.includes(pid))) break;
+    if (round === ROUNDS) throw new Error("the service keeps starting new processes");
+    // An account that may not send signals may still ask systemd.
+    const isSent = tryEach(pids, (pid) => Deno.kill(pid, "SIGKILL")) ||
+      (await systemctl(commands.killUnits(loadedNames(killable)), signal)).status === 0;
+    if (isSent) signalled = pids;
+  }
+  const names = coreOf(unreached).map(({ Id }) => Id);
+  if (names.length > 0) throw new Error(`killing processes is not enough to stop these units: ${names.join(" ")}`);
+}
+
+/**
+ * Returns how much of a unit's work a kill of these processes ends. With `none`, another manager runs the service: a
+ * kill would end only its client or its stop command, and systemd would call the unit down while the service lives.
+ */
+function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
+  const { Id, ActiveState, RemainAfterExit, MainPID, ControlPID, ConsistsOf, ExecStop, ExecStopPost } = unit;
+  if (isDown(unit) || /\.(?:socket|timer|path)$/.test(Id)) return "all";
+  if (!Id.endsWith(".service")) return Id.endsWith(".target") && ConsistsOf.length > 0 ? "all" : "some";
+  const statuses = pids.map(statusOf).filter((status) => status !== "");
+  const field = (status: string, name: string): string => new RegExp(`^${name}:\t(\\S*)`, "m").exec(status)?.[1] ?? "";
+  if (statuses.some((status) => ENGINE_CLIENTS.includes(field(status, "Name")))) return "none";
+  if (RemainAfterExit === "yes" && statuses.every((status) => field(status, "NSsid") === ControlPID)) {
+    // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
+    return ConsistsOf.length > 0 && ExecStop + ExecStopPost === "" ? "all" : "none";
+  }
+  const hasLeft = Number(MainPID) > 0 && !pids.includes(Number(MainPID)) && statusOf(Number(MainPID)) !== "";
+  const mayHandOn = ActiveState === "activating" && RemainAfterExit === "yes";
+  return hasLeft || mayHandOn || delegationIn(statuses) !== undefined ? "some" : "all";
+}

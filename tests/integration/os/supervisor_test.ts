@@ -1,0 +1,122 @@
+/** The supervisor of the dead man's switches on Linux: one for all groups, and never a single point of failure. */
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { Supervisor } from "../../../core/os/linux/supervisor.ts";
+import { eventually, inFolder } from "../../unit/agent/helpers.ts";
+import { stops } from "./plan.ts";
+import { endOf, supervisorOf } from "./supervised.ts";
+
+const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
+/** No claim about how long anything takes. */
+const NEVER_MS = 600_000;
+const runs = (pid: number) => existsSync(`/proc/${pid}/fd/0`);
+
+/** `arm` takes shell texts, which run in one folder. A power action is logged there too. */
+function withSupervisor(work) {
+  return inFolder(async (dir) => {
+    const supervisor = new Supervisor(() => Promise.resolve(undefined));
+    const command = (text: string) => ["sh", "-c", `cd "$0"; ${text}`, dir] as const;
+    const lastResort = { action: "shutdown", ways: [command("echo power >>log")], withinMs: 10 } as const;
+    const all = [];
+    const arm = async (...texts: string[]) => {
+      all.push(await supervisor.arm(stops(texts.map(command), NEVER_MS, { lastResort })));
+      return all.at(-1);
+    };
+    const log = () => Deno.readTextFile(join(dir, "log")).catch(() => "");
+    try {
+      await work({ arm, log, dir });
+    } finally {
+      for (const armed of all) await armed.disarm();
+    }
+  });
+}
+
+Deno.test("one supervisor serves all switches, is out of the agent's reach, and ends with the last", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const [first, second] = [await arm("echo first >>log"), await arm("echo second >>log")];
+    const pid = await supervisorOf(first.pid);
+    assert.equal(await supervisorOf(second.pid), pid);
+    assert.equal(Deno.readTextFileSync(`/proc/${pid}/cmdline`).replaceAll("\0", ""), "stop-supervisor");
+    assert.notEqual(Number(/^PPid:\t(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))![1]), Deno.pid);
+    for (const name of ["SIGTERM", "SIGHUP", "SIGINT"] as const) Deno.kill(pid, name);
+    await first.disarm();
+    second.alive(1);
+    await endOf(second);
+    await eventually("its end", () => !runs(pid));
+    assert.equal(await log(), "second\n");
+  }));
+
+Deno.test("a stop that hangs holds up no other group", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const [hanging, other] = [await arm("echo hangs >>log; sleep 600"), await arm("echo $PPID >>log")];
+    const pid = await supervisorOf(other.pid);
+    hanging.alive(1);
+    await eventually("the first stop", async () => await log() !== "");
+    other.alive(1);
+    await endOf(other);
+    assert.equal(await log(), `hangs\n${pid}\n`);
+  }));
+
+Deno.test("a supervisor that dies is replaced, and no group stops", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const armed = await arm("echo $PPID >>log");
+    const first = await supervisorOf(armed.pid);
+    Deno.kill(first, "SIGKILL");
+    const second = await supervisorOf(armed.pid, first);
+    assert.equal(await log(), "");
+    armed.alive(1);
+    await endOf(armed);
+    assert.equal(await log(), `${second}\n`);
+  }));
+
+Deno.test("a supervisor that dies during a stop is replaced, and a stop that has succeeded may then fail", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const armed = await arm("echo one >>log; mkdir stopped", "echo two >>log; mkdir once && kill -9 $PPID; true");
+    await supervisorOf(armed.pid);
+    armed.alive(1);
+    await endOf(armed);
+    assert.equal(await log(), "one\ntwo\none\ntwo\n");
+  }));
+
+Deno.test("a switch does not wait for a supervisor that hangs", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const armed = await arm("echo stopped >>log");
+    const pid = await supervisorOf(armed.pid);
+    Deno.kill(pid, "SIGSTOP");
+    armed.alive(1);
+    await endOf(armed);
+    Deno.kill(pid, "SIGCONT");
+    await eventually("its end", () => !runs(pid));
+    assert.equal(await log(), "stopped\n");
+  }));
+
+Deno.test("the stop commands still run when the agent and the supervisor are killed together", () =>
+  inFolder(async (dir) => {
+    const flag = join(dir, "stopped");
+    const args = ["run", "-A", "--no-lock", AGENT, JSON.stringify([["touch", flag]]), String(NEVER_MS)];
+    const agent = new Deno.Command(Deno.execPath(), { args, stdout: "piped" }).spawn();
+    const output = agent.stdout.getReader();
+    const [guard, service] = new TextDecoder().decode((await output.read()).value).split(" ").map(Number);
+    const supervisor = await supervisorOf(guard);
+    agent.kill("SIGSTOP");
+    for (const pid of [supervisor, agent.pid, service]) Deno.kill(pid, "SIGKILL");
+    await Promise.all([agent.status, output.cancel()]);
+    await eventually("the end of the switch", () => !runs(guard), 60_000);
+    assert.ok(existsSync(flag));
+  }));
+
+Deno.test("a supervisor that can't be started is reported", async () => {
+  const { execPath } = Deno;
+  Deno.execPath = () => "/nowhere/deno";
+  try {
+    await withSupervisor(async ({ arm }) => {
+      const armed = await arm("true");
+      await endOf({ ended: armed.weakened });
+      assert.equal(await armed.weakened, "stop-supervisor can't be started: it exits at once");
+    });
+  } finally {
+    Deno.execPath = execPath;
+  }
+});
