@@ -14,7 +14,7 @@ place_of() {
     # These assert a real duration, or depend on one.
     integration/agent/@(check_leftovers|emergency_stop|inherited_switch|interconnect|power_log|switch_pid_files|understanding) | \
       integration/aws/@(assume_role|deadline|last_look|route53_client|store_client|writing) | integration/http/events | \
-      integration/os/@(dead_mans_switch|marked_processes|power|slow_start|switch_plan) | \
+      integration/os/@(dead_mans_switch|marked_processes|power|program_fence|slow_start|supervisor|switch_plan) | \
       integration/plugins/@(aws_secondary_ip|aws_stop|aws_times|http|persist|script) | \
       integration/preflight/*) echo integration ;;
     # These take long for what they show, or need a large tool.

@@ -476,6 +476,7 @@ export class Agent {
       request: (request) => this.request(request),
       view: () => this.view(),
       calm: this.#driver.inbox.calm,
+      troubles: () => this.#troubles(),
       reconfigure: (config) => {
         parts.config = config;
         this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);

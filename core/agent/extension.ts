@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { Engine } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import type { FileNews, Heartbeat } from "../cluster/protocol/message.ts";
@@ -60,6 +61,8 @@ export interface ExtensionHost {
   view(): AgentView;
   /** For work that no failover needs. */
   calm: Calm;
+  /** Returns what only this server knows about its running groups. */
+  troubles(): Trouble[];
   /** Makes `config` the file that runs. */
   reconfigure(config: ClusterConfig): void;
   /** Leaves gracefully. Then the agent starts again with the committed configuration, or stays down for good. */

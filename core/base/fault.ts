@@ -63,6 +63,8 @@ export const FAULT_CODES = {
   unit: 52,
   /** A notification has not reached its receiver. */
   notification: 53,
+  /** A group that the configuration lets pause has a resource that can't be paused. */
+  unpausable: 54,
   /** The configuration file can't be read, or is not YAML. */
   fileText: 300,
   /** A key of the file is missing or unknown, or its value has the wrong form. */

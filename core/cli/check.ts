@@ -8,6 +8,7 @@ import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { describeTiming } from "../config/describe_timing.ts";
 import { failureSummaries } from "../config/failure_summary.ts";
 import { stopTimeWarnings } from "../config/group_times.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
 import { longestOutage, survivesLoss, waitsForFence } from "../config/longest_outage.ts";
 import { type Command, type OptionNames, UsageError } from "./command.ts";
 import { openConfig, warningLines } from "./config_file.ts";
@@ -109,11 +110,23 @@ function describe(options: Options, config: ClusterConfig, text: string): void {
       folded(`${style.good("ok")} ${path}: ${sizes.join(", ")}`),
       ...warnings.map((line) => folded(`${style.warn("warning:")} ${line}`)),
       ...describeFailures(config),
+      ...assumesPause(config) ? [folded(UNVERIFIED_PAUSE)] : [],
       ...(verbose ? ["", ...facts] : describeVote(config)).map((line) => folded(line)),
       ...suggestWitness(config),
       ...verbose ? [] : ["Times exclude the service's own stop and start. For details, add --verbose."],
     ].join("\n");
   });
+}
+
+/** A oneshot unit or a container can't be paused, and the configuration does not show what a unit is. */
+const UNVERIFIED_PAUSE = "The pause is not verified: not every service allows one. Run baton check --here.";
+
+function assumesPause({ servers, groups }: ClusterConfig): boolean {
+  return Deno.build.os !== "windows" && servers.length > 1 &&
+    groups.some(({ maxPauseMs, resources }) =>
+      maxPauseMs !== undefined &&
+      resources.some((one) => [...one.options.keys()].some((server) => traitsOf(one, server).fencedBy === "processes"))
+    );
 }
 
 /** Describes the responses to failures, once for all groups that respond alike. */

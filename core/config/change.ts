@@ -229,12 +229,12 @@ function tieBreakers({ quorum, tieBreaker }: ClusterConfig): unknown {
  */
 function started(config: ClusterConfig, group: GroupConfig, server: string, former = group): string {
   const resources = group.resources.map((resource, index) => {
-    const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers } = resource;
+    const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, pausable } = resource;
     const known = former.resources[index]?.plugin.options ?? {};
     const own = Object.entries(options.get(server) ?? {}).filter(([key]) =>
       key in known || written.get(server)?.has(key)
     );
-    return { name, type, own, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers };
+    return { name, type, own, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, ...pausable && { pausable } };
   });
   // A mirror knows its peers, and has its times from the detection time.
   const mirror = isMirrored(group) && group.servers.includes(server) && [

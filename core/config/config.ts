@@ -165,6 +165,8 @@ export interface ResourceConfig extends ResourceSpec {
   deactivateTimeoutMs: number;
   /** True if processes that outlive the stop command are meant to stay. */
   keepsLeftovers?: true;
+  /** True if the processes of its programs are all there is to it. */
+  pausable?: true;
   /** True if the final action of the deactivation is written, so it also holds while the resource is new. */
   explicitFinalAction?: true;
   /** True if the timeout of the activation is written, so every restart gets all of it. */

@@ -84,9 +84,13 @@ export function stopTimeWarnings(config: ClusterConfig, isWindows = Deno.build.o
     const machine = config.emergencyStop === "stop-service"
       ? ""
       : " If stopping the group takes too long, Baton reboots or shuts down the server.";
+    const arePrograms = having(unpausable, ({ programs }) => programs).length === unpausable.length;
+    const declare = !isWindows && arePrograms && !unpausable.some(({ plugin }) => isDropIn(plugin))
+      ? ". If a resource consists only of its processes, set `pausable: true` on it instead"
+      : "";
     return `groups.${name}: if the active server loses quorum, Baton must stop this group quickly, because ` +
       `${namesOf(unpausable)} can't be paused until quorum returns. Baton may have to kill the service.${machine} ` +
-      "To allow time for a graceful stop, set the group's `stopTime`, for example `stopTime: 30s`";
+      `To allow time for a graceful stop, set the group's \`stopTime\`, for example \`stopTime: 30s\`${declare}`;
   });
 }
 

@@ -7,6 +7,7 @@ import { defined } from "../base/defined.ts";
 import { duration } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import { CHECK_SHAPE } from "./checks.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
 import type { ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
@@ -144,6 +145,13 @@ const KEYS = {
     description: "what to do with processes of the resource that are still running after its stop command. end: wait " +
       "up to 10 s, then kill any that remain; keep: leave them running",
   },
+  pausable: {
+    type: "boolean",
+    description:
+      "for the types script, exec and ocf: declares that the resource consists only of its processes, with " +
+      "no mount, address or container of its own. After a loss of quorum, Baton then pauses or kills those processes, " +
+      "and does not have to wait for the stop command",
+  },
   activation: ACTIVATION,
   deactivation: DEACTIVATION,
   monitor: COMPANION_SHAPE,
@@ -154,7 +162,7 @@ const RESOURCE: SectionShape<typeof KEYS> = {
   form: "section",
   description: "a resource, such as a service or an IP address; set its type and that type's options in this section",
   plugin: "resource",
-  later: ["leftovers", "check"],
+  later: ["leftovers", "check", "pausable"],
   keys: KEYS,
 };
 
@@ -226,6 +234,7 @@ export async function readResource(
       RESOURCE_DEFAULTS.deactivateTimeoutMs,
     ...(activation?.timeout === undefined ? {} : { explicitTimeout: true }),
     ...(values.leftovers === "keep" ? { keepsLeftovers: true } : {}),
+    ...(values.pausable ? { pausable: true } : {}),
     activateRetries: activation?.retries ?? plugin.defaults?.activateRetries ?? RESOURCE_DEFAULTS.activateRetries,
     ...defined({ activateFailovers: activation?.failovers, activateFinalAction: activation?.finalAction }),
     ...(activation === undefined || activation.onTimeout === "fail"
@@ -238,6 +247,15 @@ export async function readResource(
       ? {}
       : { deactivateStallAction: deactivation.onTimeout }),
   };
+  const traits = [...options.keys()].map((server) => traitsOf(config, server));
+  if (config.pausable && traits.some(({ fencedBy, programs }) => fencedBy !== "processes" || !programs)) {
+    context.problems.add(
+      written.get("pausable")?.place ?? at.place,
+      `only a resource of the type script, exec or ocf can be declared pausable, and this one has the type ${type}; ` +
+        "remove this key",
+      FAULT_CODES.fileSense,
+    );
+  }
   checkDeactivationTime(config, at, context);
   return {
     config,

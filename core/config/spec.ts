@@ -41,6 +41,7 @@ const OF_RESOURCE = [
   "activateTimeoutMs",
   "deactivateTimeoutMs",
   "keepsLeftovers",
+  "pausable",
   "explicitFinalAction",
   "explicitTimeout",
 ] as const;

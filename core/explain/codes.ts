@@ -11,7 +11,7 @@ import { BOOT, CLOCK, DIFFERS, FILTER, FOREIGN, PATH } from "./codes/between.ts"
 import { UNCLEAR } from "./codes/unclear.ts";
 import { ARGUMENTS, NO_AGENT, OUTPUT, REFUSED } from "./codes/command.ts";
 import { FILE_NAME, FILE_SENSE, FILE_TEXT, FILE_TIMES, FILE_TYPE, FILE_VALUE } from "./codes/file.ts";
-import { AUTOSTART, CONDITIONS, CREDENTIALS, ROUTE_ROW, UNIT, WAY_OUT } from "./codes/foundations.ts";
+import { AUTOSTART, CONDITIONS, CREDENTIALS, ROUTE_ROW, UNIT, UNPAUSABLE, WAY_OUT } from "./codes/foundations.ts";
 import { INTERNAL, PROGRAM } from "./codes/machine.ts";
 import { ADDRESS_TAKEN, FILE_SYSTEM, NO_LINK, RECORD_CHANGED } from "./codes/names.ts";
 import { BGP } from "./codes/bgp.ts";
@@ -53,6 +53,7 @@ export const CODES: readonly CodeEntry[] = [
   UNCLEAR,
   UNIT,
   NOTIFICATION,
+  UNPAUSABLE,
   INTERNAL,
   FILE_TEXT,
   FILE_VALUE,

@@ -25,6 +25,10 @@ export interface ServiceFence {
   readonly unpausable: string | undefined;
   /** True if the service needs no process, because a socket, timer or path starts it on demand. */
   readonly startsOnDemand?: boolean;
+  /** False while a start, stop or restart may make the service look unpausable for a moment. */
+  readonly isSteady?: boolean;
+  /** Gives up fencing until the next start, because the processes may not be all of the service. */
+  disable?(why: string): void;
   /** Resolves the cgroups and prepares the bar: before a start ("starting"), and after a start or an adoption. */
   refresh(stage: "starting" | "running", signal: AbortSignal): Promise<void>;
   /** Sets the bar and requests the freeze. Idempotent. Throws if that fails. */
@@ -51,6 +55,13 @@ export interface Fencing {
   prepareFence?(service: string, signal: AbortSignal): Promise<void>;
   /** Returns the fence of a service of the resource with this mark: cheaply, and the same one for the same arguments. */
   serviceFence?(service: string, mark: string): ServiceFence;
+  /** The same for a resource that consists only of the processes of its programs. */
+  programFence?(mark: string): ServiceFence;
+  /**
+   * Returns why a service, or without one the programs of a resource, will probably not be pausable on this machine.
+   * Undefined if nothing is known against it.
+   */
+  whyUnpausable?(service: string | undefined, signal: AbortSignal): Promise<string | undefined>;
   /** Sets or forgets the policy of a service, for as long as this process runs. It never throws. */
   setStartPolicy?(service: string, policy: StartPolicy | undefined): void;
   /** Lifts the agent's `skip` for an administrator, or restores it. Returns the units that it applies to. */

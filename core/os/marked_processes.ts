@@ -18,7 +18,15 @@
 import { join } from "node:path";
 import { pause } from "../base/deadline.ts";
 import { sharedRead } from "../base/shared_read.ts";
-import { cgroupOf, type Cgroups, inCgroup, killCgroup, logins, removeEmptyCgroups } from "./linux/cgroups.ts";
+import {
+  cgroupOf,
+  type Cgroups,
+  inCgroup,
+  killCgroup,
+  killIfPaused,
+  logins,
+  removeEmptyCgroups,
+} from "./linux/cgroups.ts";
 import { LOGIN_PREFIX, LOGIN_VARIABLE } from "./linux/logins.ts";
 import { tagOf } from "./linux/process_tags.ts";
 import { SWITCH_NAME } from "./switch_lines.ts";
@@ -162,6 +170,7 @@ export const CGROUPS: Cgroups = {
     }
   },
   wake(mark) {
+    killIfPaused(mark);
     for (const pid of inCgroup(mark)) kill(pid, "SIGCONT");
   },
   logins: () => Promise.resolve(logins()),

@@ -11,6 +11,7 @@ interface Configured {
   type: string;
   plugin: ResourcePlugin;
   options: ReadonlyMap<string, Readonly<Record<string, unknown>>>;
+  pausable?: true;
 }
 
 /** Returns whether the code of a plugin runs in a host process. */
@@ -24,7 +25,8 @@ export function traitsOf(resource: Configured, server: string, group: readonly C
   const options = resource.options.get(server);
   if (!plugin.stopTraits || !options) return { fencedBy: "stop", ...isDropIn(plugin) && { programs: true } };
   const below = group.slice(0, Math.max(0, group.indexOf(resource))).map((one) => traitsOf(one, server));
-  return plugin.stopTraits(options, below);
+  const traits = plugin.stopTraits(options, below);
+  return resource.pausable && traits.programs ? { ...traits, fencedBy: "processes" } : traits;
 }
 
 /** Returns the commands that stop a resource without the agent. */

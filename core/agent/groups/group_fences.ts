@@ -19,13 +19,17 @@ import { messageOf } from "../fault_text.ts";
 /** A restored address is announced this often, and this far apart: a neighbor may miss one announcement. */
 const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
 
+/** An obstacle that lasts this long has been seen twice, because a healthy unit is examined every 30 s. */
+const LASTING_MS = 40_000;
+
 const UNTRACKED = "Baton can't track all of the resource's processes";
 
-/** Returns the fence of a service; undefined for other resources, and on a system without fences. */
+/** Returns the fence of a resource that its processes fence; undefined for others, and on a system without fences. */
 export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?: string): ServiceFence | undefined {
-  const { occupies } = traitsOf(resource, server);
-  if (occupies?.kind !== "service" || mark === undefined) return undefined;
-  return os.serviceFence?.(occupies.name, resourceMark(mark, resource.name));
+  const { fencedBy, occupies } = traitsOf(resource, server);
+  if (fencedBy !== "processes" || mark === undefined) return undefined;
+  const own = resourceMark(mark, resource.name);
+  return occupies?.kind === "service" ? os.serviceFence?.(occupies.name, own) : os.programFence?.(own);
 }
 
 /**
@@ -44,6 +48,8 @@ export class GroupFences {
   readonly #dropped = new Map<string, DroppedAddress>();
   /** For each resource that has started: why Baton can't see all of its processes, if it can't. */
   readonly #blindness = new Map<string, Blindness | undefined>();
+  /** The fences that worked after their start, and since when they have had an obstacle. */
+  readonly #watched = new Map<ResourceConfig, { fence: ServiceFence; sinceMs: number }>();
   #wasKilled = false;
 
   constructor(
@@ -60,13 +66,29 @@ export class GroupFences {
   /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */
   starting({ name }: ResourceConfig): void {
     this.#blindness.delete(name);
+    for (const one of this.#watched.keys()) if (one.name === name) this.#watched.delete(one);
     this.#frozen.clear();
     this.#dropped.clear();
     this.#wasKilled = false;
   }
 
-  started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
-    this.#blindness.set(name, blindness);
+  started(resource: ResourceConfig, blindness: Blindness | undefined): void {
+    this.#blindness.set(resource.name, blindness);
+    const fence = this.of(resource);
+    if (blindness) fence?.disable?.(UNTRACKED);
+    else if (fence && fence.unpausable === undefined) this.#watched.set(resource, { fence, sinceMs: Infinity });
+  }
+
+  /** Returns, once, a resource that could be paused after its start and has lastingly ceased to be. */
+  lateObstacle(): { resource: ResourceConfig; why: string } | undefined {
+    for (const [resource, watch] of this.#watched) {
+      const { unpausable: why, isSteady } = watch.fence;
+      watch.sinceMs = why !== undefined && isSteady ? Math.min(watch.sinceMs, performance.now()) : Infinity;
+      if (why === undefined || !(performance.now() - watch.sinceMs > LASTING_MS)) continue;
+      this.#watched.delete(resource);
+      return { resource, why };
+    }
+    return undefined;
   }
 
   /** Returns whether a resource has started, and has no processes that Baton can't see. */

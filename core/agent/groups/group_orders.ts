@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { soon } from "../../base/callbacks.ts";
 import { atMost, bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
@@ -137,7 +138,11 @@ export class GroupOrders {
     const isQuiet = this.#up && this.#inFlight.isEmpty && this.#repairs.size === 0 &&
       this.contexts.cloudCalls.isQuiet(this.group.name);
     void this.#guard.settle(isQuiet);
-    if (isQuiet) this.#guard.reseal();
+    if (!isQuiet) return;
+    this.#guard.reseal();
+    const late = this.#fences.lateObstacle();
+    // The engine may be in the middle of a step.
+    if (late) soon("a shorter lease", () => this.#keepStopTime(late.resource, { kind: "unpausable", why: late.why }));
   }
 
   /** Tells the dead man's switch how the agent is about to end the machine. */
@@ -465,15 +470,17 @@ export class GroupOrders {
       if (tellsSwitch) this.#guard.started(resource, blindness);
       if (signal.aborted) return;
       this.#fences.started(resource, blindness);
-      if (!programs) this.#keepStopTime(resource, blindness);
+      if (fencedBy === "processes") this.#keepStopTime(resource, blindness);
     };
   }
 
   /** Gives up the long lease if a service has turned out to need the stop time. */
   #keepStopTime(resource: ResourceConfig, unseen: Blindness | undefined): void {
     const { killsFirst, stopTimeMs } = this.timing();
-    // A group with more than addresses and services has the long lease only because it can pause.
-    const why = this.#plan().every(isKilledAtOnce) ? undefined : this.#fences.unpausable(resource);
+    // Only addresses and services have commands that kill them at once. Other groups need the pause for the long lease.
+    const why = this.#plan().every((one) => isKilledAtOnce(one) && !one.programs)
+      ? undefined
+      : this.#fences.unpausable(resource);
     const blindness = unseen ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
     if (!blindness || !killsFirst || stopTimeMs) return;
     this.extras.report?.({ kind: "lease-shortened", group: this.group.name, resource: resource.name, blindness });

@@ -18,6 +18,7 @@ import type { PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { commandFault } from "../../os/exec.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
 import { startingFor } from "../../os/programs.ts";
 import { deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
@@ -179,7 +180,8 @@ export class GroupStops {
   async #kill(resource: ResourceConfig, signal: AbortSignal): Promise<void> {
     const { contexts: { os }, fences } = this.parts;
     const { plugin } = resource;
-    const { fencedBy, storage } = this.planned(resource);
+    const { fencedBy, storage, programs } = this.planned(resource);
+    if (fencedBy === "processes" && programs) throw new Error("only its stop command can end the resource");
     const context = this.parts.context(resource, signal);
     const plan = storage || fencedBy === "processes" ? await plugin.stopPlan?.(context) : undefined;
     const failures: unknown[] = [];
@@ -230,7 +232,12 @@ export class GroupStops {
 
   async #obstruction(signal: AbortSignal): Promise<string> {
     const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
-    const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, (own) => os.marked(mark, own), 0) : [];
+    const unpaused = async (own: AbortSignal): Promise<string[]> => {
+      const all = await os.marked(mark!, own);
+      const paused = group().resources.flatMap(({ name }) => inCgroup(resourceMark(mark!, name)));
+      return all.filter((one) => !paused.some((pid) => one.endsWith(` ${pid})`)));
+    };
+    const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, unpaused, 0) : [];
     if (left.length > 0) {
       return `a recovery script started processes that Baton can't pause: ${named(left)}`;
     }

@@ -42,7 +42,8 @@ export class GroupMembers {
 
   /** Returns whether a resource is a service whose manager may not hold all of its processes. */
   isUnit(resource: ResourceConfig): boolean {
-    return traitsOf(resource, this.parts.server).fencedBy === "processes" && this.parts.os.serviceMembers !== undefined;
+    return traitsOf(resource, this.parts.server).occupies?.kind === "service" &&
+      this.parts.os.serviceMembers !== undefined;
   }
 
   /**

@@ -160,3 +160,26 @@ export const UNIT: CodeEntry = {
   commands: ["baton check --here"],
   guide: [],
 };
+
+/** 54: ours. */
+export const UNPAUSABLE: CodeEntry = {
+  code: 54,
+  title: "a group can't be paused on this server",
+  meaning: "When its server loses quorum, the group must be stopped instead of paused. It tolerates a shorter outage " +
+    "than `baton check` says, and a stop that is too slow can cost the server a reboot.",
+  from: ["agent"],
+  causes: [
+    {
+      what: "A unit does its work outside its own processes, as a oneshot unit, a container or a kernel service does.",
+      check: "run `systemctl status` for the unit, and see which processes it lists",
+      remedy: "set the group's `stopTime`, which gives the stop commands time",
+    },
+    {
+      what: "The server has no cgroup v2, or its kernel is too old to pause processes.",
+      check: "run `stat -fc %T /sys/fs/cgroup`, which should print cgroup2fs",
+      remedy: "set the group's `stopTime`, or move to a system with cgroup v2",
+    },
+  ],
+  commands: ["baton check --here"],
+  guide: [],
+};

@@ -26,6 +26,7 @@ export function extend(host: ExtensionHost): Extension {
     unclear: () => unclearServers(engine.view()),
     view: () => engine.view(),
     isOnline: (group) => engine.queries.status(group) === "online",
+    troubles: host.troubles,
     calm: host.calm,
     probeWitness: async () => {
       await arbiters.writeProbe?.now();

@@ -6,6 +6,7 @@
 import type { Discovery } from "../../agent/discovery.ts";
 import type { Ec2Inspection } from "../../aws/inspection.ts";
 import type { WitnessRecord } from "../../cluster/events.ts";
+import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { ClusterConfig, PerServer } from "../../config/config.ts";
 import type { Os } from "../../os/os.ts";
 import type { FenceContext, PreflightContext } from "../../plugin/contract.ts";
@@ -38,6 +39,8 @@ export interface PreflightParts {
   isOwnMark?(mark: string): boolean | undefined;
   /** Returns whether a group is online on this server. Absent without an agent. */
   isOnline?(group: string): boolean;
+  /** Returns what the agent has learned about its running groups. Absent without an agent. */
+  troubles?(): readonly Trouble[];
   /** Runs `work` with a deadline in milliseconds. Settles soon after it, whatever `work` does. */
   bounded<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T>;
 }

@@ -13,6 +13,7 @@ import { cloudFindings } from "./cloud.ts";
 import { machineFindings } from "./machine.ts";
 import { ownFindings } from "./own.ts";
 import type { PreflightParts } from "./parts.ts";
+import { pauseFindings } from "./pause.ts";
 import { peerFindings, type PeerNews } from "./peers.ts";
 import { pluginFindings } from "./plugins.ts";
 import { sorted } from "./report.ts";
@@ -25,16 +26,18 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
   const of = (group: string | null, findings: readonly Finding[]): ReportedFinding[] =>
     findings.map((finding) => ({ ...finding, group }));
   const ids = await idFindings(parts);
-  const [plugins, machine, unit, own, cloud] = await Promise.all([
+  const [plugins, machine, unit, own, cloud, pause] = await Promise.all([
     pluginFindings(parts),
     machineFindings(config, parts.slowDiskMs, parts.peers !== undefined),
     unitFindings(parts),
     ownFindings(parts),
     cloudFindings(parts),
+    pauseFindings(parts),
   ]);
   const findings = [
     ...of("*", ids),
     ...plugins,
+    ...pause,
     ...of("*", machine),
     ...of("*", unit),
     ...own,

@@ -8,6 +8,7 @@
  */
 import type { PreflightReport, PreflightState, Readiness } from "../../agent/reports.ts";
 import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
+import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import { slowMs } from "../../cluster/votes/disk.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { View } from "../../cluster/view.ts";
@@ -45,6 +46,7 @@ export interface PreflightRunnerParts {
   /** Returns the cluster as the engine of this server sees it. */
   view(): View;
   isOnline(group: string): boolean;
+  troubles?(): readonly Trouble[];
   calm?: Calm;
   /** Tests that the witness accepts writes. Never rejects. */
   probeWitness(): Promise<readonly Obstacle[]>;
@@ -227,6 +229,7 @@ export class PreflightRunner {
     return await runPreflight({
       readRecord,
       isOnline: (group) => this.parts.isOnline(group),
+      troubles: () => this.parts.troubles?.() ?? [],
       isOwnMark: (mark) => this.parts.isOwnMark?.(mark),
       config,
       server,

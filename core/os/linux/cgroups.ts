@@ -11,6 +11,7 @@
  */
 import { accessSync, constants, existsSync } from "node:fs";
 import { basename, join } from "node:path";
+import { thaw } from "./freezer.ts";
 import { marksIn, readLogins } from "./logins.ts";
 
 export const TOP = "baton-groups";
@@ -41,7 +42,7 @@ export function cgroupOf(mark: string): string | undefined {
 }
 
 /** Returns the cgroups of the login sessions that processes with this mark have opened. */
-function loginsOf(mark: string): string[] {
+export function loginsOf(mark: string): string[] {
   const mount = mountPoint();
   if (mount === undefined) return [];
   return readLogins((scope) => processesIn(join(mount, scope)))
@@ -64,7 +65,8 @@ function processesIn(cgroup: string): number[] {
 
 /**
  * Sends SIGKILL to all processes in the cgroup of a mark and in its login sessions. Returns false if it can't: there
- * are no cgroups, or no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill.
+ * are no cgroups, or no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill. One that was
+ * paused is thawed afterwards, because stop commands are born in it.
  */
 export function killCgroup(mark: string): boolean {
   const cgroup = cgroupOf(mark);
@@ -74,10 +76,21 @@ export function killCgroup(mark: string): boolean {
 function killAll(cgroup: string): boolean {
   try {
     Deno.writeTextFileSync(join(cgroup, "cgroup.kill"), "1", { create: false });
-    return true;
   } catch {
     return !existsSync(cgroup);
   }
+  for (const one of [cgroup, ...childrenOf(cgroup)]) if (isPaused(one)) attempt(() => thaw(one));
+  return true;
+}
+
+/** Kills a resource that an earlier agent has left paused. It must not run again, and its stop command must. */
+export function killIfPaused(mark: string): void {
+  const cgroup = cgroupOf(mark);
+  if (cgroup !== undefined && isPaused(cgroup)) killCgroup(mark);
+}
+
+function isPaused(cgroup: string): boolean {
+  return read(join(cgroup, "cgroup.freeze")).startsWith("1");
 }
 
 /** Removes the cgroups of a mark that are empty. Without a mark: those of all agents of this machine. Never throws. */
@@ -139,7 +152,7 @@ export interface Cgroups {
   kill(mark: string): boolean;
   /** Asks the processes of a mark to end. */
   terminate(mark: string): Promise<void>;
-  /** Sends SIGCONT to the cgroups of a mark, without a scan. This does not thaw them. */
+  /** Sends SIGCONT to the cgroups of a mark, without a scan. Processes that a pause has frozen are killed. */
   wake(mark: string): void;
   /** Returns the names of the logins in which something runs, and that belong to no resource. */
   logins(): Promise<string[]>;

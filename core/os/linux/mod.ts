@@ -14,6 +14,7 @@ import type { Nic, NicAddress } from "../machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "../os.ts";
 import { LinuxVolumes } from "./volumes.ts";
 import { endMachine } from "../power.ts";
+import { ProgramFence, whyNoProgramFence } from "./program_fence.ts";
 import { Supervisor } from "./supervisor.ts";
 import { Systemd } from "./systemd.ts";
 import { WatchdogDevice } from "../watchdog.ts";
@@ -34,6 +35,18 @@ export class LinuxOs extends Systemd implements Os {
   readonly closeAddress = closeAddress;
   readonly resetClients = resetClients;
   readonly #supervisor = new Supervisor();
+  readonly #programFences = new Map<string, ProgramFence>();
+
+  programFence(mark: string): ProgramFence {
+    if (!this.#programFences.has(mark)) this.#programFences.set(mark, new ProgramFence(mark));
+    return this.#programFences.get(mark)!;
+  }
+
+  async whyUnpausable(service: string | undefined, signal: AbortSignal): Promise<string | undefined> {
+    // The agent may have the rights that this process lacks.
+    if (Deno.uid() !== 0) return undefined;
+    return service === undefined ? whyNoProgramFence(":any:") : await this.predictObstacle(service, signal);
+  }
 
   hostname(): string {
     return Deno.hostname();

@@ -10,7 +10,9 @@ import { marked, resourceMark, signalMarked } from "../marked_processes.ts";
 import type { Outcome, SwitchEntry } from "../switch_plan.ts";
 import type { SwitchMachine, SwitchProgress } from "../switch_run.ts";
 import { cgroupOf, inCgroup, killCgroup } from "./cgroups.ts";
+import { publishedState } from "./fence_file.ts";
 import { dropAddress, hasHostAddress } from "./netlink.ts";
+import type { ProgramFenceState } from "./program_fence.ts";
 import { Systemd } from "./systemd.ts";
 import { rehearseKill, tryEach } from "./unit_fence.ts";
 
@@ -26,6 +28,10 @@ export class SupervisorMachine implements SwitchMachine {
   fence(entry: SwitchEntry, how: "remove" | "kill"): boolean {
     const { ip, cleansUp = false } = entry;
     if (how === "remove") return ip !== undefined && tryEach([ip], dropAddress);
+    if (entry.programs) {
+      const state = publishedState<ProgramFenceState>(entry.fenceFile);
+      return state !== undefined && killCgroup(state.mark);
+    }
     return this.#managerOf(entry).adoptedFence?.kill({ cleansUp }) ?? false;
   }
 

@@ -39,7 +39,7 @@ import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
 import { hadStopJob, lastLog } from "./unit_journal.ts";
 import { keepKilling, killFenced, release, UnitFence, type UnitFenceState } from "./unit_fence.ts";
-import { externalCgroupOf, extraCgroupsOf, processesOfUnits, targetsOf } from "./unit_reach.ts";
+import { externalCgroupOf, extraCgroupsOf, predictedObstacle, processesOfUnits, targetsOf } from "./unit_reach.ts";
 import { bootStarters, holdCommand, holdOf, SHUTDOWN } from "./unit_order.ts";
 import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
@@ -207,6 +207,12 @@ export class Systemd implements ServiceControl {
 
   async relatedUnits(service: string, signal: AbortSignal): Promise<string[]> {
     return loadedNames((await this.#recentFamily(service, signal)).slice(1));
+  }
+
+  /** Returns why a service can't be paused, or probably can't be once it runs. */
+  protected async predictObstacle(service: string, signal: AbortSignal): Promise<string | undefined> {
+    const family = await this.#familyOf(service, signal);
+    return family[0]?.LoadState === "loaded" ? await predictedObstacle(family) : undefined;
   }
 
   async selfStarts(service: string, signal: AbortSignal): Promise<SelfStarts> {

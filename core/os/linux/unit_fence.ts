@@ -68,6 +68,7 @@ export interface UnitFenceState {
 export class UnitFence implements ServiceFence {
   readonly file: string;
   startsOnDemand = false;
+  isSteady = false;
   /** The killed units whose `ExecStopPost=` may run. */
   cleaning: readonly string[] = [];
   #state: "starting" | "running" | "stopped" = "running";
@@ -126,6 +127,7 @@ export class UnitFence implements ServiceFence {
     this.#applied = version;
     tryEach([this.#targets], unlinkBars);
     [this.#targets, this.#obstacle] = [targets, obstacle];
+    this.isSteady = coreOf(family).every(({ ActiveState, Job }) => ActiveState === "active" && Job === "");
     this.#family = family.map(({ Id }) => Id);
     this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
     // An uninstall removes the reservation of a tag that a running unit still has.

@@ -12,7 +12,7 @@ import * as commands from "./commands.ts";
 import { systemctl, systemctlOutput } from "./systemctl.ts";
 import { coreOf, inStopOrder, isDown, loadedNames, type Unit } from "./unit_family.ts";
 import { killFenced, tryEach } from "./unit_fence.ts";
-import { delegationIn, extraCgroupsOf, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
+import { delegationIn, extraCgroupsOf, onlyGroups, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
 
 /** Stop commands are killed too, and may begin only after a round. */
 const ROUNDS = 8;
@@ -50,15 +50,14 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
  * kill would end only its client or its stop command, and systemd would call the unit down while the service lives.
  */
 function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
-  const { Id, ActiveState, RemainAfterExit, MainPID, ControlPID, ConsistsOf, ExecStop, ExecStopPost } = unit;
+  const { Id, ActiveState, RemainAfterExit, MainPID, ControlPID, ConsistsOf } = unit;
   if (isDown(unit) || /\.(?:socket|timer|path)$/.test(Id)) return "all";
   if (!Id.endsWith(".service")) return Id.endsWith(".target") && ConsistsOf.length > 0 ? "all" : "some";
   const statuses = pids.map(statusOf).filter((status) => status !== "");
   const field = (status: string, name: string): string => new RegExp(`^${name}:\t(\\S*)`, "m").exec(status)?.[1] ?? "";
   if (statuses.some((status) => ENGINE_CLIENTS.includes(field(status, "Name")))) return "none";
   if (RemainAfterExit === "yes" && statuses.every((status) => field(status, "NSsid") === ControlPID)) {
-    // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
-    return ConsistsOf.length > 0 && ExecStop + ExecStopPost === "" ? "all" : "none";
+    return onlyGroups(unit) ? "all" : "none";
   }
   const hasLeft = Number(MainPID) > 0 && !pids.includes(Number(MainPID)) && statusOf(Number(MainPID)) !== "";
   const mayHandOn = ActiveState === "activating" && RemainAfterExit === "yes";

@@ -105,7 +105,24 @@ export function kernelHas(file: "cgroup.freeze" | "cgroup.kill"): boolean {
 }
 
 /** Returns why the cgroups of a family don't fence it; undefined if they do. */
-export async function whyUnfenceable(family: readonly Unit[], isStarting: boolean): Promise<string | undefined> {
+export function whyUnfenceable(family: readonly Unit[], isStarting: boolean): Promise<string | undefined> {
+  return firstObstacle(family, (unit) => obstacleOf(unit, isStarting));
+}
+
+/** The same for a family that may not run, and may not have its drop-ins yet. */
+export function predictedObstacle(family: readonly Unit[]): Promise<string | undefined> {
+  return firstObstacle(family, async (unit) => {
+    if (unit.ActiveState === "active") return await reachObstacleOf(unit);
+    const leavesNothing = unit.Type === "oneshot" && unit.RemainAfterExit === "yes" && !onlyGroups(unit);
+    return clientObstacleOf(unit) ??
+      (leavesNothing ? "is a oneshot unit, which can be paused only if its start leaves a process" : undefined);
+  });
+}
+
+async function firstObstacle(
+  family: readonly Unit[],
+  examine: (unit: Target) => Promise<string | undefined>,
+): Promise<string | undefined> {
   if (!kernelHas("cgroup.freeze")) {
     return "Baton needs root, cgroup v2 and Linux 5.2 or later to freeze a service's processes";
   }
@@ -116,7 +133,7 @@ export async function whyUnfenceable(family: readonly Unit[], isStarting: boolea
   const targets = targetsOf(coreOf(family));
   if (targets.length === 0) return "the resource has no systemd service unit";
   for (const target of targets) {
-    const reason = await obstacleOf(target, isStarting);
+    const reason = await examine(target);
     if (reason !== undefined) return `${target.Id} ${reason}`;
   }
   return undefined;
@@ -137,19 +154,33 @@ async function obstacleOf(unit: Target, isStarting: boolean): Promise<string | u
   if (!canBar(unit) && (mayStart || restartsItself(unit))) {
     return "might be restarted by systemd and then run without quorum";
   }
-  const programs = [...`${unit.ExecStart} ${unit.ExecStop}`.matchAll(/\bpath=(?:\S*\/)?(\S+)/g)].map(([, name]) =>
-    name!
-  );
-  const client = programs.find((name) => ENGINE_CLIENTS.includes(name));
-  if (client !== undefined) return `runs its service through ${client}, outside the unit's cgroup`;
+  return await reachObstacleOf(unit);
+}
+
+function programsOf({ ExecStart, ExecStop }: Unit): string[] {
+  return [...`${ExecStart} ${ExecStop}`.matchAll(/\bpath=(?:\S*\/)?(\S+)/g)].map(([, name]) => name!);
+}
+
+function clientObstacleOf(unit: Unit): string | undefined {
+  const client = programsOf(unit).find((name) => ENGINE_CLIENTS.includes(name));
+  return client && `runs its service through ${client}, outside the unit's cgroup`;
+}
+
+/** Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads. */
+export function onlyGroups({ ConsistsOf, ExecStop, ExecStopPost }: Unit): boolean {
+  return ConsistsOf.length > 0 && ExecStop + ExecStopPost === "";
+}
+
+/** Returns why the cgroups of a unit may not hold all of its work. */
+async function reachObstacleOf(unit: Target): Promise<string | undefined> {
+  const client = clientObstacleOf(unit);
+  if (client !== undefined) return client;
   const pids = processesWith(unit, extraCgroupsOf([unit]));
   if (!["active", "reloading", "refreshing"].includes(unit.ActiveState) || pids.length === 0) {
-    // Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads.
-    const onlyGroups = unit.ConsistsOf.length > 0 && unit.ExecStop + unit.ExecStopPost === "";
-    if (unit.RemainAfterExit === "yes" && !onlyGroups) {
+    if (unit.RemainAfterExit === "yes" && !onlyGroups(unit)) {
       return "has `RemainAfterExit=yes`, so its work may continue outside the unit's processes";
     }
-    if (unit.PAMName !== "" || (!isTagged(unit) && programs.some((name) => LOGIN_PROGRAMS.includes(name)))) {
+    if (unit.PAMName !== "" || (!isTagged(unit) && programsOf(unit).some((name) => LOGIN_PROGRAMS.includes(name)))) {
       return "might start processes in a login session, outside its cgroup";
     }
   }

@@ -59,6 +59,7 @@ groups:
         ip: 10.0.0.50
         nic: eth0
         leftovers: end
+        pausable: false
         check:
           type: tcp
           port: 80

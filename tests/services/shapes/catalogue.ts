@@ -194,6 +194,11 @@ export const SHAPES: Readonly<Record<string, Shape>> = {
     },
   })),
   ...withLogins("script", (login) => script(`${login} 'DAEMON --fork --stop 8'`, SIGNAL)),
+  "pausable-script": {
+    ...script(`DAEMON --fork --stop 8; ${LOGINS["su-login"]} 'WORKER --fork --stop 8'`, SIGNAL),
+    resource: "type: script, start: [/opt/NAME/start], stop: [/opt/NAME/stop], pausable: true",
+    hasWorker: true,
+  },
   "inherited-output": { ...script("DAEMON --fork --keep-output", STOP), group: "stopTime: 5s" },
   "exec": EXEC,
   "ocf": {

@@ -63,7 +63,9 @@ export class Cluster implements AsyncDisposable {
 
   /** Returns what `baton check` and the status predict for each group. */
   async predictions(agents: readonly Brief[]): Promise<Record<string, Prediction>> {
-    const said = (await this.guests.guest(1).run("baton check 2>&1")).replaceAll(/\s+/g, " ");
+    const isWarned = agents.some(({ problems }) => problems.some(({ kind }) => kind === "group-unpausable"));
+    const checks = `baton check 2>&1${isWarned ? " && { baton check --here 2>&1; true; }" : ""}`;
+    const said = (await this.guests.guest(1).run(checks)).replaceAll(/\s+/g, " ");
     return Object.fromEntries(this.groups.map(({ name }) => [name, predictionOf(name, said, agents)]));
   }
 
@@ -99,5 +101,6 @@ function predictionOf(group: string, check: string, agents: readonly Brief[]): P
     agents.some(({ problems }) =>
       problems.some(({ kind, what }) => kind === "group-unpausable" && what.includes(group))
     );
-  return { toleratesMs: 1_000 * Number(tolerated), pauses: then !== undefined && !warnsOfPower, warnsOfPower };
+  const here = new RegExp(`the group ${group} can't count on a pause .*? run for only ([\\d.]+) s`).exec(check)?.[1];
+  return { toleratesMs: 1_000 * Number(here ?? tolerated), pauses: then !== undefined && !warnsOfPower, warnsOfPower };
 }

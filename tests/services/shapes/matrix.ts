@@ -17,7 +17,11 @@ export const EVENTS: Readonly<Record<string, { steps: string; shapes?: readonly 
     shapes: ["forking", "restart-always", "lock", "required-daemon", "init-script", "ocf", "recovers-in-place"],
   },
   "hang": { steps: "hang NAME +0", shapes: ["notify", "part-of", "su-login-script"] },
-  "agent-kill": { steps: "agent-kill n1 +0", shapes: ["simple", "slow-stop", "binds-to", "runuser-script"] },
+  "agent-kill": {
+    steps: "agent-kill n1 +0",
+    shapes: ["simple", "slow-stop", "binds-to", "runuser-script", "pausable-script"],
+  },
+  "agent-hang": { steps: "agent-hang n1 +0", shapes: ["simple", "lock", "su-login-unit", "pausable-script", "exec"] },
   "agent-restart": { steps: "agent-restart n1 +0", shapes: ["template", "socket", "su-login-script", "exec"] },
   "baton-restart": { steps: "baton-restart n1 +5", shapes: ["simple", "inherited-output", "ocf"] },
   "reboot": { steps: "reboot n1 +0", shapes: ["target", "slow-stop", "init-script", "exec"] },

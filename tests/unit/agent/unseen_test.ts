@@ -1,7 +1,8 @@
 /** Starts whose processes Baton does not see. */
 import assert from "node:assert/strict";
 import { up, withOrders } from "./group_orders_bench.ts";
-import { FakeOs, resource } from "./helpers.ts";
+import { FakeOs, resource, sleep } from "./helpers.ts";
+import { timerTest } from "../fake_clock.ts";
 import service from "../../../plugins/service/resource.ts";
 
 const PACKET = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
@@ -57,4 +58,34 @@ Deno.test("a resource that can say that it is down needs no member, and its rele
   });
   const { releases, release } = await started(ocf, [], { stopMs: 3_970, pauseMs: 1_000 });
   assert.deepEqual([releases, JSON.parse(release.command.at(-1))], [true, [["probe", "db"]]]);
+});
+
+timerTest("a unit that lastingly ceases to be pausable gets its stop time back, but not during a restart", async () => {
+  const fence = { unpausable: undefined, isSteady: true, refresh: () => Promise.resolve() };
+  const os = Object.assign(new FakeOs(), {
+    serviceMembers: () => Promise.resolve(["app (process 7)"]),
+    serviceFence: () => fence,
+  });
+  await withOrders(
+    [unit],
+    async ({ order, orders, answers }) => {
+      const eventsAfter = async (seconds) => {
+        orders.live();
+        await sleep(1_000 * seconds);
+        orders.live();
+        await sleep(1);
+        return answers.map(({ type }) => type);
+      };
+      await order(up("db"));
+      Object.assign(fence, { unpausable: "it runs docker", isSteady: false });
+      assert.deepEqual(await eventsAfter(45), ["activated"]);
+      fence.isSteady = true;
+      assert.deepEqual(await eventsAfter(30), ["activated"]);
+      assert.deepEqual(await eventsAfter(15), ["activated", "unseen"]);
+      assert.deepEqual(await eventsAfter(45), ["activated", "unseen"]);
+    },
+    os,
+    { mark: ":m:" },
+    KILLS_FIRST,
+  );
 });

@@ -97,3 +97,16 @@ Deno.test("group times: on Windows a service gets that warning too", async () =>
     /^groups\.g: if the active server loses quorum, Baton must stop this group quickly, because the resource "db" can't be paused until quorum returns\. .* kill the service\. .* reboots or shuts down the server\. .* `stopTime: 30s`$/,
   );
 });
+
+Deno.test("pausable: a script that declares it is paused, and no other type may", async () => {
+  const declared = (text: string) => text.replace(" }", ", pausable: true }");
+  const plain = await real([SCRIPT, FLOATING]);
+  assert.equal(plain.groups[0].maxPauseMs, undefined);
+  assert.match(stopTimeWarnings(plain, false).join(), /set `pausable: true` on it instead/);
+  const config = await real([declared(SCRIPT), FLOATING]);
+  assert.deepEqual([config.groups[0].maxPauseMs, stopTimeWarnings(config, false)], [60_000, []]);
+  assert.equal(stopTimeWarnings(config, true).length, 1);
+  for (const other of [SERVICE, FLOATING]) {
+    await assert.rejects(real([declared(other)]), /pausable: only a resource of the type script, exec or ocf/);
+  }
+});

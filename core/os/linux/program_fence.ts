@@ -1,0 +1,113 @@
+/**
+ * Pauses, resumes and kills a resource that is made of programs, and that declares `pausable: true`.
+ *
+ * A fenced resource can't act, because
+ *
+ * 1. its processes are all there is to it, by that declaration;
+ * 2. they are in its cgroup and its login sessions (`cgroups.ts`), unless its start has shown otherwise (`disable`);
+ * 3. the processes there are frozen or killed (`freezer.ts`), and only Baton starts programs in that cgroup.
+ *
+ * The sessions are looked up after the resource's own cgroup was fenced, so a process that PAM moves meanwhile is not
+ * missed. A session that appears later ends the pause.
+ *
+ * @module
+ */
+import { pause } from "../../base/deadline.ts";
+import type { ServiceFence } from "../fencing.ts";
+import { cgroupOf, killCgroup, loginsOf } from "./cgroups.ts";
+import { fenceFileOf, publishFence } from "./fence_file.ts";
+import * as freezer from "./freezer.ts";
+import { networkLockOf } from "./network_locks.ts";
+import { kernelHas } from "./unit_reach.ts";
+
+/** The intervals at which a pause checks the cgroups, and the file locks. */
+const [KERNEL_POLL_MS, LOCKS_POLL_MS] = [50, 2_000];
+
+/** The state that the fence publishes for the supervisor, while a kill of the cgroups fences the resource. */
+export interface ProgramFenceState {
+  mark: string;
+}
+
+/** Returns why this machine can't fence the resource with this mark; undefined if it can. */
+export function whyNoProgramFence(mark: string): string | undefined {
+  return cgroupOf(mark) !== undefined && kernelHas("cgroup.kill")
+    ? undefined
+    : "Baton needs root, cgroup v2 and Linux 5.14 or later to pause the processes of a program";
+}
+
+/** The fence of one resource. */
+export class ProgramFence implements ServiceFence {
+  readonly file: string;
+  readonly isSteady = true;
+  unpausable: string | undefined;
+  #frozen: string[] = [];
+  #wasKilled = false;
+
+  constructor(private readonly mark: string) {
+    this.file = fenceFileOf(mark);
+    this.unpausable = whyNoProgramFence(mark);
+  }
+
+  refresh(stage: "starting" | "running"): Promise<void> {
+    if (stage === "starting") [this.#frozen, this.#wasKilled] = [[], false];
+    this.unpausable = whyNoProgramFence(this.mark);
+    this.#publish();
+    return Promise.resolve();
+  }
+
+  disable(why: string): void {
+    this.unpausable ??= why;
+    this.#publish();
+  }
+
+  freeze(): void {
+    const obstacle = this.#wasKilled ? "it is not running" : this.unpausable;
+    if (obstacle !== undefined) throw new Error(`Baton can't reliably suspend the resource, because ${obstacle}`);
+    this.#frozen = [cgroupOf(this.mark)!];
+    freezer.freeze(this.#frozen[0]!);
+    this.#frozen.push(...loginsOf(this.mark));
+    this.#frozen.forEach(freezer.freeze);
+  }
+
+  async confirm(signal: AbortSignal): Promise<void> {
+    for (const cgroup of this.#frozen) await freezer.confirmFrozen(cgroup, signal);
+  }
+
+  async hold(signal: AbortSignal): Promise<string> {
+    const [own, ...sessions] = this.#frozen;
+    // Systemd thaws a session before it stops it.
+    for (const cgroup of sessions) await freezer.secure(cgroup, signal);
+    for (let locksDueMs = 0;; await pause(KERNEL_POLL_MS, signal)) {
+      const populated = this.#frozen.filter(freezer.isPopulated);
+      if (populated.length === 0) return "the processes of the resource have exited, so it can no longer be resumed";
+      if (populated.some((cgroup) => !freezer.isFrozen(cgroup) || (cgroup !== own && !freezer.isSecured(cgroup)))) {
+        return "another program unfroze the resource's cgroup, so it could run without quorum";
+      }
+      if (loginsOf(this.mark).some((cgroup) => !sessions.includes(cgroup))) {
+        return "the resource opened a login session while it was paused";
+      }
+      if (performance.now() < locksDueMs) continue;
+      locksDueMs = performance.now() + LOCKS_POLL_MS;
+      const path = await networkLockOf(populated.flatMap(freezer.processesOf));
+      if (path !== undefined) return `the resource holds a network file lock on ${path}, which would block a failover`;
+    }
+  }
+
+  thaw(): void {
+    if (this.#wasKilled) throw new Error("the resource was killed");
+    this.#frozen.forEach(freezer.thaw);
+    this.#frozen = [];
+  }
+
+  kill(): boolean {
+    if (this.unpausable !== undefined) return false;
+    this.#wasKilled = true;
+    return killCgroup(this.mark);
+  }
+
+  #publish(): void {
+    if (this.unpausable !== undefined) return publishFence(this.file, undefined, undefined);
+    const lines = [cgroupOf(this.mark), ...loginsOf(this.mark)].map((cgroup) => `cgroup ${cgroup}`);
+    publishFence(this.file, lines, { mark: this.mark } satisfies ProgramFenceState);
+  }
+}
