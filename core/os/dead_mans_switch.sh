@@ -90,7 +90,7 @@ follow_line() {
     unsettled) settled='' ;;
     begun) agent_programs="$agent_programs$value " ;;
     ended) without "$agent_programs" "$value" && agent_programs=$rest ;;
-    to) command exec 6>"/proc/${value%/*}/fd/${value#*/}" && supervisor=${value%/*} ;;
+    to) command exec 6>"/proc/$value/fd/4" && supervisor=$value ;;
 
     taken) taken=1 ;;
     killed) killed=1 ;;
@@ -175,7 +175,6 @@ is_supervised() {
 # Starts a supervisor for this group alone. It needs a session of its own, to end its commands if this one is killed.
 own_supervisor() {
   { printf 'plan %s %s\n' $$ "$plan" && order; } 3>&- 6>&- | {
-    echo 0 >/proc/self/oom_score_adj
     if command -v setsid; then eval "exec setsid $start_supervisor"; else eval "exec $start_supervisor"; fi
   } 3>&- 4<&- 5>&- 6>&- 7<&- &
   supervisor=$! taken=1 killed='' starts=$((starts + 1))

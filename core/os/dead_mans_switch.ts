@@ -155,8 +155,8 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   /** Tells the switch which supervisor has its plan. */
-  introduce(pid: number, fd: number): Promise<void> {
-    return this.#insist(LINES.to(pid, fd));
+  introduce(pid: number): Promise<void> {
+    return this.#insist(LINES.to(pid));
   }
 
   hurry(): void {

@@ -22,13 +22,16 @@ const OWN_OOM_SCORE = "/proc/self/oom_score_adj";
 let ahead = false;
 let inheritedOomScore: string | undefined;
 
-/** Exempts this process from the OOM killer, if it may (that takes root on Linux). */
-export function protectFromOomKiller(): void {
+/**
+ * Exempts this process from the OOM killer, if it may (that takes root on Linux). Its programs get the score `ordinary`,
+ * or else the one that it had.
+ */
+export function protectFromOomKiller(ordinary?: string): void {
   if (Deno.build.os !== "linux") return;
   try {
     const before = Deno.readTextFileSync(OWN_OOM_SCORE).trim();
     Deno.writeTextFileSync(OWN_OOM_SCORE, OOM_EXEMPT, { create: false });
-    inheritedOomScore ??= before;
+    inheritedOomScore ??= ordinary ?? before;
   } catch {
     // The kernel then chooses by size.
   }

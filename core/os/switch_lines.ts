@@ -32,7 +32,7 @@ const MAX_WAIT_MS = 99_999_999;
  *     other            the last resort takes its other ways
  *     settled          the agent has nothing in flight: release the group if the agent dies
  *     unsettled        not any more
- *     to 12345/6       the process id of the supervisor, and its descriptor for orders (Linux only)
+ *     to 12345         the process id of the supervisor (Linux only)
  *     release TEXT     a new input for the release; this line has no fixed length (Windows only)
  */
 export const LINES = {
@@ -52,7 +52,7 @@ export const LINES = {
   excuse: (resource: number, isDown: boolean) => line(`${isDown ? "down" : "up"} ${resource}`),
   other: () => line("other"),
   settle: (settled: boolean) => line(settled ? "settled" : "unsettled"),
-  to: (pid: number, fd: number) => line(`to ${pid}/${fd}`),
+  to: (pid: number) => line(`to ${pid}`),
   /** `input` is ASCII without white space. */
   release: (input: string) => line(`release ${input}`),
 } as const;

@@ -94,12 +94,14 @@ export class SwitchRun {
 
   /** Takes the group down, releases it if it may, and leaves word for the next agent. Returns whether it is down. */
   async fire(): Promise<boolean> {
-    const { plan: { overtimeMs, release, pidFile }, state, signal } = this;
+    const { plan: { overtimeMs, pidFile }, state, signal } = this;
     let isDown = await this.#follow();
     // Stop commands may have left processes too.
     isDown = await this.#step({ do: "reap-members" }, overtimeMs) && isDown;
     if (signal.aborted) await Promise.all(this.#steps);
     if (!isDown || signal.aborted) return false;
+    // A new one may have come during the stop.
+    const { release } = this.plan;
     if (release && this.#failures.size === 0 && state.mayRelease()) {
       const { command, env, input: stdin } = release;
       await withDeadline(signal, RELEASE_MS, (within) => exec(command, { env, stdin, signal: within })).catch(() => {});

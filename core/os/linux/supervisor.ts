@@ -2,7 +2,8 @@
  * The agent's side of the supervisor (`supervisor_main.ts`). One runs while any dead man's switch is armed, and is
  * replaced if it dies or hangs.
  *
- * No group waits for its start: a switch that fires without a supervisor starts one by itself.
+ * No group waits for its runtime to start. Its plan and the order of its switch wait in pipes, so it needs nothing more
+ * from an agent that hangs right after arming the switch.
  *
  * @module
  */
@@ -14,16 +15,14 @@ import { linesOf } from "../lines.ts";
 import { takeSessionAhead } from "../priority.ts";
 import { startInSession } from "../session.ts";
 import type { SwitchPlan } from "../switch_plan.ts";
+import LAUNCH from "./launch_supervisor.sh" with { type: "text" };
 import { leaveCgroup } from "./leave_cgroup.ts";
 import { SUPERVISOR_NAME, supervisorCommand } from "./supervisor_lines.ts";
 
-/**
- * Starts a program without a parent, and with the ordinary OOM score that its own programs get. It ignores the signals
- * that a service manager sends to what is left of a dead agent.
- */
-const LAUNCH = `trap '' HUP INT TERM; echo 0 2>/dev/null >/proc/self/oom_score_adj; exec 3<&0; "$@" <&3 3<&- &`;
-/** The time for each answer of a supervisor. A slow machine needs long to start one. */
+/** The time in which a supervisor has to take a plan that does not fit into its pipe. A slow machine starts it late. */
 const ANSWER_MS = 30_000;
+/** The longest time that a group waits for that. Its switch can start a supervisor by itself. */
+const INTRODUCE_MS = 2_000;
 /** The pause before a supervisor is replaced doubles from the first to the second while new ones fail. */
 const [AGAIN_MS, MAX_AGAIN_MS] = [50, 10_000];
 /** An operator is told when this many replacements in a row have not started. */
@@ -36,6 +35,8 @@ export class Supervisor {
   readonly #plans = new Map<ArmedSwitch, SwitchPlan>();
   /** The switches whose plans the running supervisor lacks. */
   readonly #unsent = new Set<ArmedSwitch>();
+  /** Each resolves when its switch knows a supervisor, or when none could be started. */
+  readonly #introduced = new Map<ArmedSwitch, () => void>();
   #wake = (): void => {};
   /** Aborts when the last switch has ended. Undefined while there is none. */
   #needed: AbortController | undefined;
@@ -50,8 +51,10 @@ export class Supervisor {
       reseal: (input) => this.#plans.has(armed) && this.#note(armed, { ...plan, release: { ...plan.release!, input } }),
       ended: () => this.#forget(armed),
     });
+    const introduced = new Promise<void>((resolve) => this.#introduced.set(armed, resolve));
     this.#note(armed, plan);
     if (!this.#needed) this.#kept = this.#keep((this.#needed = new AbortController()).signal);
+    await atMost(INTRODUCE_MS, introduced);
     return armed;
   }
 
@@ -64,6 +67,8 @@ export class Supervisor {
   async #forget(armed: ArmedSwitch): Promise<void> {
     this.#plans.delete(armed);
     this.#unsent.delete(armed);
+    this.#introduced.get(armed)?.();
+    this.#introduced.delete(armed);
     if (this.#plans.size > 0) return;
     this.#needed?.abort();
     this.#needed = undefined;
@@ -75,6 +80,7 @@ export class Supervisor {
     for (let failures = 0;; failures++) {
       const failure = await this.#serve(needed, () => failures = 0).then(() => "", (error: Error) => error.message);
       if (needed.aborted) return;
+      for (const resolve of this.#introduced.values()) resolve();
       if (failures >= TOLERATED_FAILURES) {
         for (const armed of this.#plans.keys()) armed.weaken(`${SUPERVISOR_NAME} can't be started: ${failure}`);
       }
@@ -84,9 +90,8 @@ export class Supervisor {
 
   /** Starts a supervisor, and sends it all plans until it fails or is not needed any more. */
   async #serve(needed: AbortSignal, started: () => void): Promise<void> {
-    await using running = new SupervisorProcess(needed);
-    const [pid, fd] = (await running.answer()).split(" ").slice(1).map(Number) as [number, number];
-    started();
+    await using running = new SupervisorProcess(needed, started);
+    const pid = await running.pid();
     takeSessionAhead(pid);
     await this.leave(pid);
     for (const armed of this.#plans.keys()) this.#unsent.add(armed);
@@ -97,8 +102,9 @@ export class Supervisor {
         continue;
       }
       this.#unsent.delete(armed);
-      await running.answer(`plan ${armed.pid} ${JSON.stringify(this.#plans.get(armed))}\n`);
-      await armed.introduce(pid, fd);
+      await running.send(`plan ${armed.pid} ${JSON.stringify(this.#plans.get(armed))}\n`);
+      await armed.introduce(pid);
+      this.#introduced.get(armed)?.();
     }
   }
 }
@@ -110,10 +116,11 @@ class SupervisorProcess {
   readonly #starter: ReturnType<typeof startInSession>;
   readonly #pipe: WritableStreamDefaultWriter<Uint8Array>;
   readonly #closing = new AbortController();
-  #answered = (_line: string): void => {};
-  #wasIntroduced = false;
+  readonly #pid = Promise.withResolvers<number>();
+  #hasPlan = false;
 
-  constructor(needed: AbortSignal) {
+  /** `started` is called when its runtime has started. */
+  constructor(needed: AbortSignal, private readonly started: () => void) {
     this.#starter = startInSession(["/bin/sh", "-c", LAUNCH, "launch", ...supervisorCommand()], {
       env: childEnvironment(),
       cwd: "/",
@@ -129,27 +136,35 @@ class SupervisorProcess {
     this.failure.catch(() => {});
   }
 
-  /** Sends a line, and returns the next one that it says. Kills a supervisor that hangs. */
-  async answer(line = ""): Promise<string> {
-    const answer = Promise.race([new Promise<string>((resolve) => this.#answered = resolve), this.failure]);
-    if (line !== "") void this.#pipe.write(new TextEncoder().encode(line)).catch(() => {});
-    if (!await atMost(ANSWER_MS, answer)) {
-      this.#starter.kill();
-      throw new Error("it does not answer");
-    }
-    const said = await answer;
-    this.#wasIntroduced ||= line !== "";
-    return said;
+  pid(): Promise<number> {
+    return this.#inTime(this.#pid.promise);
+  }
+
+  async send(line: string): Promise<void> {
+    await this.#inTime(this.#pipe.write(new TextEncoder().encode(line)).catch(() => this.failure));
+    this.#hasPlan = true;
+  }
+
+  /** Kills a supervisor that hangs. */
+  async #inTime<T>(work: Promise<T>): Promise<T> {
+    const result = Promise.race([work, this.failure]);
+    if (await atMost(ANSWER_MS, result)) return await result;
+    this.#starter.kill();
+    throw new Error("it does not answer");
   }
 
   async #read(output: ReadableStream<Uint8Array>, signal: AbortSignal): Promise<never> {
-    for await (const line of linesOf(output, signal)) this.#answered(line);
+    for await (const line of linesOf(output, signal)) {
+      const [word, pid] = line.split(" ");
+      if (word === "started") this.#pid.resolve(Number(pid));
+      if (word === "ready") this.started();
+    }
     throw new Error("it exits at once");
   }
 
   /** A supervisor that a switch knows of ends by itself after the last one, which may be waiting for the next agent. */
   async [Symbol.asyncDispose](): Promise<void> {
-    if (!this.#wasIntroduced) this.#starter.kill();
+    if (!this.#hasPlan) this.#starter.kill();
     this.#closing.abort();
     await atMost(ANSWER_MS, Promise.allSettled([this.#pipe.abort(), this.failure, this.#starter.child.status]));
   }

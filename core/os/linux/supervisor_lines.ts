@@ -1,8 +1,8 @@
 /**
  * The lines between the supervisor and the processes that it works for. `PID` is that of a group's dead man's switch.
  *
- *     to the agent     ready PID FD     its own process id, and its descriptor for the orders of the switches
- *                      has PID          it has read the plan of that switch
+ *     to the agent     started PID      its process id, from the shell that launches it
+ *                      ready            its runtime has started
  *     from the agent   plan PID JSON    the plan of a switch; it replaces an earlier one
  *     from a switch    fire PID DEADLINE HURRIED FENCED SETTLED DOWN...
  *                                       the switch has fired: in ticks, three flags (0 or 1), and the resources that
@@ -24,6 +24,8 @@ import { ownProgram } from "../own_program.ts";
 
 /** The name of the supervisor in the process list. Like that of a switch, it must not contain "baton". */
 export const SUPERVISOR_NAME = "stop-supervisor";
+/** The pipe from which it reads the orders of the switches (`launch_supervisor.sh`). */
+export const ORDERS_PIPE = "/proc/self/fd/4";
 /** The argument of a supervisor that serves only the switch that has started it. */
 export const FOR_ONE_SWITCH = "once";
 

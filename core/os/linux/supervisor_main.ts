@@ -17,21 +17,22 @@ import type { SwitchPlan } from "../switch_plan.ts";
 import { type SwitchProgress, SwitchRun, type SwitchState } from "../switch_run.ts";
 import { removeEmptyCgroups } from "./cgroups.ts";
 import { keepCodeResident } from "./resident.ts";
-import { FOR_ONE_SWITCH, SUPERVISOR_NAME } from "./supervisor_lines.ts";
+import { FOR_ONE_SWITCH, ORDERS_PIPE, SUPERVISOR_NAME } from "./supervisor_lines.ts";
 import { SupervisorMachine } from "./supervisor_machine.ts";
 
 /** The interval at which a run checks that its switch still lives. */
 const SWITCH_POLL_MS = 10;
-const O_CLOEXEC = 0o2000000;
 
 /** The plans by the process ids of their switches. */
 const plans = new Map<number, SwitchPlan>();
+/** The orders that have come before their plans. */
+const orders = new Map<number, string>();
 const runs = new Set<Promise<unknown>>();
 
 /** Runs the hidden command. Returns the exit status. */
 export async function main([role]: readonly string[]): Promise<number> {
   process.title = SUPERVISOR_NAME;
-  protectFromOomKiller();
+  protectFromOomKiller("0");
   // An error in one group must not end the stops of the others.
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, (event) => event.preventDefault());
   if (role === FOR_ONE_SWITCH) await follow(Deno.stdin.readable);
@@ -43,27 +44,32 @@ export async function main([role]: readonly string[]): Promise<number> {
 /** Follows the agent and all of its switches, until each has closed its pipe. */
 async function serve(): Promise<void> {
   keepCodeResident();
-  const [readEnd, writeEnd] = openPipe();
-  const orders = await Deno.open(`/proc/self/fd/${readEnd}`);
+  // While the agent lives, the pipe must not end for lack of a switch.
+  const keeper = new PipeEnd(ORDERS_PIPE, constants.O_WRONLY);
+  const switches = await Deno.open(ORDERS_PIPE);
+  const following = [follow(switches.readable), follow(Deno.stdin.readable).then(() => keeper[Symbol.dispose]())];
   await rehearse();
-  say(`ready ${Deno.pid} ${readEnd}`);
-  await Promise.all([follow(orders.readable), follow(Deno.stdin.readable).then(() => writeEnd[Symbol.dispose]())]);
+  attempt(() => Deno.stdout.writeSync(new TextEncoder().encode("ready\n")));
+  await Promise.all(following);
 }
 
 async function follow(stream: ReadableStream<Uint8Array>): Promise<void> {
   for await (const line of linesOf(stream)) {
     const [, word, pid, rest = ""] = /^(\w+) (\d+) (.*)$/s.exec(line) ?? [];
-    if (word === "fire") begin(Number(pid), rest);
-    if (word !== "plan") continue;
-    for (const known of plans.keys()) if (!isAlive(known)) plans.delete(known);
-    plans.set(Number(pid), JSON.parse(rest));
-    say(`has ${pid}`);
+    if (word === "fire") orders.set(Number(pid), rest);
+    if (word === "plan") {
+      for (const known of plans.keys()) if (!isAlive(known)) plans.delete(known);
+      plans.set(Number(pid), Object.assign(plans.get(Number(pid)) ?? {}, JSON.parse(rest)));
+    }
+    begin(Number(pid));
   }
 }
 
-function begin(pid: number, order: string): void {
-  const plan = plans.get(pid);
-  if (plan === undefined || !isAlive(pid)) return;
+function begin(pid: number): void {
+  const [plan, order] = [plans.get(pid), orders.get(pid)];
+  if (plan === undefined || order === undefined) return;
+  orders.delete(pid);
+  if (!isAlive(pid)) return;
   const run: Promise<unknown> = stopGroup(plan, stateOf(pid, order)).catch(() => {}).then(() => runs.delete(run));
   runs.add(run);
 }
@@ -166,22 +172,6 @@ class PipeEnd {
   [Symbol.dispose](): void {
     if (this.#fd !== undefined) closeSync(this.#fd);
   }
-}
-
-/** Returns the descriptor for reading a new pipe, and its other end. The runtime has no call for that. */
-function openPipe(): [number, Disposable] {
-  const { symbols } = Deno.dlopen("libc.so.6", {
-    pipe2: { parameters: ["buffer", "i32"], result: "i32" },
-    close: { parameters: ["i32"], result: "i32" },
-  });
-  const ends = new Int32Array(2);
-  if (symbols.pipe2(ends, O_CLOEXEC) !== 0) throw new Error("the supervisor can't open a pipe");
-  return [ends[0]!, { [Symbol.dispose]: () => void symbols.close(ends[1]!) }];
-}
-
-/** The agent may be dead, or may not read. Its pipe holds thousands of these lines, and it waits for each. */
-function say(line: string): void {
-  attempt(() => Deno.stdout.writeSync(new TextEncoder().encode(`${line}\n`)));
 }
 
 function attempt<T>(work: () => T): T | undefined {

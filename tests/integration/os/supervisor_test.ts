@@ -48,6 +48,18 @@ Deno.test("one supervisor serves all switches, is out of the agent's reach, and 
     assert.equal(await log(), "second\n");
   }));
 
+Deno.test("a switch has its supervisor even if the agent does nothing more after arming it", () =>
+  withSupervisor(async ({ arm, log }) => {
+    const armed = await arm("echo $PPID $(cat /proc/self/oom_score_adj) >>log");
+    // This blocks the loop, as an agent that hangs does.
+    const told = `until readlink /proc/${armed.pid}/fd/6 | grep -q pipe; do sleep 0.02; done`;
+    assert.equal(new Deno.Command("timeout", { args: ["30", "sh", "-c", told] }).outputSync().code, 0);
+    const pid = await supervisorOf(armed.pid);
+    armed.alive(1);
+    await endOf(armed);
+    assert.equal(await log(), `${pid} 0\n`);
+  }));
+
 Deno.test("a stop that hangs holds up no other group", () =>
   withSupervisor(async ({ arm, log }) => {
     const [hanging, other] = [await arm("echo hangs >>log; sleep 600"), await arm("echo $PPID >>log")];
