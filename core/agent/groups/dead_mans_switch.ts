@@ -167,6 +167,11 @@ export class GroupSwitch {
     return this.#fired !== null && this.#fired === (this.#armed ?? this.#fired);
   }
 
+  /** The end of the latest switch, if that has fired. */
+  get firing(): Promise<void> | undefined {
+    return this.hasFired ? this.#fired!.ended : undefined;
+  }
+
   /** Changes the options with which the next switch stops the group. */
   change(group: GroupConfig): void {
     this.group = group;

@@ -124,7 +124,7 @@ export class GroupOrders {
       starts: this.#inFlight,
       running: this.#running,
       hasRecoveryScripts: () => extras.hasRecoveryScripts?.() ?? false,
-      switchHasFired: () => this.#guard.hasFired,
+      switchFiring: () => this.#guard.firing,
     });
   }
 

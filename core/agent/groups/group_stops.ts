@@ -5,7 +5,7 @@
  * @module
  */
 import { later, onAbort } from "../../base/callbacks.ts";
-import { bounded, pause, remainingMs, until } from "../../base/deadline.ts";
+import { atMost, bounded, pause, remainingMs, until } from "../../base/deadline.ts";
 import {
   runStop,
   type StopFailure,
@@ -49,7 +49,8 @@ export interface GroupStopsParts {
   policies: StartPolicies;
   starts: InFlight;
   running: RunningStops;
-  switchHasFired(): boolean;
+  /** Returns the end of the dead man's switch, if that has fired. */
+  switchFiring(): Promise<void> | undefined;
   hasRecoveryScripts(): boolean;
 }
 
@@ -156,7 +157,19 @@ export class GroupStops {
     } else if (this.planned(resource).storage) {
       // It may use force, so it must not outlive its emergency.
       await stop(signal);
-    } else await running.run(resource.name, signal, stop);
+    } else await this.#besideSwitch(resource, signal, () => running.run(resource.name, signal, stop));
+  }
+
+  /** A switch that has fired kills all programs of the group, also the agent's stop command. That is no failure. */
+  async #besideSwitch(resource: ResourceConfig, signal: AbortSignal, stop: () => Promise<void>): Promise<void> {
+    try {
+      await stop();
+    } catch (error) {
+      const firing = this.parts.switchFiring();
+      if (firing === undefined || signal.aborted || !this.planned(resource).programs) throw error;
+      await atMost((remainingMs(signal) ?? 0) / 2, until(firing, signal));
+      await stop();
+    }
   }
 
   async #deactivate(resource: ResourceConfig, { reason, disconnects }: StopOrder, signal: AbortSignal): Promise<void> {
@@ -231,7 +244,7 @@ export class GroupStops {
   }
 
   async #obstruction(signal: AbortSignal): Promise<string> {
-    const { group, context, contexts: { os }, mark, switchHasFired, hasRecoveryScripts } = this.parts;
+    const { group, context, contexts: { os }, mark, switchFiring, hasRecoveryScripts } = this.parts;
     const unpaused = async (own: AbortSignal): Promise<string[]> => {
       const all = await os.marked(mark!, own);
       const paused = group().resources.flatMap(({ name }) => inCgroup(resourceMark(mark!, name)));
@@ -241,7 +254,7 @@ export class GroupStops {
     if (left.length > 0) {
       return `a recovery script started processes that Baton can't pause: ${named(left)}`;
     }
-    for (; !switchHasFired(); await pause(CHECK_EVERY_MS, signal)) {
+    for (; switchFiring() === undefined; await pause(CHECK_EVERY_MS, signal)) {
       for (const resource of group().resources.filter(({ plugin }) => plugin.obstruction)) {
         const ask = (own: AbortSignal) => resource.plugin.obstruction!(context(resource, own));
         const why = await bounded(signal, CHECK_MS, ask, 0).catch(messageOf);
