@@ -151,6 +151,12 @@ export class GroupHost {
     return isStopping ? Math.max(0, (this.#downMs ?? 0) - this.world.nowMs) : 0;
   }
 
+  /** Notes that the sweep of another group has stopped these resources. A service that has had its time is down then. */
+  sweptElsewhere(resources: readonly { name: string }[]): void {
+    if (this.world.nowMs < (this.#downMs ?? Infinity)) return;
+    for (const { name } of resources) this.up.delete(name);
+  }
+
   start(resource: string): void {
     this.up.add(resource);
     this.started.add(resource);

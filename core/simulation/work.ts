@@ -305,6 +305,8 @@ export class Work {
       },
       done: (left) => {
         if (left.length === 0) {
+          const swept = this.machine.spec.groups.find(({ name }) => name === group)?.resources ?? [];
+          for (const [name, { host }] of this.#hosted) if (name !== group) host.sweptElsewhere(swept);
           this.#clear(group);
           return void this.machine.deliver({ type: "swept", group });
         }
