@@ -54,12 +54,12 @@ groups:
     startAfter: [{ group: h, sameServer: false, timeout: 1m, onTimeout: abort }]
     stopAfter: { groups: [h], at: [group], timeout: 1m }
     resources:
+      w: { type: script, start: [a], stop: [b], pausable: false }
       r:
         type: floating-ip
         ip: 10.0.0.50
         nic: eth0
         leftovers: end
-        pausable: false
         check:
           type: tcp
           port: 80
@@ -147,6 +147,7 @@ const ENIS = { server1: { eni: "eni-1" }, server2: { eni: "eni-2" } };
 
 /** Values of keys for which no rule below finds another one. Another type takes another section. */
 const OTHERS: Readonly<Record<string, readonly unknown[]>> = {
+  "groups.g.resources.w": [{ type: "service", service: "other" }],
   "watchdog.device": ["/dev/watchdog1"],
   "quorum.nat": [{ type: "ping", addresses: ["10.0.0.9"], interval: "500ms", timeout: "500ms" }],
   "quorum.votes": [{ type: "dynamodb", table: "votes", timeout: "500ms" }],
