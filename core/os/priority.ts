@@ -3,7 +3,7 @@
  * more work than processors, an ordinary process can wait for its turn much longer than a lease lasts.
  *
  * Programs that the agent starts for a group get ordinary priority: a service is not more urgent because Baton has
- * started it. Only the dead man's switch keeps the agent's priority.
+ * started it. Only the dead man's switch, the supervisor and its stop commands keep the agent's priority.
  *
  * Linux may share the processors between sessions first, and only then between the processes of each (`sched(7)`, "The
  * autogroup feature"). The priority of a process then counts within its session alone, so the session is raised too.
@@ -20,6 +20,7 @@ const OOM_EXEMPT = "-1000";
 const OWN_OOM_SCORE = "/proc/self/oom_score_adj";
 
 let ahead = false;
+let sharedPriority: number | undefined;
 let inheritedOomScore: string | undefined;
 
 /**
@@ -58,6 +59,17 @@ export function takeSessionAhead(pid: number): void {
   } catch {
     // The kernel does not group by sessions, or the process has ended.
   }
+}
+
+/** Passes the priority that this process has inherited on to its programs, each of which gets a session of its own. */
+export function sharePriority(): void {
+  const priority = os.getPriority(0);
+  if (priority < os.constants.priority.PRIORITY_NORMAL) sharedPriority = priority;
+}
+
+/** Returns the nice value that the session of a child has to take; undefined for the ordinary one. */
+export function sessionPriority(): number | undefined {
+  return sharedPriority;
 }
 
 /** Returns the increment for `nice` that gives a child of this thread ordinary priority. */

@@ -18,7 +18,7 @@ import { defined } from "../base/defined.ts";
 import ENTER from "./linux/enter.sh" with { type: "text" };
 import type { ExecResult } from "./exec_result.ts";
 import { killTree } from "./kill_tree.ts";
-import { niceToOrdinary, ordinaryOomScore } from "./priority.ts";
+import { niceToOrdinary, ordinaryOomScore, sessionPriority } from "./priority.ts";
 
 /** Options of {@linkcode startInSession}. A stream that is not named is `null`. */
 export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr"> {
@@ -79,13 +79,14 @@ export function startInSession(command: readonly [string, ...string[]], options:
   };
 }
 
-/** Returns the words before a program that give it its cgroup, OOM score and tag before it can fork. */
+/** Returns the words before a program that give it its cgroup, OOM score, tag and priority before it can fork. */
 function entering(env: Readonly<Record<string, string>>, cgroup = "", oomScore = "", tag?: number): string[] {
-  if (cgroup === "" && oomScore === "") return [];
+  const priority = sessionPriority();
+  if (cgroup === "" && oomScore === "" && priority === undefined) return [];
   // Other shells drop the variables whose names they could not use themselves.
   const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
-  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? "")];
+  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? ""), String(priority ?? "")];
 }
 
 function setOomScore(pid: number, score: string): void {

@@ -11,7 +11,7 @@ import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
 import process from "node:process";
 import { every } from "../../base/callbacks.ts";
 import { linesOf } from "../lines.ts";
-import { protectFromOomKiller } from "../priority.ts";
+import { protectFromOomKiller, sharePriority } from "../priority.ts";
 import { LINES, successorPipe, TICK_MS } from "../switch_lines.ts";
 import type { SwitchPlan } from "../switch_plan.ts";
 import { type SwitchProgress, SwitchRun, type SwitchState } from "../switch_run.ts";
@@ -33,6 +33,7 @@ const runs = new Set<Promise<unknown>>();
 export async function main([role]: readonly string[]): Promise<number> {
   process.title = SUPERVISOR_NAME;
   protectFromOomKiller("0");
+  sharePriority();
   // An error in one group must not end the stops of the others.
   for (const type of ["error", "unhandledrejection"]) addEventListener(type, (event) => event.preventDefault());
   if (role === FOR_ONE_SWITCH) await follow(Deno.stdin.readable);

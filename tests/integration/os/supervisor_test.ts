@@ -1,6 +1,7 @@
 /** The supervisor of the dead man's switches on Linux: one for all groups, and never a single point of failure. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
+import os from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";
@@ -59,6 +60,25 @@ Deno.test("a switch has its supervisor even if the agent does nothing more after
     await endOf(armed);
     assert.equal(await log(), `${pid} 0\n`);
   }));
+
+Deno.test({
+  name: "stop commands keep the raised priority of the agent, also in their own sessions",
+  ignore: Deno.uid() !== 0 || !existsSync("/proc/self/autogroup"),
+  async fn() {
+    const ordinary = os.getPriority(0);
+    os.setPriority(0, -5);
+    try {
+      await withSupervisor(async ({ arm, log }) => {
+        const armed = await arm("echo $(nice) $(cat /proc/self/autogroup) >>log");
+        armed.alive(1);
+        await endOf(armed);
+        assert.match(await log(), /^-5 \S+ nice -5\n$/);
+      });
+    } finally {
+      os.setPriority(0, ordinary);
+    }
+  },
+});
 
 Deno.test("a stop that hangs holds up no other group", () =>
   withSupervisor(async ({ arm, log }) => {
