@@ -150,6 +150,11 @@ export async function marked(mark: string, signal: AbortSignal, proc = "/proc"):
   return belonging(await processes(mark, proc), Deno.pid).map(called);
 }
 
+/** Returns the id of a process that {@linkcode marked} has listed. */
+export function pidOf(listed: string): number {
+  return Number(/(\d+)\)?$/.exec(listed)?.[1]);
+}
+
 /** The members of resources on Linux. */
 export const CGROUPS: Cgroups = {
   async members(mark) {

@@ -18,7 +18,7 @@ import type { PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { commandFault } from "../../os/exec.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
-import { resourceMark } from "../../os/marked_processes.ts";
+import { pidOf, resourceMark } from "../../os/marked_processes.ts";
 import { startingFor } from "../../os/programs.ts";
 import { deactivateContext } from "../../plugin/context.ts";
 import type { DeactivationReason, PluginContext } from "../../plugin/contract.ts";
@@ -248,7 +248,7 @@ export class GroupStops {
     const unpaused = async (own: AbortSignal): Promise<string[]> => {
       const all = await os.marked(mark!, own);
       const paused = group().resources.flatMap(({ name }) => inCgroup(resourceMark(mark!, name)));
-      return all.filter((one) => !paused.some((pid) => one.endsWith(` ${pid})`)));
+      return all.filter((one) => !paused.includes(pidOf(one)));
     };
     const left = mark && hasRecoveryScripts() ? await bounded(signal, SEARCH_MS, unpaused, 0) : [];
     if (left.length > 0) {

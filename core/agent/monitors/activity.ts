@@ -10,7 +10,7 @@ import type { EngineVerdict } from "../../cluster/events.ts";
 import type { GroupConfig, MonitorConfig } from "../../config/config.ts";
 import { inCgroup } from "../../os/linux/cgroups.ts";
 import { ioOf, isSaturated, type ProcessIo, threadStates } from "../../os/linux/process_io.ts";
-import { resourceMark } from "../../os/marked_processes.ts";
+import { pidOf, resourceMark } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 
@@ -106,12 +106,12 @@ export async function sampleService(
     const { programs, occupies } = traitsOf(resource, server);
     if (occupies?.kind === "service") {
       hasUnit = true;
-      pids.push(...pidsIn(await os.serviceMembers?.(occupies.name, signal) ?? []));
+      pids.push(...(await os.serviceMembers?.(occupies.name, signal) ?? []).map(pidOf));
     } else if (programs) {
       hasPrograms = true;
       const mark = resourceMark(markOf(resource.group), resource.name);
       const inside = inCgroup(mark);
-      pids.push(...inside.length > 0 ? inside : pidsIn(await os.marked(mark, signal)));
+      pids.push(...inside.length > 0 ? inside : (await os.marked(mark, signal)).map(pidOf));
     }
   }
   const io = new Map<number, ProcessIo>();
@@ -128,9 +128,4 @@ export async function sampleService(
     isStarved ||= saturated && states.includes("R");
   }
   return { io, isBlocked, isStarved, isAbsent: hasPrograms && !hasUnit && pids.length === 0 };
-}
-
-/** The system lists members as `name (process 123)`. */
-function pidsIn(members: readonly string[]): number[] {
-  return members.flatMap((member) => /(\d+)\)?$/.exec(member)?.[1] ?? []).map(Number);
 }
