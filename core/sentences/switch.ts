@@ -15,9 +15,9 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     `the helper from the agent, but failed. Cause: ${sentence(message)} On Linux, run the agent as root. ` +
     "For details, run: baton check --here",
   "switch-lost": ({ group, message }) =>
-    `Baton's helper process for ${group} was killed, and an attempt to restart it failed (${message}). ` +
-    "While no helper is running, the group would not be stopped if the agent died or hung. " +
-    "Find out what killed the helper, and whether this machine has run out of memory or processes.",
+    `Baton could not start or replace a helper process for ${group} (${message}). ` +
+    "Without it, the group might not be stopped if the agent died or hung. " +
+    "Find out whether this machine has run out of memory or processes.",
   "switch-sees": ({ group }) =>
     `If the agent dies, a helper process stops ${group}, verifies the stop and notifies the other servers, ` +
     "so a standby can take over without waiting for the heartbeat timeout.",

@@ -1,6 +1,6 @@
 /**
  * The agent's side of the supervisor (`supervisor_main.ts`). One runs while any dead man's switch is armed, and is
- * replaced if it dies or hangs.
+ * replaced if it dies. A switch that finds it hung starts another one for its own group.
  *
  * No group waits for its runtime to start. Its plan and the order of its switch wait in pipes, so it needs nothing more
  * from an agent that hangs right after arming the switch.
@@ -10,7 +10,7 @@
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { type ArmedSwitch, startDeadMansSwitch } from "../dead_mans_switch.ts";
 import { childEnvironment } from "../environment.ts";
-import { type GuardShell, posixGuard } from "../guard_script.ts";
+import { posixGuard } from "../guard_script.ts";
 import { linesOf } from "../lines.ts";
 import { takeSessionAhead } from "../priority.ts";
 import { startInSession } from "../session.ts";
@@ -43,10 +43,10 @@ export class Supervisor {
   #kept: Promise<void> = Promise.resolve();
 
   /** `leave` takes a process out of the agent's cgroup. */
-  constructor(private readonly leave: Leave = leaveCgroup, private readonly shell?: GuardShell) {}
+  constructor(private readonly leave: Leave = leaveCgroup) {}
 
   async arm(plan: SwitchPlan): Promise<ArmedSwitch> {
-    const armed = await startDeadMansSwitch(posixGuard(plan, this.shell), {
+    const armed = await startDeadMansSwitch(posixGuard(plan), {
       leave: this.leave,
       reseal: (input) => this.#plans.has(armed) && this.#note(armed, { ...plan, release: { ...plan.release!, input } }),
       ended: () => this.#forget(armed),
