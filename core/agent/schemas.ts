@@ -283,7 +283,14 @@ export const serverNewsSchema = schemaOf<
   noPower: z.exactOptional(z.literal(true)),
   standing: z.exactOptional(sharedStanding),
   version: z.exactOptional(z.object({ speaks: version, uses: z.exactOptional(version) })),
-  editions: z.exactOptional(z.object({ ...editionRecord, runs: count, applies: z.exactOptional(z.literal(true)) })),
+  editions: z.exactOptional(
+    z.object({
+      ...editionRecord,
+      runs: count,
+      applies: z.exactOptional(z.literal(true)),
+      prepared: z.exactOptional(count),
+    }),
+  ),
   machine: z.exactOptional(machine),
   machines,
   marks: z.exactOptional(z.array(z.string().check(z.regex(MARK))).check(z.maxLength(MOST_MARKS))),

@@ -27,6 +27,22 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     to: "[] as string[]",
   },
   {
+    name: "the first edition takes a generation that an absent server has used without a stamp",
+    within: 1,
+    history: "commit_without_an_edition_beside_one_with.txt",
+    file: "files/proposals.ts",
+    from: "const SKIPPED_GENERATIONS = 1_000;",
+    to: "const SKIPPED_GENERATIONS = 0;",
+  },
+  {
+    name: "the heartbeat does not name the generation that is prepared",
+    within: 1,
+    history: "abandoned_stamp_beside_a_later_prepared_file.txt",
+    file: "files/editions.ts",
+    from: "{ applies: true, prepared: prepared.generation }",
+    to: "{ applies: true }",
+  },
+  {
     name: "a server with an old file claims a group that has changed",
     within: 400,
     changes: true,

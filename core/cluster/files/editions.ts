@@ -27,6 +27,10 @@
  * the coordinator, and prepare no other file unless an operator says that it never returns. Every majority has one of
  * them. While they hear it, they hold the file for longer than an apply takes, also after a restart (`hold.ts`).
  *
+ * A server that still uses the first cluster version commits a harmless change without an edition, and so without a
+ * stamp. If such a server is left out of the first edition, that edition skips a thousand generations. Whatever the server
+ * has committed meanwhile then counts as an old file, and it commits nothing more once it has read a stamp.
+ *
  * ## A stamp without a file
  *
  * The coordinator may fail between its stamps and the commit, and its stamps must not block the failover.
@@ -39,7 +43,8 @@
  *
  * A stamp is *void* if it is taken back, or if all servers, and all that took part, say for the detection time that
  * they run the same file, and neither have the edition nor apply one. A server that could still commit a prepared file
- * says that it applies one. The same rule frees a cluster that was rebuilt with empty disks.
+ * says that it applies one, and names its generation. That file has replaced all earlier ones, so it keeps no earlier
+ * stamp alive. The same rule frees a cluster that was rebuilt with empty disks.
  *
  * @module
  */
@@ -85,6 +90,13 @@ export interface EditionsState {
 export interface Doubt {
   generation: number;
   coordinator: string;
+}
+
+type Applying = Pick<EditionNews, "applies" | "prepared">;
+
+/** Returns whether a server that says this may yet commit the file of a stamp. */
+function mayCommit({ applies, prepared = 0 }: Applying, stamp: Stamp): boolean {
+  return applies === true && prepared <= stamp.generation;
 }
 
 /** Returns the state before the agent has named its generation. */
@@ -212,9 +224,11 @@ export class Editions {
   /** Returns what the heartbeat says; undefined if there is nothing to say. Only what is on the disk is echoed. */
   news(): EditionNews | undefined {
     const written = this.disk.written.editions;
-    const applies = this.#applies || this.echoOf(this.local.me) < this.record.edition.generation;
-    if (written === undefined && !applies) return undefined;
-    return { ...written ?? NO_EDITION, runs: this.runs, ...(applies ? { applies } : {}) };
+    const applying = this.echoOf(this.local.me) < this.record.edition.generation
+      ? { applies: true } as const
+      : this.#applying;
+    if (written === undefined && !applying.applies) return undefined;
+    return { ...written ?? NO_EDITION, runs: this.runs, ...applying };
   }
 
   receive({ editions }: AdmittedHeartbeat): void {
@@ -277,10 +291,10 @@ export class Editions {
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
       const denies = (server: string) =>
         server === me
-          ? !this.#applies
+          ? !mayCommit(this.#applying, stamp)
           : this.peers.mutual(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
             (this.version.speaks(server) ?? 0) >= EDITIONS_VERSION &&
-            !this.peers.heartbeat(server)?.editions?.applies &&
+            !mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp) &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       if (!this.#isUnknown(stamp)) this.state.unknown.delete(key);
       else if (
@@ -292,8 +306,10 @@ export class Editions {
     }
   }
 
-  get #applies(): boolean {
-    return this.state.proposal !== null || this.state.prepared?.strict === false;
+  get #applying(): Applying {
+    const { proposal, prepared } = this.state;
+    if (proposal !== null) return { applies: true };
+    return prepared?.strict === false ? { applies: true, prepared: prepared.generation } : {};
   }
 
   #isPrepared({ generation, asked }: Stamp): boolean {

@@ -48,6 +48,9 @@ export interface FileDecision {
 /** The progress of the stamps of a proposal. `overtaken`: another server has stamped a record for a file of its own. */
 export type Stamping = "done" | "waits" | "overtaken";
 
+/** More generations than an absent server can have committed unnoticed (`editions.ts`). */
+const SKIPPED_GENERATIONS = 1_000;
+
 /** The proposals of one server. */
 export class Proposals {
   constructor(
@@ -65,7 +68,6 @@ export class Proposals {
     const { difference, servers, absent } = wanted;
     const { record, unknown } = this.editions;
     const stamped = [...unknown.map(keyOf), ...record.voided].map((key) => parseInt(key));
-    const generation = 1 + Math.max(wanted.generation, record.edition.generation, ...stamped);
     const asked = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
     const isNeeded = this.#needsEdition(wanted);
     const staying = this.local.spec.servers.filter((server) => asked.includes(server) || servers.includes(server));
@@ -75,6 +77,8 @@ export class Proposals {
         !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < EDITIONS_VERSION
       );
     const isUsed = this.version.uses >= EDITIONS_VERSION || (isNeeded && old.length === 0);
+    const latest = Math.max(wanted.generation, record.edition.generation, ...stamped);
+    const generation = latest + 1 + (isUsed && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
     const edition = nextEdition(record, difference, { generation, digest: wanted.digest, servers });
     const proposal = isUsed ? { edition, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
     const { uses, couldUse } = this.version.view();
@@ -103,6 +107,12 @@ export class Proposals {
   get stamping(): Stamping {
     if (this.editions.isOutdone) return "overtaken";
     return this.editions.proposal === null ? "waits" : this.witness.stamping();
+  }
+
+  /** Returns whether an absent server may have committed configurations that have left no stamp. */
+  #mayMissCommits({ absent, gone }: WantedFile): boolean {
+    return this.local.spec.witness && this.editions.record.edition.generation === 0 &&
+      absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < EDITIONS_VERSION);
   }
 
   /** Returns whether the rules of the first version would be unsafe for the file, or would stop a service for it. */

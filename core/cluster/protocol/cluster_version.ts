@@ -79,6 +79,11 @@ export class ClusterVersion {
     return heartbeat === null ? undefined : heartbeat.version?.speaks ?? FIRST_VERSION;
   }
 
+  /** Returns the version that `server` is known to use at least. */
+  usedBy(server: string): number {
+    return this.peers.heartbeat(server)?.version?.uses ?? FIRST_VERSION;
+  }
+
   /** Returns what the heartbeat says. A power loss must not take back a version that others have heard of. */
   news(): VersionNews | undefined {
     const { speaks, founding } = this.state;

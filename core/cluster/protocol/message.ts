@@ -99,6 +99,8 @@ export interface EditionNews extends EditionRecord {
   runs: number;
   /** True if it may be about to have a later edition. */
   applies?: true;
+  /** The generation of that edition, if it can be no other. Left out: it may be any. */
+  prepared?: number;
 }
 
 /** The sender's cluster versions (`cluster_version.ts`). */
