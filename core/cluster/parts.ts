@@ -90,7 +90,16 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const tieBreaker = new TieBreaker(state.tieBreaker, local, peers, voterSet, presence);
   const voter = new Voter(state.voter, local, peers, waits, state.fencing);
   const switchReleases = new SwitchReleases(state.peers, local, peers, voter);
-  const voteTransfer = new VoteTransfer(state.voteTransfer, local, peers, voter, detectionPromise, waits, disk);
+  const voteTransfer = new VoteTransfer(
+    state.voteTransfer,
+    local,
+    peers,
+    voter,
+    detectionPromise,
+    waits,
+    disk,
+    () => editions.has,
+  );
   const groups = state.groups.map((group) => {
     const file = spec.groups.find(({ name }) => name === group.name);
     if (!file) throw new Error(`the configuration has no group ${group.name}`);

@@ -9,6 +9,7 @@ import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
 import type { Edition, PreparedFile } from "../cluster/files/edition.ts";
+import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 import {
@@ -392,7 +393,10 @@ export class Machine implements Server {
     if (atOnce) this.disk = persist.state;
     else if (persist) this.#writing = persist;
     if (output.heartbeat) {
-      this.world.broadcast(this, this.isPrevious ? previousHeartbeat(output.heartbeat) : output.heartbeat);
+      this.world.broadcast(
+        this,
+        this.#withFile(this.isPrevious ? previousHeartbeat(output.heartbeat) : output.heartbeat),
+      );
     }
     for (const command of output.commands) {
       this.#carryOut(command);
@@ -403,6 +407,13 @@ export class Machine implements Server {
     else if (atOnce) this.deliver({ type: "written", number: persist.number });
     else if (persist) this.#sync(persist);
     return output;
+  }
+
+  /** Adds the generation, as an agent does. The model needs it only where votes are given. */
+  #withFile(heartbeat: Heartbeat): Heartbeat {
+    const { generation } = this.applied;
+    if (generation === 0 || !heartbeat.voteTransfer.give) return heartbeat;
+    return { ...heartbeat, file: { generation, digest: "", running: "" } };
   }
 
   /** A start adopts the copy on this machine. No other agent may still have one. */

@@ -35,6 +35,14 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     to: "const SKIPPED_GENERATIONS = 0;",
   },
   {
+    name: "a server takes votes from one that has a newer file",
+    within: 1,
+    history: "votes_for_a_server_that_has_missed_its_removal.txt",
+    file: "votes/vote_transfer.ts",
+    from: "if (file && file.generation >",
+    to: "if (file && -file.generation >",
+  },
+  {
     name: "the heartbeat does not name the generation that is prepared",
     within: 1,
     history: "abandoned_stamp_beside_a_later_prepared_file.txt",

@@ -16,6 +16,10 @@
  * it, or asks for it with its own. If a vote was given to this server together with others, the giver does not take it
  * back, because its owner may already have it.
  *
+ * A server also takes its vote back if a new configuration has removed the holder. So a server must not take a vote from
+ * a giver that may already have removed it. An edition would say so. Without one, the taker waits until its own
+ * configuration is as new as the giver's.
+ *
  * The promises of a vote move with it: the vote record with the higher epoch, and "everybody was heard just now". So
  * does the doubt of a vote that may have forgotten a data record.
  *
@@ -60,6 +64,8 @@ export class VoteTransfer {
     private readonly detectionPromise: DetectionPromise,
     private readonly waits: GroupWaits,
     private readonly disk: Disk,
+    /** Returns the generation of this server's committed configuration. */
+    private readonly generation: () => number,
   ) {}
 
   /** True if the taker of this server's votes has them. */
@@ -222,6 +228,8 @@ export class VoteTransfer {
   #takeVotes(heartbeat: AdmittedHeartbeat): void {
     const give = heartbeat.voteTransfer.give;
     if (give?.to !== this.local.me) return;
+    const { file, editions } = heartbeat;
+    if (file && file.generation > Math.max(this.generation(), editions?.edition.generation ?? 0)) return;
     const state = this.#memory;
     if ((give.votes[heartbeat.from] ?? 0) <= (state.closed[heartbeat.from] ?? 0)) return;
     const taken = Object.entries(give.votes).filter(([server, serial]) =>
