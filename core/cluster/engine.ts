@@ -113,7 +113,12 @@ export class Engine {
     starts.stepped();
     this.#watchLeases(event, earlier);
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
-    for (const one of earlier) this.#handle(one);
+    for (const [index, one] of earlier.entries()) {
+      this.#handle(one);
+      // It may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
+      const mayEndLease = this.#file.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
+      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#watchLeases(event, earlier);
+    }
     this.#handle(event);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     this.#parts.editions.watch();

@@ -4,6 +4,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_LOAD: readonly Mutant[] = [
   {
+    name: "a lease that an event ends is noticed only in the next step",
+    within: 1,
+    history: "lease_that_ends_within_a_step.txt",
+    file: "engine.ts",
+    from: "if (mayEndLease && ",
+    to: "if (!event && mayEndLease && ",
+  },
+  {
     name: "the machine stays on although nobody has confirmed anything since the emergency stop began",
     within: 300,
     file: "stopping/last_resort.ts",
