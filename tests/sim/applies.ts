@@ -314,7 +314,7 @@ export class Applies {
       for (const one of asked.slice(1)) {
         const { life } = one;
         if (this.#random.chance(lost)) continue;
-        world.after(this.#random.between(1, 200), () => life === one.life && this.#commit(one, version));
+        world.after(this.#random.between(1, 200), () => one.running && life === one.life && this.#commit(one, version));
       }
     };
     world.after(this.#random.between(1, 200), look);

@@ -14,6 +14,11 @@ export function tryPause(world: World): void {
   const group = world.spec.groups.find(({ maxPauseMs, failback }) => maxPauseMs && failback === "manual");
   // A fence ends a server that is cut off, as it is meant to.
   if (!group || world.spec.fence || world.machines.length < 2) return;
+  // A server whose leave has outlasted the settling is needed for quorum.
+  if (world.machines.some(({ running }) => !running)) {
+    for (const machine of world.machines) machine.start();
+    world.run(2 * longestWaitMs(world));
+  }
   // A late write from the earlier faults would restart the wait of the standby, with or without a pause.
   world.run(Math.max(0, world.witness.pendingUntilMs - world.nowMs));
   const holder = world.machine(world.online(group.name)[0]!);

@@ -107,7 +107,13 @@ export class RecoveryStories {
       // The first pass comes up to one pause late, and a mirror is promoted before the service starts.
       const usualMs = service.usualMs + GRACE_PAUSE.mostMs + (this.world.mirrors.size > 0 ? 500 : 0);
       const { totalMs } = recoveryBound(monitor, isMeasured ? usualMs : Infinity);
-      this.#expect(totalMs + COMMANDS_MS, "a broken service does not fail over in time", () => this.#hasLeft(active));
+      // A standby of 0.2.0 may fail back at once.
+      const { length } = service.starts;
+      const hasLeft = () =>
+        this.#isMixed
+          ? service.starts.slice(length).some(({ server }) => server !== active.name)
+          : this.#hasLeft(active);
+      this.#expect(totalMs + COMMANDS_MS, "a broken service does not fail over in time", hasLeft);
       this.#expect(EVENTUALLY_MS, "a broken service does not reach the healthy server", () => service.servedBy());
     }
     service.broken.clear();
