@@ -18,6 +18,8 @@ import { commandOf, CONFIGURATION, editedText, Steps } from "./steps.ts";
 const START_MS = 90_000;
 /** The time for a failover after the last step, and for the recovery after the healing. */
 const RECOVERY_MS = 50_000;
+/** Baton's default for the start of a service. */
+const START_TIMEOUT_MS = 120_000;
 /** How long a fault still lasts after the failover, so that an overlap shows. */
 const OVERLAP_MS = 3_000;
 /** Baton gives leftover processes 10 s. */
@@ -102,7 +104,13 @@ async function recover(cluster: Cluster, plan: Plan, steps: Steps): Promise<stri
     if (await operator.cleanUp()) sinceMs = nowMs();
     return watch.unhealthy(sinceMs) === undefined;
   };
-  return await until(RECOVERY_MS, isHealthy, POLL_MS) ? undefined : watch.unhealthy(0) ?? "it needs an operator again";
+  if (await until(RECOVERY_MS, isHealthy, POLL_MS)) return undefined;
+  // A service that hangs before its first check has passed looks like a slow start.
+  const hangsInStart = plan.steps.some(({ verb, group }) =>
+    verb === "hang" && watch.unhealthy(0)?.includes(`${group} is starting on`)
+  );
+  if (hangsInStart && await until(START_TIMEOUT_MS, isHealthy, POLL_MS)) return undefined;
+  return watch.unhealthy(0) ?? "it needs an operator again";
 }
 
 /** Moves each group to a standby that the status lists. */

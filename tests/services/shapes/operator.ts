@@ -55,7 +55,13 @@ export class Operator {
     // A failed start counts against its server until somebody has looked into it.
     const resets = cluster.groups.filter(({ shape }) => shape.failsOnce)
       .map(({ name }) => ({ on: "n1", line: `baton reset ${name}`, problems: ["no-reserve", "server-not-ready"] }));
-    this.#chores = new Set([...plan.steps.flatMap(choresOf), ...resets]);
+    // So does a crash or hang during a start, which Baton can't tell from a start that fails by itself.
+    const crashes = plan.steps.filter(({ verb }) => verb === "crash" || verb === "hang").map(({ group }) => ({
+      on: "n1",
+      line: `baton status --json | grep -q 'failed its last start of ${group}' && baton reset ${group}`,
+      problems: ["no-reserve", "server-not-ready"],
+    }));
+    this.#chores = new Set([...plan.steps.flatMap(choresOf), ...resets, ...crashes]);
   }
 
   /** Types the commands that are due. Returns whether there were any. */
