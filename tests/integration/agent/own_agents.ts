@@ -1,6 +1,7 @@
 /** Agents that run in the process of a test. However the test ends, nothing of them is left for the next one. */
 import { Agent, type AgentParts } from "../../../core/agent/agent.ts";
 import { EXTENSIONS } from "../../../core/features/registry.ts";
+import { marked } from "../../../core/os/marked_processes.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import { idleSwitch, inFolder, quiet } from "../../unit/agent/helpers.ts";
@@ -38,6 +39,8 @@ export function withAgents(work: (dir: string) => Promise<void>): Promise<void> 
       const agents = started.splice(0);
       for (const agent of agents) agent.abandon("the test is over");
       await Promise.all(agents.map((agent) => agent.settled()));
+      // On a busy machine an agent abandons its scan of the processes. This one begins later, and outlasts it.
+      await marked("no such mark", new AbortController().signal);
     }
   });
 }
