@@ -11,6 +11,7 @@ import { encodeFrame } from "./frames.ts";
 import { failureOf } from "./failure.ts";
 import { decisiveVariable, mayRun } from "./permissions.ts";
 import type { Ask, FromHost, FromThread, HostPermissions, ThreadStart, ToHost, ToThread } from "./protocol.ts";
+import { Silence } from "./silence.ts";
 import { killTree } from "../os/kill_tree.ts";
 
 /** The time between two checks whether the event loop of the plugins' thread runs, in milliseconds. */
@@ -44,7 +45,7 @@ export class HostMain {
   #port: MessagePort | undefined;
   #unsent = 0;
   #sent: Promise<void> = Promise.resolve();
-  #pongMs = 0;
+  readonly #silence = new Silence(PING_MS);
   #pinging: ReturnType<typeof setInterval> | undefined;
   #fallen = false;
 
@@ -136,8 +137,8 @@ export class HostMain {
   }
 
   #ping(): void {
-    const silentMs = performance.now() - this.#pongMs;
-    if (silentMs > STUCK_MS) this.#stuck(silentMs);
+    const silentMs = this.#silence.pinged();
+    if (silentMs >= STUCK_MS) this.#stuck(silentMs);
     this.#sendToThread({ t: "ping" });
   }
 
@@ -158,11 +159,9 @@ export class HostMain {
     switch (message.t) {
       case "ready":
         this.#pinging = setInterval(() => this.#ping(), PING_MS);
-        this.#pongMs = performance.now();
         return;
       case "pong":
-        this.#pongMs = performance.now();
-        return;
+        return this.#silence.answered();
       case "fell":
         return this.fell(message.reason, message.type);
       case "ask":
