@@ -245,11 +245,11 @@ export function renderCode(
     ...wrapped(entry.meaning, "  "),
     ...wrapped(`Reported by: ${from}.`, "  "),
     ...(shown.length === 0 ? [] : ["", style.bold("Causes that match the symptom:"), ...shown.flatMap(renderCause)]),
-    ...(others.length === 0 ? [] : [
-      "",
-      style.bold(shown.length === 0 ? "Possible causes, most likely first:" : "Other causes of this code:"),
-      ...(shown.length === 0 ? renderCauses(others) : others.flatMap(({ what }) => wrapped(what, "    ", "  - "))),
-    ]),
+    ...(others.length === 0
+      ? []
+      : shown.length === 0
+      ? ["", style.bold("Possible causes, most likely first:"), ...renderCauses(others)]
+      : ["", `For the other causes of this code, run: baton explain ${code}`]),
     "",
     `Useful commands: ${entry.commands.join("; ")}`,
     ...(entry.guide.length === 0 ? [] : [

@@ -72,18 +72,19 @@ export const INTERNAL: CodeEntry = {
   code: 99,
   title: "something that Baton needs on this machine is missing or broken",
   meaning: "A system program, file, privilege or device that Baton needs is missing or broken. Baton needs `ip` " +
-    "(iproute2), `ping` and, for resources of type `service`, `systemctl`. Unlike NEC EXPRESSCLUSTER, Baton does " +
-    "not need Python or the AWS CLI.",
+    "(iproute2), `ping` and, for resources of type `service`, `systemctl`. A service that fails to start also has " +
+    "this code.",
   from: ["every"],
   causes: [
     MISSING,
     NOT_EXECUTABLE,
     NO_RIGHTS,
     {
-      what: "A system command failed, or printed unexpected output.",
+      what: "A service did not start, or a system command failed.",
       symptoms: ["command-failed"],
-      check: "run the command from the error message by hand",
-      remedy: "fix the error that the command reports; for example, systemd must know the service, and the NIC must " +
+      check: "read the service's log in the error message, or run the command from that message by hand",
+      remedy:
+        "fix the error that the service or command reports; for example, systemd must know the service, and the NIC must " +
         "support the address family",
     },
     {
