@@ -28,6 +28,8 @@ export interface EngineVerdict {
   stopped?: boolean;
   /** True if the service has died while a start waits for the monitor. */
   died?: true;
+  /** How long ago all processes of the service still ran, if one of them has ended since, in milliseconds. */
+  intactAgoMs?: number;
   /** True if the check did not end in time. */
   timedOut?: boolean;
   /** How long the check took, and how long it was allowed to take, in milliseconds. */

@@ -9,7 +9,7 @@ import { groupTiming } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { blipMs } from "./group_times.ts";
 import { survivesLoss, waitsForFence } from "./longest_outage.ts";
-import { recoveryBound } from "./recovery_times.ts";
+import { crashBound, recoveryBound } from "./recovery_times.ts";
 
 /** The response of a group to each kind of failure, as a clause. */
 export interface FailureSummary {
@@ -38,7 +38,7 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
   const written = ofService.filter(({ companion }) => !companion);
   const bounds = (written.length > 0 ? written : ofService).map((monitor) => ({
     monitor,
-    crash: recoveryBound({ ...monitor, timeoutMs: 0 }, 0),
+    crash: crashBound(monitor),
     hang: recoveryBound(monitor, 0),
   }));
   // Any of them may be the only one that notices the failure, so the slowest one is the honest answer.
@@ -48,9 +48,10 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
   const canFailOver = group.servers.length > 1 && group.failover === "auto" && monitor.recovery.maxFailovers > 0;
   const restarts = crash.restarts === 1 ? "a restart" : `up to ${crash.restarts} restarts`;
   if (monitor.adaptive && canFailOver) {
+    const soon = monitor.watches ? ` within ${noLess(crash.errorMs)}` : "";
     const within = `failover within ${noLess(crash.totalMs)} of the crash ` +
       `(${noLess(hang.totalMs)} if the service hangs)`;
-    return crash.restarts > 0 ? `${restarts}; if that fails, ${within}` : within;
+    return crash.restarts > 0 ? `${restarts}${soon}; if that fails, ${within}` : within;
   }
   const steps = [...crash.restarts > 0 ? [restarts] : [], ...canFailOver ? ["failover"] : []];
   const action = steps.length > 0 ? steps.join("; if that fails, ") : "no restart and no failover";

@@ -11,6 +11,9 @@ import type { GroupConfig, MonitorConfig } from "./config.ts";
 
 type Timed = MonitorSpec & Pick<MonitorConfig, "intervalMs" | "timeoutMs" | "scripts">;
 
+/** The time between two checks of a resource that is watched for a crash, in milliseconds. */
+export const CRASH_CHECK_MS = 1_000;
+
 /** The time until the failover begins, and its parts, in milliseconds. Stop and start commands come on top. */
 export interface RecoveryBound {
   errorMs: number;
@@ -34,6 +37,14 @@ export function recoveryBound(monitor: Timed, usualMs: number): RecoveryBound {
   const scriptsMs = maxScripts * ((scripts?.script?.timeoutMs ?? 0) + intervalMs + timeoutMs) +
     restarts * (scripts?.reactivation?.timeoutMs ?? 0) + (scripts?.failover?.timeoutMs ?? 0);
   return { errorMs, scriptsMs, restarts, restartMs, totalMs: errorMs + scriptsMs + restarts * restartMs };
+}
+
+/** Returns the same for a service that has crashed, so that its checks fail at once. */
+export function crashBound(monitor: Timed & Pick<MonitorConfig, "watches">): RecoveryBound {
+  const bound = recoveryBound({ ...monitor, timeoutMs: 0 }, 0);
+  if (monitor.watches === undefined) return bound;
+  const errorMs = Math.min(bound.errorMs, CRASH_CHECK_MS * (monitor.retries + 1));
+  return { ...bound, errorMs, totalMs: bound.totalMs - bound.errorMs + errorMs };
 }
 
 /** Returns the lines for `check`; none if the monitor moves no service. */

@@ -72,6 +72,8 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
   const mirrors = new Set(modules.filter(({ type }) => type === "mirror-disk").map(({ name }) => name));
   const types = new Map(modules.filter(({ kind }) => kind === "resource").map(({ name, type }) => [name, type]));
   const checksOf = Map.groupBy(layout.checks, ({ resource }) => resource);
+  const isAwaited = (monitor: string): boolean =>
+    status.troubles?.some(({ kind, name }) => kind === "awaited" && name === monitor) === true;
   return {
     ...report,
     statusPort: layout.statusPort,
@@ -92,7 +94,9 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         name,
         group,
         type: types.get(name) ?? "",
-        status: state,
+        status: state === "online" && checksOf.get(name)?.some(({ monitor }) => isAwaited(monitor))
+          ? "online-pending"
+          : state,
         elsewhere: carrier === view.me ? null : carrier,
         checks: checksOf.get(name)?.map(({ monitor }) => monitor) ?? [],
         ...status.took?.[name] ?? { startMs: null, stopMs: null },

@@ -11,12 +11,13 @@
  * @module
  */
 import { elapsed } from "../../base/deadline.ts";
+import { CRASH_CHECK_MS } from "../../config/recovery_times.ts";
 import type { Verdict } from "../../plugin/verdict.ts";
 
 /** The pause between two looks at the members, and before a failure is checked again. In milliseconds. */
 const LOOK_MS = 500;
 /** The shortest pause after a check that has found nothing new, in milliseconds. */
-const REST_MS = 1_000;
+const REST_MS = CRASH_CHECK_MS;
 /** That pause is so many times as long as the check, for each watch that shares the ration: 5 % of a processor. */
 const REST = 20;
 
@@ -24,6 +25,8 @@ const REST = 20;
 export class CrashWatch {
   #members: readonly number[] = [];
   #hasLost = false;
+  /** When the members were last seen complete. */
+  #intactMs = 0;
   /** The failures that still come early. Zero before the first pass, and once the recovery has begun. */
   #left = 0;
   #isFailing = false;
@@ -44,6 +47,7 @@ export class CrashWatch {
       const members = this.#members = this.members();
       const known = new Set(members);
       this.#hasLost ||= before.some((pid) => !known.has(pid));
+      if (!this.#hasLost) this.#intactMs = performance.now();
       if (this.#left > 0 && (this.#isFailing || (before.length > 0 && members.length === 0))) return true;
       if (this.#left > 0 && members.length > 0 && !this.#hasLost) {
         this.rationed.delete(this);
@@ -56,10 +60,16 @@ export class CrashWatch {
     return false;
   }
 
-  /** Notes that a check begins. It can't speak for a member that ends from now on. */
-  begins(): void {
+  /**
+   * Notes that a check begins. It can't speak for a member that ends from now on. If one has ended since the previous
+   * check, returns when it was last seen.
+   */
+  begins(): number | undefined {
+    const intactMs = this.#hasLost ? this.#intactMs : undefined;
     this.#members = this.members();
     this.#hasLost = false;
+    this.#intactMs = performance.now();
+    return intactMs;
   }
 
   /** Notes the result of a check. Returns whether it counts: an early one may have been a mere search for a pass. */

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { defined } from "../../base/defined.ts";
 import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
@@ -41,7 +42,37 @@ export interface LatestCheck {
 }
 
 /** The duration of a check, whether it ended in time, and what the service did meanwhile. */
-export type CheckTiming = Required<Pick<EngineVerdict, "timedOut" | "took">> & Pick<EngineVerdict, "activity" | "died">;
+export type CheckTiming =
+  & Required<Pick<EngineVerdict, "timedOut" | "took">>
+  & Pick<EngineVerdict, "activity" | "died" | "intactAgoMs">;
+
+/** Runs one check within its timeout. Never rejects; after an abort of `signal` the verdict means nothing. */
+export async function checkOnce(
+  { type, plugin, timeoutMs, checks }: MonitorConfig,
+  contextOf: (signal: AbortSignal) => PluginContext,
+  signal: AbortSignal,
+  groupMark?: string,
+): Promise<{ verdict: Verdict; timedOut: boolean }> {
+  try {
+    const said: unknown = await bounded(
+      signal,
+      timeoutMs,
+      (within) => startingFor(groupMark, () => plugin.check(contextOf(within))),
+    );
+    return { verdict: soundVerdict(type, said), timedOut: false };
+  } catch (error) {
+    const timedOut = isTimeout(error);
+    const verdict: Verdict = error instanceof DOMException && timedOut
+      ? {
+        status: "unknown",
+        code: FAULT_CODES.timeout,
+        symptom: "too-slow",
+        message: `Timeout occurred: ${error.message}`,
+      }
+      : (checks ? thrownCheckVerdict : unknownVerdict)(error);
+    return { verdict, timedOut };
+  }
+}
 
 /** Runs one monitor of one agent. */
 export class MonitorRunner {
@@ -149,40 +180,25 @@ export class MonitorRunner {
 
   /** Resolves with whether the result was reported. */
   async #check(signal: AbortSignal, watch?: CrashWatch, isEarly = false): Promise<boolean> {
-    watch?.begins();
+    const intactMs = watch?.begins();
     const startedMs = performance.now();
     const look = this.#activity?.beside(this.config.timeoutMs, signal);
-    let verdict: Verdict;
-    let timedOut = false;
-    try {
-      const said: unknown = await bounded(
-        signal,
-        this.config.timeoutMs,
-        (within) => startingFor(this.groupMark, () => this.config.plugin.check(this.#context(within))),
-      );
-      verdict = soundVerdict(this.config.type, said);
-    } catch (error) {
-      if (signal.aborted) return false;
-      timedOut = isTimeout(error);
-      verdict = error instanceof DOMException && timedOut
-        ? {
-          status: "unknown",
-          code: FAULT_CODES.timeout,
-          symptom: "too-slow",
-          message: `Timeout occurred: ${error.message}`,
-        }
-        : (this.config.checks ? thrownCheckVerdict : unknownVerdict)(error);
-    } finally {
-      look?.checkEnded();
-    }
+    const { verdict, timedOut } = await checkOnce(
+      this.config,
+      (within) => this.#context(within),
+      signal,
+      this.groupMark,
+    );
+    look?.checkEnded();
     if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
     const tookMs = performance.now() - startedMs;
     const fails = verdict.status === "error" || verdict.status === "unknown";
     const activity = fails && look ? await look.activity() : undefined;
     const death = fails && this.#graceSinceMs !== null ? await this.findDeath?.(signal) : undefined;
     if (signal.aborted) return false;
+    const intactAgoMs = fails && intactMs !== undefined ? performance.now() - intactMs : undefined;
     if (death) this.#report(death, false, tookMs, { died: true });
-    else this.#report(verdict, timedOut, tookMs, activity && { activity });
+    else this.#report(verdict, timedOut, tookMs, defined({ activity, intactAgoMs }));
     return true;
   }
 

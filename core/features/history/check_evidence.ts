@@ -64,7 +64,10 @@ export class CheckEvidence {
     if (this.#failing.get(monitor)?.restarted === false) return;
     this.#failing.set(monitor, { group: subject.group, restarted: false });
     const passedMs = this.#passedMs.get(monitor);
-    const passedAgoMs = passedMs === undefined ? null : Math.round(nowMs - passedMs);
+    // A crash is dated by its process, because the check before it may be a minute old.
+    const passedAgoMs = passedMs === undefined
+      ? null
+      : Math.round(Math.min(nowMs - passedMs, verdict.intactAgoMs ?? Infinity));
     this.add({
       type: "check-failed",
       ...subject,

@@ -1,5 +1,6 @@
 /** When the checks of a watched resource come, and which of them the engine hears of. */
 import assert from "node:assert/strict";
+import { CrashWatch } from "../../../core/agent/monitors/crash_watch.ts";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
@@ -82,4 +83,15 @@ timerTest("crash watch: checks that find nothing take 5 % of the time, however m
     // Each has its first check, and one before it knows of the others.
     assert.ok(said.length > 8 && said.length <= 8 + 0.05 * 100_000 / 200, String(said.length));
   }
+});
+
+timerTest("crash watch: dates a crash by the last time that it saw all processes", async () => {
+  let members = [7, 8];
+  const watch = new CrashWatch(1, () => members, new Set());
+  assert.equal(watch.begins(), undefined);
+  watch.counts(normal("runs"), 0, false);
+  const startedMs = performance.now();
+  setTimeout(() => members = [8], 26_200);
+  assert.equal(await watch.due(startedMs + 60_000, new AbortController().signal), true);
+  assert.equal(watch.begins() - startedMs, 26_000);
 });
