@@ -24,7 +24,7 @@ import { resourceMark } from "../os/marked_processes.ts";
 import { toldView } from "../sentences/view.ts";
 import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
-import { awaitedChecks } from "./awaited_checks.ts";
+import { awaitedChecks, requestedRestarts } from "./awaited_checks.ts";
 import { Background } from "./background.ts";
 import { Breakdown } from "./breakdown.ts";
 import type { Ask } from "./channel/question.ts";
@@ -46,7 +46,17 @@ import { watchKeys } from "./keys/key_ring.ts";
 import { ListenWatch, portFinder } from "./listen_watch.ts";
 import { MaintenanceWatch } from "./maintenance_watch.ts";
 import { Readiness } from "./readiness/readiness.ts";
-import { type AgentView, downGroups, modulesOf, pathViews, troubleViews, unguardedGroups } from "./view.ts";
+import { StandbyFaults } from "./readiness/standby_faults.ts";
+import { OnlineTimes } from "./groups/online_times.ts";
+import {
+  type AgentView,
+  downGroups,
+  modulesOf,
+  onlineSinceView,
+  pathViews,
+  troubleViews,
+  unguardedGroups,
+} from "./view.ts";
 import { CheckLeftovers } from "./monitors/monitor_runner.ts";
 import { groupOf } from "../cluster/recovery/grace.ts";
 import type { MonitorConfig } from "../config/config.ts";
@@ -94,6 +104,8 @@ export class Agent {
   readonly #probe: StandbyProbe;
   readonly #listening: ListenWatch;
   readonly #readiness: Readiness;
+  readonly #standbyFaults: StandbyFaults;
+  readonly #onlineTimes = new OnlineTimes();
   readonly #contexts: Contexts;
   readonly #scripts: RecoveryScripts;
   readonly #commands: Commands;
@@ -146,6 +158,7 @@ export class Agent {
         this.#probe.stepped();
         this.#maintenance.stepped();
         this.#readiness.stepped();
+        this.#onlineTimes.stepped(engine.state().groups);
         rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
         if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
         for (const one of this.#extensions) one.stepped?.();
@@ -284,6 +297,14 @@ export class Agent {
       publish: (obstacles) => handle({ type: "obstacles", obstacles }),
     });
     if (this.#arbiters.writeProbe) readiness.add(this.#arbiters.writeProbe);
+    this.#standbyFaults = new StandbyFaults({
+      ...watching,
+      contexts: this.#contexts,
+      isOffline: (group) => stateOf(group)?.phase === "offline",
+      stateProblem: () => state.folder.problem,
+      signal: this.#stop.signal,
+    });
+    readiness.add(this.#standbyFaults);
     journal.onLine((line) => readiness.readLine(line));
     const machineEnd = new MachineEnd(
       parts,
@@ -380,6 +401,11 @@ export class Agent {
         view,
         (peer) => this.engine.state().peers.get(peer)?.heartbeat?.troubles,
       ),
+      onlineSince: onlineSinceView(
+        view,
+        (server) =>
+          server === view.me ? this.#onlineTimes.news : this.engine.state().peers.get(server)?.heartbeat?.onlineSince,
+      ),
       starts: this.#contexts.starts.view,
       took: this.#contexts.times.view,
       modules: modulesOf(this.parts.config),
@@ -397,6 +423,7 @@ export class Agent {
     const { config, keys } = this.parts;
     await this.#contexts.discovery.find(config, true);
     await this.#contexts.remembered.open(config.stateDir);
+    this.#onlineTimes.inherit(this.#contexts.remembered);
     await this.#extend();
     await this.parts.beforeJoin?.(this);
     await this.#groups.findInherited(this.parts.succeeds);
@@ -432,6 +459,7 @@ export class Agent {
     const { signal } = this.#stop;
     this.#background.spawn(this.#probe.run(signal));
     this.#background.spawn(this.#listening.run(signal));
+    this.#background.spawn(this.#standbyFaults.run());
     this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
@@ -514,7 +542,7 @@ export class Agent {
     const asked = reason?.kind === "asked-to-leave" && !forced && this.#breakdown.reason === undefined;
     const completed: Heartbeat = {
       ...heartbeat,
-      ...defined({ marks: this.core.marks.news }),
+      ...defined({ marks: this.core.marks.news, onlineSince: this.#onlineTimes.news }),
       ...(asked && { askedToLeave: true }),
     };
     const troubles = this.#troubles();
@@ -525,6 +553,7 @@ export class Agent {
     return [
       ...this.#services.troubles(),
       ...awaitedChecks(this.engine.state()),
+      ...requestedRestarts(this.engine.state()),
       ...this.#listening.troubles(),
       ...this.#probe.troubles(),
       ...this.#maintenance.troubles(),
@@ -592,6 +621,7 @@ export class Agent {
         else if (this.engine.queries.kept(name)) await this.#groups.bequeath(name);
       }),
     ]);
+    this.#onlineTimes.bequeath(this.#contexts.remembered);
     await this.#background.settled();
     await this.parts.dropIns?.close();
     await this.#interconnect?.close();

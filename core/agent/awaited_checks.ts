@@ -21,3 +21,12 @@ export function awaitedChecks({ groups, monitors }: {
     })
   );
 }
+
+/** Returns the restarts that operators have requested, so that no server takes them for failures. */
+export function requestedRestarts({ groups }: { groups: readonly GroupState[] }): Trouble[] {
+  return groups.flatMap(({ name: group, why, phase, awaited }) =>
+    why.kind === "restart-requested" && (phase !== "online" || awaited)
+      ? [{ kind: "restarting", group, name: why.target }]
+      : []
+  );
+}

@@ -143,6 +143,9 @@ export class Operations {
     const refused = this.here(await this.#rechecked(request));
     if (refused === undefined) return { on: me };
     if (refused.kind === "is-blocked" && on === undefined) return await this.#pass(refused.server, request);
+    if (refused.kind === "not-online-here" && refused.server !== null && on === undefined) {
+      return await this.carryOut(request, refused.server);
+    }
     const elsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
     if (on === me || !elsewhere) return { on: me, refused };
     // The monitor runs where its target is active.
@@ -233,7 +236,7 @@ export interface AllStatuses {
 }
 
 /** "What do you see?" */
-const statusQuestion = {
+export const statusQuestion = {
   name: "status",
   asked: z.null(),
   answered: z.record(z.string(), z.unknown()),

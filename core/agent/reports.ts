@@ -4,7 +4,7 @@
  * @module
  */
 import type { FileNews } from "../cluster/protocol/message.ts";
-import type { FileWait } from "../cluster/reasons/file.ts";
+import type { FailedChange, FileWait } from "../cluster/reasons/file.ts";
 import type { Finding } from "../plugin/finding.ts";
 import type { OutageEvidence } from "../sentences/outage.ts";
 import type { Worded } from "../sentences/view.ts";
@@ -73,6 +73,8 @@ export interface Readiness {
 export interface FileView extends FileNews {
   /** The operator who applied the configuration, or the reason for a rollback. */
   by: string;
+  /** Present if the configuration is the automatic undo of a change with which a group did not start. */
+  undoes?: FailedChange;
   /** The condition that the agent waits for before it runs the new configuration; null if there is none. */
   waits: Worded<FileWait> | null;
   /** The configuration state that each other server last reported. */

@@ -214,6 +214,10 @@ const obstacles = z.pipe(
   z.transform((all) => all.slice(0, MAX_OBSTACLES).flatMap((one) => obstacle.safeParse(one).data ?? [])),
 );
 
+/** A bar that only a later version knows bars an undo too. */
+export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
+export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
+
 /** The part of a heartbeat that is new each time. */
 export const pulseSchema = schemaOf<Pulse>()(z.object({
   from: name,
@@ -301,9 +305,13 @@ export const serverNewsSchema = schemaOf<
     running: text(64),
     presents: z.exactOptional(text(64)),
     dropIns: z.exactOptional(z.record(z.string(), text(64))),
+    watch: z.exactOptional(
+      z.object({ groups: z.array(name), bar: z.exactOptional(undoBar), failure: z.exactOptional(failedChange) }),
+    ),
   })),
   instance: z.exactOptional(z.string().check(z.regex(INSTANCE_ID))),
   askedToLeave: z.exactOptional(z.literal(true)),
+  onlineSince: z.exactOptional(z.record(z.string(), count)),
   troubles: z.exactOptional(troubles),
   obstacles: z.exactOptional(obstacles),
 }));

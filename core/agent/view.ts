@@ -48,6 +48,8 @@ export interface AgentView {
     down: boolean;
   })[];
   checks: Record<string, LatestCheck | null>;
+  /** Each entry is the time at which the group came online, by the clock of its active server (ISO 8601). */
+  onlineSince?: Record<string, string>;
   /** The faults that this server has detected, and those that other servers report. */
   troubles?: (Trouble & {
     /** The server that detected the fault. */
@@ -177,4 +179,15 @@ interface Configured {
 
 function module({ name, type, plugin: { kind, description } }: Configured): ModuleView {
   return { name, kind, type, description };
+}
+
+/** Returns since when each group has been online, as far as its active server says so. */
+export function onlineSinceView(
+  { groups }: View,
+  told: (server: string) => Readonly<Record<string, number>> | undefined,
+): Record<string, string> {
+  return Object.fromEntries(groups.flatMap(({ name, carrier }) => {
+    const ms = carrier === null ? undefined : told(carrier)?.[name];
+    return typeof ms === "number" ? [[name, new Date(ms).toISOString()]] : [];
+  }));
 }

@@ -101,7 +101,7 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
       while (true) {
         const file = await configPath(path);
         const run = (attempt: Attempt) => runOnce(file, options, stop, attempt);
-        const ended = await (launch?.(file, run, stop.signal) ?? run({}));
+        const ended = await (launch?.(file, run, stop.signal, options.string("server")) ?? run({}));
         if (!ended.again || stop.asked) return status = ended.status;
         path = ended.path;
       }
@@ -198,7 +198,11 @@ async function runAgent(
     os,
     dropIns,
     load: (source, what) => what ? openConfig(config.path, dropIns, source) : inspectConfig(config.path, source),
-    extensions: EXTENSIONS,
+    extensions: [...EXTENSIONS, ({ background }) => ({
+      reconfigured() {
+        if (endpoint) background.spawn(endpoint.status.move((statusOption(options) ?? parts.config.status).host));
+      },
+    })],
     noPower: options.boolean("no-power"),
     onJournal: logJournal,
     log: pluginLog,

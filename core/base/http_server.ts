@@ -129,10 +129,19 @@ export class HttpServer {
    */
   async renew(certificate: Certificate): Promise<void> {
     listen("127.0.0.1", 0, certificate).close();
+    await this.#reopen(undefined, certificate);
+  }
+
+  /** Listens on another address with the same port. Open connections stay. After a rejection, nothing listens. */
+  move(host: string): Promise<void> {
+    return this.#reopen(host, this.parts.certificate);
+  }
+
+  async #reopen(host: string | undefined, certificate: Certificate | undefined): Promise<void> {
     for (const [index, former] of this.#listeners.entries()) {
       const { hostname, port } = former.addr;
       close(former);
-      const listener = await bind(() => listen(hostname, port, certificate));
+      const listener = await bind(() => listen(host ?? hostname, port, certificate));
       if (this.#closed.signal.aborted) return listener.close();
       this.#listeners[index] = listener;
       this.#accepting.push(this.#accept(listener));

@@ -4,6 +4,7 @@
  * @module
  */
 import { folded, styleFor } from "../base/style.ts";
+import { assertSyntax } from "./script_syntax.ts";
 import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { describeTiming } from "../config/describe_timing.ts";
 import { failureSummaries } from "../config/failure_summary.ts";
@@ -70,6 +71,7 @@ export function checkCommand(runFlag: RunFlag): Command {
       }
       if (here || all) return await runFlag(here ? "check --here" : "check --all", options);
       const config = await openConfig(path);
+      await assertSyntax(config);
       describe(options, config, await Deno.readTextFile(config.path));
       return 0;
     },

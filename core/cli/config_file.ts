@@ -3,12 +3,13 @@
  *
  * @module
  */
-import { dirname, join } from "node:path";
+import { basename, dirname, join, sep } from "node:path";
 import { builtIns, families, scripts } from "../../plugins/mod.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { ClusterConfig } from "../config/config.ts";
 import { pluginLoader } from "../config/context.ts";
-import { type ConfigSource, loadConfig } from "../config/load.ts";
+import { valuesByKey } from "../config/change.ts";
+import { type ConfigSource, loadConfig, readConfigText } from "../config/load.ts";
 import { placeOf } from "../config/places.ts";
 import { type DropInHosts, DropInsOnDemand } from "../drop_ins/drop_ins_on_demand.ts";
 import { createOs } from "../os/mod.ts";
@@ -107,14 +108,18 @@ function lineOf(text: string, warning: string): number | undefined {
   return found === "" ? undefined : line;
 }
 
-/** Returns something else in its folder that a file uses, besides its key. */
+/**
+ * Returns something else that a file names by a relative path, and so expects beside it. Its key and the folder `plugins`
+ * don't count.
+ */
 export async function neighbourOf({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
-  const folder = dirname(path);
-  const dropIns = join(folder, "plugins");
-  if (await Deno.stat(dropIns).then(() => true, () => false)) return dropIns;
+  const written = [...valuesByKey(await readConfigText(path), path).values()].join("\n");
+  const [folder, dropIns] = [join(dirname(path), sep), join(dirname(path), "plugins", sep)];
   const options = [...groups.flatMap(({ resources }) => resources), ...monitors].flatMap((
     one,
   ) => [...one.options.values()]);
-  return [...options, https ?? {}].flatMap(Object.values).flat()
-    .find((value) => typeof value === "string" && dirname(value) === folder);
+  return [...options, https ?? {}].flatMap(Object.values).flat().find((value) =>
+    typeof value === "string" && value.startsWith(folder) && !value.startsWith(dropIns) &&
+    !written.includes(value) && written.includes(basename(value))
+  );
 }

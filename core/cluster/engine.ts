@@ -20,6 +20,7 @@ import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
 import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
 import type { Queries } from "./queries.ts";
+import { restartInPlace } from "./groups/restart_request.ts";
 import type { GroupRun } from "./groups/group.ts";
 import { type Parts, partsOf } from "./parts.ts";
 import { heartbeatOf } from "./protocol/heartbeat.ts";
@@ -198,7 +199,8 @@ export class Engine {
         return this.#requested(event.request);
       case "file":
         if (event.tieBreakers) tieBreaker.anew();
-        return this.#adopt(event.spec, event.rebuilt);
+        this.#adopt(event.spec, event.rebuilt);
+        return event.redefined?.forEach((group) => this.#forgetFailures(group));
       case "generation":
         return this.#parts.editions.told(event);
       case "proposal":
@@ -261,6 +263,11 @@ export class Engine {
     this.#follow(file, swept.map(({ name }) => name));
   }
 
+  #forgetFailures(group: string): void {
+    this.#parts.groupByName.get(group)?.reset();
+    this.#parts.monitors.reset(group);
+  }
+
   /** Makes new parts for the file as the edition has it now. The groups in `anew` begin again. */
   #follow(file: ClusterSpec, anew: readonly string[]): void {
     const { local: { spec: before }, editions: { record }, groups, leases } = this.#parts;
@@ -304,6 +311,9 @@ export class Engine {
       case "freeze":
       case "thaw":
         return freezeRequests.ask(request);
+      case "restart":
+        local.refused = restartInPlace(this.#parts, request);
+        return;
       case "raise-version":
         local.refused = this.#parts.version.raise(request.by);
         return;
@@ -485,10 +495,7 @@ export class Engine {
     this.#parts.restarts.watch(leave.leaving);
     freeze.watch(leave.leaving);
     leave.proceed();
-    for (const name of standing.freshResets()) {
-      groups.find((run) => run.name === name)?.reset();
-      monitors.reset(name);
-    }
+    for (const name of standing.freshResets()) this.#forgetFailures(name);
     // After a lost disk, other servers may remember an earlier life of this server as the holder. That life is over.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {

@@ -171,9 +171,10 @@ export type Event =
   | { type: "operator"; request: OperatorRequest }
   /**
    * There is another file (`files/adopt.ts`). `tieBreakers`: from now on other tie-breakers are asked. `rebuilt`: more
-   * groups that begin anew, because their resources have other types.
+   * groups that begin anew, because their resources have other types. `redefined`: groups with other options, whose
+   * earlier failures no longer count.
    */
-  | { type: "file"; spec: ClusterSpec; tieBreakers?: true; rebuilt?: readonly string[] }
+  | { type: "file"; spec: ClusterSpec; tieBreakers?: true; rebuilt?: readonly string[]; redefined?: readonly string[] }
   /**
    * The generations of the file on the disk and of the one that runs, the edition of the first, and the digest of the
    * second. `prepared`: a later file that this server could commit without its coordinator. `commits`: one is being
@@ -206,6 +207,8 @@ export type OperatorRequest =
   | { op: "start"; group: string; by: string }
   | { op: "stop"; group: string; by: string }
   | { op: "move"; group: string; to: string; force?: boolean; by: string }
+  /** Restarts a group, or a resource and those after it, on this server. */
+  | { op: "restart"; target: string; by: string }
   /** Lets the group run where it is without its agent, until `thaw`. */
   | { op: "freeze"; group: string; note: Frozen; by: string }
   | { op: "thaw"; group: string; by: string }

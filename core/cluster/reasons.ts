@@ -160,6 +160,7 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "file-warning": "file",
   "file-not-taken-up": "file",
   "file-rejected": "file",
+  "change-failed": "file",
 };
 
 /** Returns the word for a line about `happening`. */

@@ -521,7 +521,7 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   const away = carrier === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
   const waiting = decisions.waitingOf(run.name) ?? parts.freeze.waitsFor(run) ?? null;
   const seesAll = parts.votes.visible().length >= local.majority && witnessedCarrier(waiting) === null;
-  const known = away.length === 0 && (absent.length === 0 || seesAll);
+  const known = away.length === 0 && (absent.length === 0 || (seesAll && !mayIgnoreStop(parts, run, absent)));
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
   const apartFrom = (local.spec.exclusions ?? []).filter(({ groups }) => groups.includes(run.name))
@@ -567,6 +567,17 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
       errors: candidate.errors,
     })),
   };
+}
+
+/** Returns whether the silent holder of a stopped group may still run it. No claim is made that would find that out. */
+function mayIgnoreStop(
+  { intents, voter, peers, waits, witness }: Parts,
+  { name }: GroupRun,
+  absent: readonly string[],
+): boolean {
+  const { holder, released } = voter.voteRecord(name);
+  if (intents.of(name).run || released || holder === null || !absent.includes(holder)) return false;
+  return peers.silentMs(holder) < waits.waitMs(name) || witness.refusal(name)?.kind === "witness-waits";
 }
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */

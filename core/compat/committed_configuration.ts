@@ -4,3 +4,8 @@
 export function lacksCommittedConfiguration(version: string): boolean {
   return /^0\.[12]\./.test(version);
 }
+
+/** Returns whether an agent of Baton `version` tests a change before its commit. */
+export function testsChanges(version: string): boolean {
+  return !/^0\.[123]\./.test(version);
+}

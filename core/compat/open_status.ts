@@ -40,6 +40,5 @@ export function reachableHost(host: string): string {
 /** Returns the warning for such an address. */
 export function openStatusWarning(address: string): string {
   return `status: other machines can read the cluster's state at ${address} without a token or encryption, but can't ` +
-    "change anything. Set `status: 127.0.0.1:7711` in cluster.yaml. For remote access, configure `https` with a " +
-    "certificate";
+    "change anything. Restrict that port with a firewall, or configure `https` instead";
 }

@@ -9,7 +9,8 @@ export const AGENT_KEYS = {
   status: {
     type: "endpoint",
     default: "127.0.0.1:7711",
-    description: "loopback address and port on which the agent serves its status endpoint (HTTP API and console)",
+    description: "address and port on which the agent serves its status endpoint (HTTP API and console). With " +
+      "`0.0.0.0:7711`, other machines can read the status and the metrics",
   },
   statusNeedsToken: {
     type: "boolean",

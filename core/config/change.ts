@@ -15,7 +15,7 @@ import type { DownWhy } from "../cluster/reasons/file.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { voterSetOf } from "../cluster/votes/voter_set.ts";
 import { allowed, DEFAULT_SETTINGS } from "../plugin/settings.ts";
-import { type ClusterConfig, type GroupConfig, volumesOn } from "./config.ts";
+import { type ClusterConfig, type GroupConfig, type MonitorConfig, type ResourceConfig, volumesOn } from "./config.ts";
 import { type Cursor, parseYaml } from "./document.ts";
 import { commonServers, differenceBetween, meaningOn } from "./outline.ts";
 import { Problems } from "./problem.ts";
@@ -171,10 +171,16 @@ function opened(config: ClusterConfig, server: string): unknown {
   const { servers, fence, witness } = config;
   return {
     ...kept,
+    status: { ...config.status, host: isLocalOrAll(config.status.host) || config.status.host },
     servers: servers.find(({ name }) => name === server)?.interconnect,
     fence: fence && { ...fence, options: undefined },
     witness: witness && { type: witness.type, options: witness.options },
   };
+}
+
+/** A running agent can switch its status endpoint between these two addresses. */
+function isLocalOrAll(host: string): boolean {
+  return host === "127.0.0.1" || host === "0.0.0.0";
 }
 
 /** Returns true when a drop-in that is in use before and after has lost an option. Its running code still has it. */
@@ -223,19 +229,39 @@ function tieBreakers({ quorum, tieBreaker }: ClusterConfig): unknown {
   return { quorum, tieBreaker };
 }
 
-/**
- * Returns the settings with which a server starts and stops the resources of a group. The default of an option that
- * the type did not have in the `former` group means what the type did before.
- */
+/** Returns whether a server starts a resource as it started the `former` one. */
+export function isSameResource(former: ResourceConfig | undefined, resource: ResourceConfig, server: string): boolean {
+  const [before, after] = [former, resource].map((one) => one && meaningOn([server], startedWith(one, server, former)));
+  return before === after;
+}
+
+/** Returns the number of resources, from the first on, that a change leaves as they are on a server. */
+export function unchangedCount(before: GroupConfig, after: GroupConfig, server: string): number {
+  const index = after.resources.findIndex((one, at) => !isSameResource(before.resources[at], one, server));
+  return index === -1 ? after.resources.length : index;
+}
+
+/** The default of an option that the type of the `former` resource did not have means what the type did before. */
+function startedWith(resource: ResourceConfig, server: string, former: ResourceConfig | undefined): unknown {
+  const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, pausable } = resource;
+  const known = former?.plugin.options ?? {};
+  const own = Object.entries(options.get(server) ?? {}).filter(([key]) =>
+    key in known || written.get(server)?.has(key)
+  );
+  return { name, type, own, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, ...pausable && { pausable } };
+}
+
+/** Returns whether two versions of a monitor run the same check on a server, whatever its consequences are. */
+export function isSameCheck(former: MonitorConfig | undefined, monitor: MonitorConfig, server: string): boolean {
+  const [before, after] = [former, monitor].map((one) =>
+    one && JSON.stringify([one.type, one.options.get(server), one.timeoutMs])
+  );
+  return before === after;
+}
+
+/** Returns the settings with which a server starts and stops the resources of a group. */
 function started(config: ClusterConfig, group: GroupConfig, server: string, former = group): string {
-  const resources = group.resources.map((resource, index) => {
-    const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, pausable } = resource;
-    const known = former.resources[index]?.plugin.options ?? {};
-    const own = Object.entries(options.get(server) ?? {}).filter(([key]) =>
-      key in known || written.get(server)?.has(key)
-    );
-    return { name, type, own, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, ...pausable && { pausable } };
-  });
+  const resources = group.resources.map((resource, index) => startedWith(resource, server, former.resources[index]));
   // A mirror knows its peers, and has its times from the detection time.
   const mirror = isMirrored(group) && group.servers.includes(server) && [
     config.timing,

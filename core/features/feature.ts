@@ -31,6 +31,8 @@ export type Launch = <Result>(
   path: string,
   run: (attempt: Attempt) => Promise<Result>,
   stop: AbortSignal,
+  /** The name of this server, if it was specified. */
+  server?: string,
 ) => Promise<Result>;
 
 /** The circumstances of one start. */

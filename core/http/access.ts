@@ -102,10 +102,16 @@ export class Access {
     return caller(from, "none", "wrong", 401, WRONG);
   };
 
-  /** Returns the caller of a path without TLS; undefined if it is on this machine. */
-  unencrypted(from: string, path: string): Caller | undefined {
+  /** Returns the caller of a path without TLS; undefined if it is on this machine. Without `path` it may read nothing. */
+  unencrypted(from: string, path: string | undefined): Caller | undefined {
     if (isThisMachine(from)) return undefined;
-    return caller(from, this.parts.open && isReadable(path) ? "view" : "none", "none", 403, UNENCRYPTED);
+    return caller(
+      from,
+      this.parts.open && path !== undefined && isReadable(path) ? "view" : "none",
+      "none",
+      403,
+      UNENCRYPTED,
+    );
   }
 
   #withToken(authorization: string, from: string): Caller | undefined {

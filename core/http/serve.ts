@@ -25,6 +25,8 @@ export interface StatusServer {
   url: string;
   /** The address for other machines; null when there is none. */
   httpsUrl: string | null;
+  /** Moves the listener without TLS to another address with the same port. If that fails, the journal says so. */
+  move(host: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -105,27 +107,43 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     const app = await createApp(parts.agent, parts.version, events, parts.features, sessions);
     let hasJoined = false;
     const joined = Promise.resolve(parts.joined).then(() => hasJoined = true);
+    let { host } = at;
+    // A connection may outlive the address at which it was accepted.
+    let wasOpen = !isLoopback(host);
+    const unencrypted = (from: string, path: string) =>
+      wasOpen ? access.unencrypted(from, isLoopback(host) ? undefined : path) : undefined;
     const open = async (key: "status" | "https", at: Endpoint, callerOf: CallerOf, own?: Certificate) => {
-      const unprotected = !own && !isLoopback(at.host);
       const server = await listen(parts, key, at, own, {
         answer: async (request, caller) => {
           if (!hasJoined) await until(joined, stop.signal);
           return await app.fetch(request, caller);
         },
         callerOf: (headers, from, path) =>
-          (unprotected ? access.unencrypted(from, path) : undefined) ?? sessions.callerOf(headers, from, callerOf),
+          (own ? undefined : unencrypted(from, path)) ?? sessions.callerOf(headers, from, callerOf),
         names: hostNames([at.host, ...parts.names]),
       });
       servers.push(server);
       return server;
     };
-    const url = urlOf("http", at, await open("status", at, access.local));
-    if (!https) return { url, httpsUrl: null, close };
+    const plain = await open("status", at, access.local);
+    const url = urlOf("http", at, plain);
+    const move = async (to: string): Promise<void> => {
+      if (to === host) return;
+      wasOpen = true;
+      try {
+        await plain.move(to);
+        host = to;
+      } catch (error) {
+        reportUnusable(parts, `the API address ${to}:${at.port} can't be bound (${(error as Error).message})`);
+        await plain.move(host).catch(() => {});
+      }
+    };
+    if (!https) return { url, httpsUrl: null, move, close };
     const certificate = () => readCertificate(https);
     const own = await certificate();
     const server = await open("https", https.at, access.remote, own);
     follow(own, certificate, (renewed) => server.renew(renewed));
-    return { url, httpsUrl: urlOf("https", https.at, server), close };
+    return { url, httpsUrl: urlOf("https", https.at, server), move, close };
   } catch (error) {
     await close();
     throw error;

@@ -119,6 +119,22 @@ recorded failures on all its servers.`,
     journal: { "operator-stops": ({ group, by }) => `${by} stops ${group}.` },
   }),
 
+  // Its command is `baton restart`, which without an argument restarts the agent.
+  "restart": operation({
+    id: "restartInPlace",
+    summary: "restart a group or a resource on its active server",
+    description: "The resources that start after a restarted resource restart with it. If the start fails, the group " +
+      "fails over.",
+    fields: { target: { kind: "name", about: "the name of a group or a resource", arg: "TARGET" } },
+    dryRun: false,
+    request: ({ target }, by) => ({ op: "restart", target, by }),
+    isHeard: ({ target }, { groups }) =>
+      groups.some(({ name, resources, servers }) =>
+        (name === target || named(resources, target)) && !servers.some(({ status }) => status === "online")
+      ),
+    journal: { "operator-restarts": ({ target, by }) => `${by} restarts ${target}.` },
+  }),
+
   "freeze": operation({
     id: "freezeGroup",
     summary: "disable a group's recovery and failover for maintenance",

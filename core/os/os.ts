@@ -44,6 +44,8 @@ export interface Os extends ServiceControl {
   /** The service of systemd that this process belongs to; undefined when it is none. */
   ownService?(): Promise<string | undefined>;
   nics(signal: AbortSignal): Promise<Nic[]>;
+  /** Returns false if an interface may have lost its link. It costs much less than `nics`. Absent: nothing does. */
+  isLinkUp?(nic: string): Promise<boolean>;
   /** Returns the routes as the system prints them, for people. Absent: there are none. */
   routes?(signal: AbortSignal): Promise<string>;
   /**

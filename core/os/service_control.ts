@@ -27,6 +27,8 @@ export interface ServiceControl extends Fencing {
    * Absent: Baton sees all of every service.
    */
   serviceMembers?(service: string, signal: AbortSignal): Promise<string[]>;
+  /** Returns whether an administrator has forbidden all starts of a service. It runs no program. Absent: there is no such way. */
+  isServiceMasked?(service: string): Promise<boolean>;
   /** Returns the other units that are paused, killed and stopped with a service. Only Linux tells. */
   relatedUnits?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Returns when the manager starts a service that nobody has asked for. Absent: it never does. */

@@ -325,6 +325,11 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    */
   obstruction?(context: PluginContext<Options>): Promise<string | undefined>;
   /**
+   * Only for built-in types. Called every few seconds on a standby, so it must be cheap. Returns why the resource could
+   * not serve clients there, if that is certain.
+   */
+  standbyFault?(context: PluginContext<Options>): Promise<string | undefined>;
+  /**
    * Only for built-in types. Repairs the resource in the cloud, without stopping it, when its automatic monitor reports
    * an error with one of these symptoms. Must not change anything on this server.
    */

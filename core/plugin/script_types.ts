@@ -16,6 +16,8 @@ export interface ScriptType extends MonitorPlugin {
   origin: { file: string };
   /** Returns the type with these options. `keys`: Baton's own keys, of which an option may be a misspelling. */
   withOptions(names: readonly string[], keys?: readonly string[]): ScriptType;
+  /** Returns the syntax error of the script as it is now; undefined if it has none, or if that can't be found out. */
+  syntaxError(run: RunParser): Promise<string | undefined>;
 }
 
 /** Creates the type for a script. Throws a {@linkcode PluginError}. */
@@ -53,3 +55,9 @@ export function scriptFor(type: string, files: readonly string[], os: string = D
     file: second,
   });
 }
+
+/** Runs the parser of an interpreter within a time limit. */
+export type RunParser = (
+  command: [string, ...string[]],
+  options: { env: Record<string, string> },
+) => Promise<{ status: number | null; stderr: string }>;

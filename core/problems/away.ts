@@ -6,16 +6,18 @@ import type { Seen } from "./seen.ts";
 const ARRIVING_MS = 5_000;
 
 /** Returns what is known of a server that is not online; null if it is online, or the viewing server itself. */
-export function awayServer({ view, paths = [] }: Seen, name: string): Away | null {
+export function awayServer(seen: Seen, name: string): Away | null {
+  const { view } = seen;
   const server = view.servers.find((one) => one.name === name);
   if (server === undefined || name === view.me || server.status === "online") return null;
   const { left, silentMs, unclear } = server;
-  const arriving = left || unclear
-    ? []
-    : paths.filter((path) => path.server === name && path.silentMs !== null && path.silentMs < ARRIVING_MS).map((
-      { address },
-    ) => address);
-  return { server: name, left, silentMs, unclear, arriving };
+  return { server: name, left, silentMs, unclear, arriving: left || unclear ? [] : arrivingFrom(seen, name) };
+}
+
+/** Returns the addresses from which packets of a server arrive. */
+export function arrivingFrom({ paths = [] }: Seen, name: string): string[] {
+  return paths.filter(({ server, silentMs }) => server === name && silentMs !== null && silentMs < ARRIVING_MS)
+    .map(({ address }) => address);
 }
 
 /** Returns all servers that are not online. */

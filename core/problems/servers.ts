@@ -1,6 +1,6 @@
 /** Problems of the other servers: silent, not understood, late, with another version or a wrong clock. */
 import type { Condition } from "../cluster/reasons/why.ts";
-import { awayServer } from "./away.ts";
+import { arrivingFrom, awayServer } from "./away.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
@@ -9,20 +9,29 @@ const CLOCK_CODE = 40;
 
 /** Returns the problems of the other servers. */
 export function serverProblems(seen: Seen): Problem[] {
-  const { me, servers } = seen.view;
-  return servers.filter(({ name }) => name !== me).flatMap(({ name, status, unclear, silentMs, late, noPower }) => {
-    const subject: Subject = { kind: "server", name };
-    const away = awayServer(seen, name);
-    if (unclear) return [problem("server-unclear", subject, unclear)];
-    if (away?.left) return [problem("server-left", subject, {})];
-    if (away) return [problem("server-silent", subject, { me, away }, { forMs: silentMs })];
-    if (status !== "online") return [];
-    return [
-      ...onlineProblems(seen, subject),
-      ...(late ? [problem("answers-late", subject, { me, ...late })] : []),
-      ...(noPower ? [problem("no-power", subject, {})] : []),
-    ];
-  });
+  const { me, servers, votes: { visible } } = seen.view;
+  return servers.filter(({ name }) => name !== me).flatMap(
+    ({ name, status, unclear, silentMs, late, noPower, votes }) => {
+      const subject: Subject = { kind: "server", name };
+      const away = awayServer(seen, name);
+      if (unclear) return [problem("server-unclear", subject, unclear)];
+      if (away?.left) return [problem("server-left", subject, {})];
+      if (away) return [problem("server-silent", subject, { me, away }, { forMs: silentMs })];
+      if (status !== "online") return [];
+      const arriving = arrivingFrom(seen, name);
+      // Its heartbeats arrive, but they acknowledge none of this server's.
+      if (!late && arriving.length > 0 && votes.length > 0 && !votes.some((vote) => visible.includes(vote))) {
+        return [
+          problem("server-silent", subject, { me, away: { server: name, left: false, silentMs, unclear, arriving } }),
+        ];
+      }
+      return [
+        ...onlineProblems(seen, subject),
+        ...(late ? [problem("answers-late", subject, { me, ...late })] : []),
+        ...(noPower ? [problem("no-power", subject, {})] : []),
+      ];
+    },
+  );
 }
 
 function onlineProblems(seen: Seen, subject: Subject): Problem[] {

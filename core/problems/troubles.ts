@@ -18,6 +18,7 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
     switch (kind) {
       // It is part of the reason why the group is down (`outage.ts`).
       case "awaited":
+      case "restarting":
         return [];
       case "not-listening": {
         const { is, port } = trouble;

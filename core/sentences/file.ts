@@ -5,12 +5,14 @@
  */
 import type {
   DownWhy,
+  FailedChange,
   FileObstacle,
   FileObstacles,
   FileRefusal,
   FileRefusals,
   FileWait,
   FileWaits,
+  Mistake,
   Rollback,
   StartFailure,
   TakenUp,
@@ -84,7 +86,31 @@ const waits = (me: string): Wording<FileWaits> => ({
     `the new configuration failed on ${me} (${startFailureText(failure)}), ` +
     `so ${me} went back to the previous one. ` +
     rollbackText(rollback, me),
+  "group-fails": ({ failure, rollback }) =>
+    `${failedChangeText(failure)}. ${
+      rollback
+        ? rollbackText(rollback, failure.server)
+        : `${me} runs it with the previous configuration. Fix the cause and move it, or run \`baton rollback\``
+    }`,
 });
+
+/** Returns which start has failed with a change, and why. */
+export function failedChangeText({ group, server, name, message }: FailedChange): string {
+  return `${group} failed to start on ${server} with the new configuration (${name}: ${message})`;
+}
+
+/** Returns why new groups stay down while servers are left out. */
+export function cannotStartText(groups: readonly string[], absent: readonly string[]): string {
+  return `${list(groups)} can't start until Baton runs on ${list(absent)} again, because the witness has no record ` +
+    `of a new group. If you are sure that the machine is off, run \`baton confirm-stopped ${absent[0]} --yes\``;
+}
+
+export function mistakeText({ kind, server, name, message }: Mistake): string {
+  if (kind === "script") return `the drop-in plugin "${name}" does not parse on ${server}: ${message}`;
+  return kind === "check"
+    ? `the new check "${name}" fails on ${server}: ${message}`
+    : `the resource "${name}" would not start on ${server}: ${message}`;
+}
 
 /** Returns what an agent waits for before it runs the file on its disk. */
 export function fileWaitText(wait: FileWait, server = "the server"): string {
@@ -112,8 +138,15 @@ function rollbackText(rollback: Rollback, me: string): string {
       return `The other servers will roll back too, once ${rollback.server} is reachable`;
     case "no-majority":
       return `Rolling back the other servers requires quorum, so it will begin once ${me} has quorum`;
+    case "barred":
+      return `Baton does not undo this change by itself, because ${
+        rollback.bar === "storage" ? "the changed storage has been started" : "it changes servers or votes"
+      }. To undo it, run \`baton rollback\``;
+    case "storage-pending":
+      return "Baton undoes the change if no other server can start the changed storage either";
     case "failed":
-      return `The agent on ${me} could not roll back the other servers: ${rollback.message}`;
+      return `The agent on ${me} could not roll back the other servers: ${rollback.message}. ` +
+        "Fix that, or run `baton rollback`";
   }
 }
 
@@ -230,6 +263,8 @@ const REFUSALS: Wording<FileRefusals> = {
   "no-such-server": ({ server }) => `--without ${server}: the cluster has no such server`,
   "not-absent": ({ server }) => `--without ${server}: that server is reachable, so it must not be skipped`,
   "obstacles": ({ obstacles }) => obstacles.map(obstacleText).join("; "),
+  "mistakes": ({ mistakes }) =>
+    `nothing was changed, because ${mistakes.map(mistakeText).join("; ")}. To apply the change anyway, add --force`,
   "not-accepted": ({ servers }) =>
     `nothing was changed: ${
       servers.map(({ server, why }) => `${server} did not accept the change (${fileRefusalText(why)})`).join("; ") ||

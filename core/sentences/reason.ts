@@ -13,7 +13,7 @@ import { WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopSentences } from "./failed_stop.ts";
-import { fileWaitText, startFailureText, takenUpText } from "./file.ts";
+import { failedChangeText, fileWaitText, startFailureText, takenUpText } from "./file.ts";
 import { pauseSentences } from "./pause.ts";
 import { REPAIR_SENTENCES } from "./repair.ts";
 import { RECOVERY_SENTENCES } from "./recovery.ts";
@@ -73,7 +73,7 @@ const DRILL_SENTENCES: Wording<DrillHappenings> = {
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
-    const limit = limitMs < promisedMs ? "set by --max-outage" : "the worst case that baton check calculates";
+    const limit = limitMs < promisedMs ? "the drill's limit" : "the worst case that baton check calculates";
     return `The drill of ${group} by ${by} ${passed ? "passed" : "failed"}: ${outageText(result)}. ` +
       `To pass, the service must be back within ${duration(limitMs)} (${limit}).`;
   },
@@ -516,6 +516,8 @@ const SENTENCES: Wording<Happenings> = {
   "file-rejected": ({ digest, why, before }) =>
     `Configuration ${short(digest)} failed on this server: ${startFailureText(why)}. ` +
     `The agent has fallen back to the previous configuration, from ${before}.`,
+  "change-failed": ({ generation, failure }) =>
+    `Configuration generation ${generation} does not work: ${failedChangeText(failure)}.`,
   "not-prepared": ({ name, failure }) =>
     `Failed to initialize the plugin for "${name}" ahead of its first use on this server. ${quoted(failure)}`,
   "mirror-failed": ({ name, failure }) =>

@@ -57,6 +57,7 @@ const CLAUSES: Wording<Whys> = {
       : `the group must stay down because of ${asker(by)}`,
   "moved": ({ by, to }) => `${asker(by)} moved the group to ${to}`,
   "asked-again": ({ by }) => `${asker(by)} repeated the request`,
+  "restart-requested": ({ target, by }) => `${by} requested a restart of ${target}`,
   "asked-to-leave": ({ by }) => `the agent's exit was requested by ${by.replace(/,$/, "")}`,
   "leaves": ({ server }) => `${server} is leaving the cluster`,
   "monitor-error": ({ monitor, failure, step }) =>
@@ -288,6 +289,12 @@ const CLAUSES: Wording<Whys> = {
 
   // The reasons for which a request is refused. They are whole sentences, for the person who asked.
   "no-group": ({ group, groups }) => `There is no group ${group}; the groups are ${groups.join(", ") || "none"}.`,
+  "no-restart-target": ({ target, targets }) =>
+    `There is no group or resource ${target}; use one of ${targets.join(", ")}.`,
+  "not-online-here": ({ group, server }) =>
+    server === null
+      ? `${group} is not online, so it can't be restarted; see baton status.`
+      : `${group} runs on ${server}.`,
   "no-server": ({ server, servers }) =>
     `There is no other server named ${server}; the other servers are ${servers.join(", ") || "none"}.`,
   "no-monitor": ({ monitor, monitors }) =>

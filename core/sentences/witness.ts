@@ -12,6 +12,11 @@ export const FOREIGN_REMEDY =
   "give each cluster its own name, or its own `prefix` in the witness settings; if the record is left over from " +
   "an earlier setup, make sure that the old servers are off, and delete the record";
 
+/** The remedy while this server can't tell whose record it is. It may be that of the running cluster. */
+export const UNKNOWN_MARK_REMEDY =
+  "if this server joins a running cluster, nothing needs to be done; otherwise give this cluster its own name, or its " +
+  "own `prefix` in the witness settings";
+
 /** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
 export interface MarkedRecord {
   record: { holder: string | null; released: boolean };
@@ -45,5 +50,5 @@ export function foreignHolder(
 /** Returns the same with the remedy. */
 export function foreignText(...facts: Parameters<typeof foreignHolder>): string | undefined {
   const wrong = foreignHolder(...facts);
-  return wrong && `${wrong}; ${FOREIGN_REMEDY}`;
+  return wrong && `${wrong}; ${facts[0].isOwn === undefined ? UNKNOWN_MARK_REMEDY : FOREIGN_REMEDY}`;
 }

@@ -82,6 +82,8 @@ export class Machine implements Server {
   names: readonly string[] | undefined;
   /** True if the others reach it under the name that it uses. */
   succeeds = false;
+  /** Is told of each step before its heartbeat is sent. */
+  onStep: ((events: readonly Event[], output: Output) => void) | undefined;
   /** The generation of the file that it runs with. */
   #runs = 0;
   readonly #work: Work;
@@ -384,6 +386,7 @@ export class Machine implements Server {
     for (const command of output.commands) if (command.do === "activate") this.#takeOver(command.group);
     this.#spinCheck.stepped(this.name, output, this.clockMs);
     this.world.observe(this, event, output);
+    this.onStep?.([...earlier, event], output);
     this.#work.live();
     const life = this.#life;
     const { persist } = output;

@@ -98,6 +98,8 @@ export class Services {
       const waits = ({ checks }: MonitorSpec) => checks !== undefined && before.includes(checks.resource);
       return this.verdicts ? undefined : this.#expectPassed(machine, group, "gets its address", waits);
     }
+    // The service is what comes before the address.
+    if (resources.slice(0, Math.max(0, index)).some(({ address }) => address)) return;
     // Nobody would notice that a service without a monitor has crashed.
     if (!machine.spec.monitors.some((monitor) => groupOf(monitor) === group)) return;
     const service: Service = { startedMs: machine.clockMs, is: "starting", passed: new Set(), flaps: 0 };

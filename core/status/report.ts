@@ -12,6 +12,7 @@ import { reserveOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
 import { storyTitle, type Titled } from "../sentences/outage.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
+import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
 
 /** The number of the form. */
@@ -129,9 +130,21 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
   const problems = problemsOf(status);
   const since = (forMs: number | null | undefined) =>
     forMs === null || forMs === undefined ? null : new Date(nowMs - forMs).toISOString();
-  const changeOf = (group: string): ChangeReport | null => {
-    const latest = status.changes?.[group]?.latest;
-    if (!latest) return null;
+  const forMsOf = (group: GroupView): number | undefined => {
+    const { state, servers: [carrier] } = placeOf(group);
+    const told = state === "online" ? status.onlineSince?.[group.name] : undefined;
+    if (told !== undefined) return Math.max(0, nowMs - Date.parse(told));
+    const observedMs = carrier === view.me ? group.forMs : lasting?.groups[group.name]?.forMs;
+    const latest = status.changes?.[group.name]?.latest;
+    // The history reaches back before the start of this agent.
+    const isOlder = state === "stopped" && latest?.to === null && latest.agoMs > nowMs - Date.parse(status.startedAt);
+    return isOlder ? latest.agoMs : observedMs;
+  };
+  const changeOf = (seen: GroupView): ChangeReport | null => {
+    const group = seen.name;
+    const recorded = status.changes?.[group]?.latest;
+    if (!recorded) return null;
+    const latest = serves(status, seen) ? upToDate(recorded, seen.carrier, forMsOf(seen) ?? 0) : recorded;
     const { from, to, agoMs, outageMs, laterMs, cutOffMs, how, drill } = latest;
     const at = (server: string | null) => server === null ? null : { server };
     const certain = view.groups.some(({ name, known }) => name === group && known);
@@ -147,9 +160,9 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     };
     return { from, to, at: since(agoMs)!, outageMs, what: storyTitle(told, certain) };
   };
-  const changes = view.groups.flatMap(({ name: group }) => {
+  const changes = view.groups.flatMap((group) => {
     const change = changeOf(group);
-    return change ? [{ group, ...change }] : [];
+    return change ? [{ group: group.name, ...change }] : [];
   });
   return {
     schema: SCHEMA,
@@ -169,13 +182,12 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         ...(group.paused && state === "stopping" ? { paused: true } : {}),
         servers,
         lastKnown: state === "unknown" ? group.lastKnown?.server ?? null : null,
-        // The server itself knows this from before its agent was looked at.
-        since: since(carrier === view.me ? group.forMs : lasting?.groups[group.name]?.forMs),
+        since: since(forMsOf(group)),
         reserve: reserveOf(status, group, carrier),
         leaseMs: group.leaseLeftMs,
         epoch: group.epoch,
         ...slowStopOf(group),
-        latestChange: changeOf(group.name),
+        latestChange: changeOf(group),
       };
     }),
     latestChange: changes.sort((a, b) => Date.parse(b.at) - Date.parse(a.at))[0] ?? null,
@@ -213,6 +225,13 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       of,
     })),
   };
+}
+
+/** The history takes a few seconds to learn that a group is online on `active`. */
+function upToDate(recorded: LatestChange, active: string | null, agoMs: number): LatestChange {
+  if (recorded.to === active) return recorded;
+  const earlier = recorded.to !== null && { from: recorded.to, drill: null, how: null };
+  return { ...recorded, ...earlier, to: active, agoMs, outageMs: null };
 }
 
 function vote(kind: VoteReport["kind"], { name, reached, message }: Omit<VoteReport, "kind">): VoteReport {

@@ -1,21 +1,27 @@
 /**
  * The monitor type of a drop-in script: the `script` monitor with a fixed command, and with options as variables.
  *
+ * An edit takes effect at the next check, if it parses. Otherwise the last good version runs, from a hidden copy in the
+ * same directory, so that it still finds the files beside it.
+ *
  * @module
  */
-import { extname } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, dirname, extname, join } from "node:path";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { nearest } from "../../core/base/nearest.ts";
 import { exposed } from "../../core/base/ownership.ts";
+import { replaceSynced } from "../../core/base/synced_files.ts";
 import { broken, type Finding } from "../../core/plugin/finding.ts";
 import { PluginError } from "../../core/plugin/loader.ts";
 import type { OptionSpec } from "../../core/plugin/options.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import type { ScriptExtension, ScriptLoader, ScriptType } from "../../core/plugin/script_types.ts";
+import type { RunParser, ScriptExtension, ScriptLoader, ScriptType } from "../../core/plugin/script_types.ts";
 import { unknownVerdict } from "../../core/plugin/verdict.ts";
 import { optionVariable, variableProblems } from "../lib/option_variables.ts";
 import { firstLine, STATUS_OPTIONS, statusProblems } from "../lib/program_verdict.ts";
 import script, { checkWith } from "./monitor.ts";
+import { syntaxErrorOf } from "./syntax.ts";
 
 const OPTION_NAME = /^[A-Za-z][\w-]{0,62}$/;
 /** A script can't declare a secret, so the name of the option decides. */
@@ -32,10 +38,11 @@ export const scriptType: ScriptLoader = async (type, file) => {
   const source = await Deno.readTextFile(file).catch((error: Error) => {
     throw new PluginError(type, `${file} can't be read: ${error.message}`, { file });
   });
-  return typeWith(file, source, []);
+  return typeWith(new ScriptFile(file, source), source, []);
 };
 
-function typeWith(file: string, source: string, own: readonly string[]): ScriptType {
+function typeWith(versions: ScriptFile, source: string, own: readonly string[]): ScriptType {
+  const { file } = versions;
   return {
     kind: "monitor",
     description:
@@ -47,7 +54,7 @@ function typeWith(file: string, source: string, own: readonly string[]): ScriptT
     withOptions(names, keys = []) {
       const isMeant = (name: string) => nearest(name, keys) === undefined || source.includes(optionVariable(name));
       const free = names.filter((name) => !Object.hasOwn(STATUS_OPTIONS, name) && !keys.includes(name));
-      return typeWith(file, source, [...new Set(free)].filter((name) => OPTION_NAME.test(name) && isMeant(name)));
+      return typeWith(versions, source, [...new Set(free)].filter((name) => OPTION_NAME.test(name) && isMeant(name)));
     },
 
     validate: (options) => [...statusProblems(options), ...variableProblems(own)],
@@ -58,12 +65,65 @@ function typeWith(file: string, source: string, own: readonly string[]): ScriptT
       const given = own.filter((name) => context.options[name] !== undefined);
       const variables = Object.fromEntries(given.map((name) => [optionVariable(name), String(context.options[name])]));
       // A script that can't be run says nothing about the service.
-      return await commandFor(file).then(
-        (command) => checkWith(context, command, { variables, program: file, lineOf: firstLine }),
-        unknownVerdict,
-      );
+      const used = await versions.usable(context).catch(unknownVerdict);
+      if (!("command" in used)) return used;
+      const verdict = await checkWith(context, used.command, { variables, program: file, lineOf: firstLine });
+      const isTorn = verdict.status === "error" && await readScript(file).catch(() => "") !== used.found;
+      return isTorn ? unknownVerdict(unusable(`${file} was edited while it ran`, "")) : verdict;
     },
+
+    syntaxError: (run) => versions.syntaxError(run),
   };
+}
+
+/** The versions of one script. */
+class ScriptFile {
+  /** The latest text that was parsed, and its error. */
+  #parsed: { source: string; error: Promise<string | undefined> } | undefined;
+  #copied: { source: string; done: Promise<void> } | undefined;
+
+  /** `good`: the text in use. The first one counts as good, because the configuration was loaded with it. */
+  constructor(readonly file: string, private good: string) {}
+
+  /** Returns the command of the latest version that parses, and the text that the file has. Throws a `Fault`. */
+  async usable(
+    { exec, signal }: { exec: RunParser; signal: AbortSignal },
+  ): Promise<{ command: string[]; found: string }> {
+    const found = await readScript(this.file);
+    const interpreter = await interpreterOf(this.file, found);
+    const error = found === this.good ? undefined : await this.#parse(interpreter, found, exec);
+    // A parser that was cut short has found nothing.
+    if (signal.aborted) this.#parsed = undefined;
+    signal.throwIfAborted();
+    const copy = join(dirname(this.file), `.last-good.${basename(this.file)}`);
+    if (error === undefined) {
+      this.good = found;
+      if (this.#copied) await Deno.remove(copy).catch(() => {});
+      this.#copied = undefined;
+      return { command: [...interpreter, this.file], found };
+    }
+    const { good: source } = this;
+    if (this.#copied?.source !== source || !existsSync(copy)) {
+      this.#copied = { source, done: replaceSynced(copy, source) };
+    }
+    await this.#copied.done.catch(() => Promise.reject(unusable(error, "fix the script")));
+    return { command: [...await interpreterOf(copy, source), copy], found };
+  }
+
+  async syntaxError(run: RunParser): Promise<string | undefined> {
+    try {
+      const source = await readScript(this.file);
+      return await this.#parse(await interpreterOf(this.file, source), source, run);
+    } catch {
+      // Its preflight reports a script that can't be run at all.
+      return undefined;
+    }
+  }
+
+  #parse(interpreter: readonly string[], source: string, run: RunParser): Promise<string | undefined> {
+    if (this.#parsed?.source !== source) this.#parsed = { source, error: syntaxErrorOf(interpreter, this.file, run) };
+    return this.#parsed.error;
+  }
 }
 
 function specOf(name: string): OptionSpec {
@@ -71,14 +131,17 @@ function specOf(name: string): OptionSpec {
   return { type: "string", verbatim: true, description, ...SECRET_NAME.test(name) && { secret: true } };
 }
 
-/** Returns the command for the script as it is now, because a new version runs at once. Throws a `Fault`. */
-async function commandFor(file: string): Promise<string[]> {
-  const source = await Deno.readTextFile(file).catch((error: Error) => {
+function readScript(file: string): Promise<string> {
+  return Deno.readTextFile(file).catch((error: Error) => {
     throw unusable(
       `${file} can't be read: ${error.message}`,
       "restore the file, or run `baton reload` on a server that still has it, to copy it to the other servers",
     );
   });
+}
+
+/** Returns the words that come before the script in its command. Throws a `Fault`. */
+async function interpreterOf(file: string, source: string): Promise<string[]> {
   const open = await exposed(file);
   if (open !== undefined) throw unusable(open.message, open.remedy);
   const [extension, isWindows] = [extname(file) as ScriptExtension, Deno.build.os === "windows"];
@@ -90,12 +153,12 @@ async function commandFor(file: string): Promise<string[]> {
   }
   // As in the kernel, all that follows the interpreter is one argument. The script needs no execute permission.
   const [, named, argument] = isWindows ? [] : /^\uFEFF?#![ \t]*(\S+)[ \t]*(.*\S)?/.exec(source) ?? [];
-  if (named !== undefined) return [named, ...argument === undefined ? [] : [argument], file];
+  if (named !== undefined) return [named, ...argument === undefined ? [] : [argument]];
   const interpreter = INTERPRETERS[isWindows ? "windows" : "unix"][extension];
   if (interpreter === undefined) {
     throw unusable(`${file} runs only on Windows`, "add a .sh or .py file of the same name");
   }
-  return [...interpreter, file];
+  return interpreter;
 }
 
 function unusable(message: string, remedy: string): Fault {
@@ -104,7 +167,7 @@ function unusable(message: string, remedy: string): Fault {
 
 async function findingOf(subject: string, file: string): Promise<Finding> {
   try {
-    return await programFinding(subject, "type", await commandFor(file));
+    return await programFinding(subject, "type", [...await interpreterOf(file, await readScript(file)), file]);
   } catch (thrown) {
     if (!(thrown instanceof Fault)) throw thrown;
     return broken(subject, thrown.code, thrown.message, thrown.remedy);

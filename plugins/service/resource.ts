@@ -72,6 +72,9 @@ const service: ResourcePlugin<ServiceOptions> = {
 
   preflight: (context) => servicePreflight(context),
 
+  standbyFault: async ({ options: { service }, os }) =>
+    await os.isServiceMasked?.(service) ? maskedText(service) : undefined,
+
   stopTraits: ({ service, startOnStandby }) => ({
     fencedBy: "processes",
     occupies: { kind: "service", name: service },
@@ -83,6 +86,10 @@ const service: ResourcePlugin<ServiceOptions> = {
 };
 
 export default service;
+
+function maskedText(unit: string): string {
+  return `the service ${unit} is masked, so systemd refuses to start it`;
+}
 
 async function servicePreflight(context: PreflightContext<ServiceOptions>): Promise<Finding[]> {
   const { name, options: { service: unit }, os, signal } = context;
@@ -111,7 +118,7 @@ async function servicePreflight(context: PreflightContext<ServiceOptions>): Prom
         return [broken(
           name,
           FAULT_CODES.requestFailed,
-          `the service ${unit} is masked, so systemd refuses to start it`,
+          maskedText(unit),
           `systemctl unmask ${unit}`,
         )];
       }

@@ -261,7 +261,7 @@ Deno.test("apply: other options of one group move that group once; no agent star
     }
   }));
 
-Deno.test("apply: a group that can't start elsewhere with its new options comes back with the former ones, and stays so", () =>
+Deno.test("apply: a change with which a group starts nowhere is undone, also if no command waits for it", () =>
   withCluster(async (cluster) => {
     const own = (script: string) =>
       `  failover2:
@@ -283,12 +283,13 @@ Deno.test("apply: a group that can't start elsewhere with its new options comes 
       "0",
     );
     assert.equal(applied.status, 0, applied.text);
-    await until("it has tried server1 and is back on server2", async () => {
-      const { carrier, status, epoch: now } = await group();
-      return now > epoch && carrier === "server2" && status === "online";
+    await until("it is undone", async () => (await cluster.answer(server3)).file.generation === 2);
+    await cluster.allRun(cluster.file({ groups: own("true") }));
+    await until("it is online again", async () => {
+      const { carrier, epoch: now } = await group();
+      const seen = carrier && await cluster.answer(cluster.machine(carrier));
+      return now > epoch && seen && seen.view.groups[1].status === "online";
     });
-    await until("it is told", async () => (await cluster.answer(server2)).file.waits?.kind === "moves");
-    // A better file ends it, and where the group is it has to move for that once more.
     const good = cluster.file({ groups: own("exit 0") });
     const again = await cluster.apply(server3, good, "--allow-restart");
     assert.equal(again.status, 0, again.text);

@@ -71,6 +71,8 @@ const CHANGING: readonly (readonly [string, ...(keyof typeof NEEDS)[]])[] = [
   ["baton resume awsazw1"],
   ["baton fail awsazw1"],
   ["baton fail awsazw1 --clear"],
+  ["baton restart failover1", "server1 carries"],
+  ["baton restart app1", "server1 carries"],
   ["baton apply new.yaml", "a new file"],
   ["baton freeze failover1"],
   ['baton freeze failover1 --for 2h --reason "a reason"'],

@@ -143,7 +143,7 @@ Deno.test("baton drill: the fence stops the machine of the carrier, with consent
     assert.equal(status, 0, text);
     const said = text.replaceAll(/\s+/g, " ");
     assert.match(said, /failover1 moved from server1 to server2, in a drill by/);
-    assert.match(said, /server1 is powered off\. Start it again\. passed: baton check promises/);
+    assert.match(said, /server1 is powered off\. Start it again\. passed: the group's recent times suggest/);
     assert.equal(server1.pid, undefined, "the machine is off");
     assert.ok(await online(server2));
     assert.equal(cluster.observer.overlaps, 0);

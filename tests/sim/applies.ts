@@ -14,7 +14,8 @@ import { type Act, Params } from "./runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
-import { edited, type File, outlineOf } from "./edits.ts";
+import { edited, type File, outlineOf, TYPO } from "./edits.ts";
+import { type WatchedChange, Watches, watchOf } from "./watches.ts";
 
 /** The time between two looks of an agent at its files, and of the server that applies one at its stamps. */
 const LOOK_MS = 250;
@@ -26,6 +27,9 @@ const STAMPS_MS = { some: 2_000, all: 10_000 };
 interface Version extends File {
   generation: number;
   edition?: Edition | undefined;
+  watched?: WatchedChange | undefined;
+  /** The change that it undoes. */
+  undoes?: WatchedChange | undefined;
 }
 
 /** A version that a server has prepared. It waits for the commit until `untilMs`, if its agent lives so long. */
@@ -42,6 +46,8 @@ interface Manner {
   gone: boolean;
   lost: number;
   presented?: boolean;
+  watched?: boolean;
+  undoes?: WatchedChange;
 }
 
 /** The files of one world. */
@@ -50,6 +56,9 @@ export class Applies {
   committed = 0;
   /** The number of edits by hand that all servers have presented and prepared. */
   presented = 0;
+  /** The number of changes that were undone. */
+  undone = 0;
+  readonly #watches = new Watches();
   readonly #prepared = new Map<Machine, Prepared>();
   /** The versions that have counted. */
   readonly #counted = new Set<Version>();
@@ -89,7 +98,10 @@ export class Applies {
   apply(machine: Machine, params: Params): boolean {
     const file = edited({ spec: machine.file, place: machine.applied.place }, params);
     const manner = { without: params.has("without"), gone: params.has("gone"), lost: params.number("lost", 0) };
-    return file !== undefined && this.#propose(machine, file, manner);
+    if (params.text("edit") === "typo" && !params.has("works")) {
+      for (const one of this.world.machines) one.trouble.activate.set(TYPO, Infinity);
+    }
+    return file !== undefined && this.#propose(machine, file, { ...manner, watched: params.has("watched") });
   }
 
   /** Edits the file of the first machine by hand, and copies it to the others `except` one. `also` is a second edit. */
@@ -137,6 +149,7 @@ export class Applies {
     const gone = manner.gone ? absent.filter((server) => !servers.includes(server)) : [];
     const asked = [machine, ...others.filter((one) => one !== undefined)];
     const generation = Math.max(...asked.map(({ applied }) => applied.generation));
+    if (manner.undoes && generation !== manner.undoes.generation) return false;
     const decision = engine.proposals.decide({
       digest: `${me} ${this.world.nowMs}`,
       difference,
@@ -158,7 +171,20 @@ export class Applies {
     if (presented) this.presented += 1;
     if (decision.raisesTo && !presented) this.world.invariants.announcesVersion();
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
-    const version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
+    const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
+    version.undoes = manner.undoes;
+    if (manner.watched) {
+      this.#watches.follow(this.world.machines);
+      const [watch, order] = [watchOf(before.spec, file.spec, view), asked.map(({ as }) => as)];
+      version.watched = {
+        watch,
+        previous: before,
+        spec: file.spec,
+        generation: version.generation,
+        order,
+        served: new Set(),
+      };
+    }
     const untilMs = this.world.nowMs + STAMPS_MS.all + 1_000;
     for (const one of asked) {
       this.#prepared.set(one, { version, from: machine, life: one.life, untilMs });
@@ -201,6 +227,7 @@ export class Applies {
     const { world } = this;
     this.terminate();
     this.#edited.clear();
+    for (const machine of world.machines) machine.trouble.activate.delete(TYPO);
     // A freeze may hold up a file, and the status asks for the thaw.
     for (const machine of world.machines.filter(isFrozen)) {
       for (const { name: group } of machine.spec.groups) {
@@ -329,6 +356,11 @@ export class Applies {
     if (twin && version.edition && isPromised && world.machines.some(({ file }) => file === twin.spec)) {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
+    const { undoes } = version;
+    if (undoes && isPromised && [...this.#counted].some((one) => one.edition && one.generation > undoes.generation)) {
+      throw new Violation(`the undo of generation ${undoes.generation} replaces a later one`);
+    }
+    if (undoes) this.undone += 1;
     this.#counted.add(version);
     this.committed += 1;
     world.spec = version.spec;
@@ -344,9 +376,10 @@ export class Applies {
   }
 
   #commit(machine: Machine, version: Version, isFetched = false): void {
-    const { spec, ...applied } = version;
+    const { spec, watched, undoes: _, ...applied } = version;
     if (applied.generation <= machine.applied.generation || keepsFile(machine)) return;
     if (!isFetched && !this.#counted.has(version)) this.#begin(version);
+    this.#watches.begin(machine, watched);
     this.#edited.delete(machine);
     machine.prepared = undefined;
     this.world.note(machine, `The file of generation ${applied.generation} is in place.`);
@@ -365,6 +398,12 @@ export class Applies {
     }
     if (!machine.running) return;
     this.#present(machine);
+    if (!machine.running) return;
+    const undoes = this.#watches.due(machine);
+    if (undoes) {
+      const previous = { ...undoes.previous, spec: { ...undoes.previous.spec } };
+      this.#propose(machine, previous, { without: true, gone: false, lost: 0, undoes });
+    }
     if (!machine.running) return;
     // An operator says that the old instance is off, as the status asks.
     for (

@@ -87,6 +87,21 @@ export function drawHandEdits(seed: number, spec: ClusterSpec, draft: Draft, mir
   }
 }
 
+/** Adds changes that the agents watch: most have a typo, and the others fail only by chance. */
+export function drawWatchedChanges(seed: number, spec: ClusterSpec, draft: Draft): void {
+  const random = new Random(seed ^ 0x1f83d9ab);
+  for (let count = random.pick([0, 1, 2]); count > 0; count--) {
+    draft.act("apply", {
+      server: random.pick(spec.servers),
+      edit: random.pick(["typo", "typo", "typo", "restore", "move-resource", "swap"]),
+      pick: Math.floor(random.next() * 1_000),
+      without: true,
+      watched: true,
+      lost: random.pick([undefined, undefined, 0.5]),
+    }, -Math.round(random.between(0, draft.nowMs - FIRST_MS)));
+  }
+}
+
 /** Takes a server out of sight before a change, and brings it back later: with the others, or first by itself. */
 function leaveOut(server: string, inMs: number, random: Random, draft: Draft): void {
   const fromMs = inMs - Math.round(random.between(1_300, 3_400));

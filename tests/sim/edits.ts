@@ -61,6 +61,8 @@ export function edited(file: File, params: Params): File | undefined {
   return spec && { ...file, spec };
 }
 
+export const TYPO = "typo1";
+
 type Edit = (spec: ClusterSpec, pick: number, params: Params) => ClusterSpec | undefined;
 
 const isDatabase = ({ name }: ResourceSpec) => name.startsWith("db");
@@ -113,6 +115,14 @@ const EDITS: Readonly<Record<string, Edit>> = {
     return name === undefined
       ? undefined
       : { ...spec, groups: given(spec.groups, picked(spec.groups, pick)!.name, [db]) };
+  },
+  // The new resource starts nowhere. It is the first of its group, or the last.
+  "typo": (spec, pick) => {
+    const to = picked(spec.groups, pick)!;
+    if (spec.groups.some(({ resources }) => resources.some(({ name }) => name === TYPO))) return undefined;
+    const typo = { ...spec.groups.flatMap(({ resources }) => resources).find(({ address }) => !address)!, name: TYPO };
+    const changed = pick % 3 === 0 ? { ...to, resources: [...to.resources, typo] } : withResources(to, [typo]);
+    return { ...spec, groups: spec.groups.map((group) => group === to ? changed : group) };
   },
   "split": (spec, pick) => {
     const take = taken(spec, pick);

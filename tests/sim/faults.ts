@@ -9,7 +9,7 @@ import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
 import { drawAgentRestarts } from "./agent_restarts.ts";
 import { CAMPAIGN_MS, Campaigns, FIRST_CAMPAIGN_MS } from "./campaigns.ts";
-import { drawChanges, drawHandEdits } from "./changes.ts";
+import { drawChanges, drawHandEdits, drawWatchedChanges } from "./changes.ts";
 import { Draft } from "./draft.ts";
 import { clusterOf, type Kind, KINDS, serversOf } from "./kinds.ts";
 import { drawMaintenance } from "./maintenance_requests.ts";
@@ -151,6 +151,7 @@ function combine(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft, w
     draft,
   );
   if (!steady) drawHandEdits(seed, spec, draft, mirrored);
+  drawWatchedChanges(seed, spec, draft);
   return draft.plan(changed);
 }
 

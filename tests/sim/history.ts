@@ -33,6 +33,8 @@ export interface HistoryResult {
   applied: number;
   /** The number of edits by hand that were prepared. */
   presented: number;
+  /** The number of changes that Baton has undone. */
+  undone: number;
 }
 
 /** How a history is run. */
@@ -115,6 +117,7 @@ export function play(
     spoken,
     applied: applies?.committed ?? 0,
     presented: applies?.presented ?? 0,
+    undone: applies?.undone ?? 0,
   };
   return violation === undefined ? result : { ...result, violation };
 }

@@ -43,6 +43,14 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     to: "if (file && -file.generation >",
   },
   {
+    name: "a change is watched after its group has served",
+    within: 1,
+    history: "crash_after_a_change_has_served.txt",
+    file: "files/undo.ts",
+    from: "(watched) => !serves(watched, state)",
+    to: "() => true",
+  },
+  {
     name: "the heartbeat does not name the generation that is prepared",
     within: 1,
     history: "abandoned_stamp_beside_a_later_prepared_file.txt",

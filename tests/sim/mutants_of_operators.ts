@@ -55,7 +55,7 @@ export const MUTANTS_OF_OPERATORS: readonly Mutant[] = [
     name: "a reset forgets nothing",
     within: 500,
     file: "engine.ts",
-    from: "groups.find((run) => run.name === name)?.reset();",
+    from: "this.#parts.groupByName.get(group)?.reset();",
     to: ";",
   },
 ];

@@ -21,9 +21,10 @@ const all = (rooms: readonly string[]) => Object.fromEntries(rooms.map((room) =>
 
 /** The features that build on others. Any other one can be deleted with its folder and its line. */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
+  apply: ["preflight"],
   cloudformation: ["preflight"],
   drill: ["history"],
-  install: ["preflight"],
+  install: ["apply", "preflight"],
   mirror: ["history"],
   preflight: ["history"],
   report: ["history", "preflight"],

@@ -1,8 +1,8 @@
 /**
  * Remembers the groups whose last start failed on this server.
  *
- * Only another start can show that the cause is fixed. So the failure is reported until one succeeds here, or an
- * operator resets or starts the group. It blocks planned changes for a limited time, and only under the configuration
+ * Only another start can show that the cause is fixed. So the failure is reported until one succeeds here, an
+ * operator resets or starts the group, or its definition changes. It blocks planned changes for a limited time, and only under the configuration
  * with which it happened.
  *
  * @module
@@ -59,6 +59,13 @@ export class FailedStarts {
   /** Reads a line of the journal. */
   readLine(line: Reason): void {
     if (line.kind === "operator-resets" || line.kind === "online") this.#failed.delete(line.group);
+    if (line.kind === "file-goes-on") {
+      const { options, monitors } = line.changes;
+      for (const [group, { digest, checks }] of this.#failed) {
+        const isChanged = options.includes(group) || checks.some((check) => monitors.includes(check));
+        if (isChanged && digest !== line.digest) this.#failed.delete(group);
+      }
+    }
     // A start that has lost its lease says nothing about the next one.
     if (line.kind === "activation-failed" && line.next === undefined && line.failure.symptom !== "no-lease") {
       this.#record(line.group, line.resource, line.failure, BLOCKS_MS);

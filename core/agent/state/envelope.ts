@@ -107,7 +107,10 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   if (cluster !== owner.cluster || server !== owner.server) {
     throw new StateError(
       `${path} belongs to server ${server} of cluster ${cluster}, not to ${owner.server} of ${owner.cluster}`,
-      "set `state` to another directory, or remove the file if that server is permanently gone",
+      cluster === owner.cluster
+        ? `if this machine is ${server}, correct its host name, or pass --server ${server}; if the directory is a ` +
+          "copy from that server, empty it"
+        : "set `state` to another directory, or remove the file if that server is permanently gone",
     );
   }
   if (!(preview?.intact ?? envelope.sha256 === digest(number, envelope.state))) {

@@ -10,7 +10,7 @@ import { error, info, type Reason } from "../../cluster/reasons.ts";
 import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 
 /** The interval between two looks, and the longest time for one. */
-const INTERVAL_MS = 10_000;
+const INTERVAL_MS = 5_000;
 const LOOK_MS = 5_000;
 /** The size of the file that each look writes. It is more than fits beside the name of a file. */
 const PROBE_BYTES = 8_192;

@@ -64,7 +64,11 @@ function optionsOf(fields: Fields, words: CommandWords): Option[] {
       [{ flag: `--${name}`, time: "--for TIME", reason: "--reason TEXT" }[field.kind], field.help]
     ),
     on !== null && ["--on SERVER", on],
-    waits(words) && ["--wait SECONDS", "how long to wait for the result; default 60; 0: don't wait"],
+    waits(words) &&
+    [
+      "--wait SECONDS",
+      "how long to wait for the result; 0: don't wait. Default:\nwhile groups stop and start, and 60 s more",
+    ],
   ];
   return options.filter((option) => !!option);
 }
@@ -170,8 +174,12 @@ async function onGroups(
       await operate({ group });
       asked.push(groupGoal(group, wish));
     } catch (thrown) {
-      if (!(thrown instanceof WorkError) || groups.length === 1) throw thrown;
-      refused.push({ about: group, state: "refused", text: `${group}: ${thrown.message}` });
+      if (!(thrown instanceof WorkError)) throw thrown;
+      const { why } = thrown.details as { why?: { kind: string } };
+      // `thaw --all` has reached its goal for a group that is not frozen.
+      if (options.boolean("all") && why?.kind === "not-frozen") asked.push(groupGoal(group, wish));
+      else if (groups.length === 1) throw thrown;
+      else refused.push({ about: group, state: "refused", text: `${group}: ${thrown.message}` });
     }
   }
   return await reach(client, asked, waitMs, options, refused);

@@ -35,8 +35,12 @@ export function waitOf(options: Options): number {
   throw new UsageError(`--wait ${options.string("wait")}: expected a number of seconds, such as 60`);
 }
 
+/** The options of a command that waits. */
+type WaitOptions = Pick<Options, "boolean"> & Partial<Pick<Options, "string">>;
+
 /**
- * Waits until each goal is reached or can't be reached any more, for at most `waitMs`, and prints the results. Returns
+ * Waits until each goal is reached or can't be reached any more, for at most `waitMs`, and prints the results. Without
+ * `--wait`, the time in which groups start or stop does not count. Returns
  * the exit status 0. Throws a {@linkcode WorkError} that names the goals that were not reached, after those in
  * `refused`.
  */
@@ -44,7 +48,7 @@ export async function reach(
   client: Pick<AgentClient, "status">,
   goals: readonly Goal[],
   waitMs: number,
-  options: Pick<Options, "boolean">,
+  options: WaitOptions,
   refused: readonly Result[] = [],
 ): Promise<number> {
   printWhole(options, { results: await awaitGoals(client, goals, waitMs, options, refused) });
@@ -56,7 +60,7 @@ export async function awaitGoals(
   client: Pick<AgentClient, "status">,
   goals: readonly Goal[],
   waitMs: number,
-  options: Pick<Options, "boolean">,
+  options: WaitOptions,
   refused: readonly Result[] = [],
 ): Promise<Result[]> {
   const startedMs = performance.now();
@@ -65,16 +69,19 @@ export async function awaitGoals(
   const end = (about: string, state: Result["state"], text: string) =>
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
   let left = goals.map((goal) => ({ goal, text: "the operation was requested", told: "", looks: 0 }));
-  while (left.length > 0 && passedMs() < waitMs) {
+  const isPatient = options.string !== undefined && options.string("wait") === undefined;
+  for (let limitMs = waitMs; left.length > 0 && passedMs() < limitMs;) {
     const askedMs = passedMs();
     const { view } = await client.status();
     // An agent that answers slowly needs its processor for the operation.
     const pauseMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, 4 * (passedMs() - askedMs)));
+    let extraMs = 0;
     left = left.filter((one) => {
       const { about } = one.goal;
       const fate = one.goal.fate(view, Date.now());
       one.looks = fate.is === "over" ? one.looks + 1 : 0;
       one.text = fate.text;
+      if (isPatient && fate.is === "in progress" && fate.isAdvancing) extraMs = pauseMs + passedMs() - askedMs;
       if (fate.is === "done") {
         end(about, "done", fate.text);
         printStep(options, `${fate.text}, after ${measured(passedMs())}`);
@@ -83,12 +90,20 @@ export async function awaitGoals(
       if (fate.final || one.looks >= LOOKS) end(about, "failed", fate.text);
       return !fate.final && one.looks < LOOKS;
     });
+    limitMs += extraMs;
     if (passedMs() >= QUIET_MS) left.forEach((one) => showProgress(one, passedMs()));
     if (left.length > 0) await new Promise((resolve) => setTimeout(resolve, pauseMs));
   }
   for (const { goal: { about, missing }, text } of left) {
-    if (waitMs > 0) end(about, "unfinished", `${missing} after ${duration(waitMs)}: ${text}`);
-    else results.push({ about, state: "accepted", text });
+    if (waitMs > 0) {
+      end(
+        about,
+        "unfinished",
+        `${missing} after ${
+          duration(isPatient ? Math.max(waitMs, 1_000 * Math.floor(passedMs() / 1_000)) : waitMs)
+        }: ${text}`,
+      );
+    } else results.push({ about, state: "accepted", text });
   }
   const failures = results.filter(({ state }) => state !== "done" && state !== "accepted");
   if (failures.length > 0) {

@@ -21,7 +21,8 @@ export type Progress =
   | { is: "done"; text: string }
   /** `final`: the state is not temporary. */
   | { is: "over"; text: string; final: boolean }
-  | { is: "in progress"; text: string };
+  /** `isAdvancing`: a start or stop is under way, which has a timeout of its own. */
+  | { is: "in progress"; text: string; isAdvancing?: true };
 
 /** The conditions of a server that do not end by themselves. */
 const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
@@ -45,7 +46,14 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   const held = wish.op === "stop" || group.carrier !== null ? undefined : heldBy(group, groups);
   if (held !== undefined) return { is: "over", text: held, final: false };
   const place = group.carrier === null ? whereIs(group, nowMs) : `${status} on ${group.carrier}`;
-  return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}` };
+  return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}`, ...advanceOf([group]) };
+}
+
+function advanceOf(groups: readonly ToldGroup[]): { isAdvancing?: true } {
+  const isMoving = groups.some(({ servers, paused }) =>
+    !paused && servers.some(({ status }) => status.endsWith("pending"))
+  );
+  return isMoving ? { isAdvancing: true } : {};
 }
 
 /** Returns the state of a freeze or a thaw. */
@@ -133,7 +141,18 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
     const text = left.every(({ why }) => why === null) ? movingText(left.map(({ group }) => group)) : lines.join("\n");
     return !patient && left.every(({ why }) => why?.kind === "no-other-able")
       ? { is: "over", text: `${text}\nThe drain continues as soon as another server can take over`, final: false }
-      : { is: "in progress", text };
+      : { is: "in progress", text, ...advanceOf(groups) };
+  }
+  // A silent server may keep a group by the vote of the witness, or until its lease ends.
+  const held = groups.filter(({ carrier, known, intent, voteRecord: { holder, released }, servers }) =>
+    server.status !== "online" && carrier === null && servers.some((one) => one.name === name) &&
+    (!known || (intent.run && holder === name && !released))
+  );
+  if (held.length > 0) {
+    return {
+      is: "in progress",
+      text: `${name} is unreachable, and may still run ${list(held.map((one) => one.name))}`,
+    };
   }
   if (!known && server.status === "online") {
     return { is: "in progress", text: `${name} has not confirmed the drain request yet` };

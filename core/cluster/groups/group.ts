@@ -126,7 +126,7 @@ export class GroupRun extends GroupFacts {
 
   /** True if the latest start was a local restart by a recovery. */
   get isRestart(): boolean {
-    return this.state.cause === "recover";
+    return this.state.cause === "recover" && this.why.kind !== "restart-requested";
   }
 
   /** Clears the errors that are recorded against this server. */

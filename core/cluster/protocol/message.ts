@@ -6,6 +6,7 @@
  * @module
  */
 import type { DataRecord, OwnCopy } from "../copies/data_record.ts";
+import type { FailedChange, UndoBar } from "../reasons/file.ts";
 import type { EditionRecord } from "../files/edition.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
@@ -84,6 +85,8 @@ export interface Heartbeat {
    * adds it. Left out: it stays, something has failed, or it is of an earlier release.
    */
   askedToLeave?: true;
+  /** Since when each group has been online on the sender, by its wall clock. Its agent adds it, for the status. */
+  onlineSince?: Readonly<Record<string, number>>;
   /**
    * The troubles that only the sender can see, so that the status of every server shows it. Its agent adds it. Left out: there is
    * nothing, or it is of an earlier release.
@@ -144,6 +147,18 @@ export interface FileNews {
   presents?: string;
   /** A short digest of each committed drop-in file, by its path. Absent if there are none, or if unknown. */
   dropIns?: Readonly<Record<string, string>>;
+  /** Present while a group that served before the configuration was committed has not served with it. */
+  watch?: WatchNews;
+}
+
+/** A server's watch of its committed configuration. */
+export interface WatchNews {
+  /** Each entry is a group that has not served with the configuration yet. */
+  groups: readonly string[];
+  /** Why Baton does not undo the change by itself; absent if it may. */
+  bar?: UndoBar;
+  /** The failed start for which the change is to be undone; absent if there is none. */
+  failure?: FailedChange;
 }
 
 /** "I have received your heartbeat of `sentMs`, made by that incarnation of yours." */

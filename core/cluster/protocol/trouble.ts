@@ -13,6 +13,7 @@ import type { Kept } from "../reasons/recovery.ts";
  * `awaited`: a start waits for the check `name`. `not-listening`: the check passes on loopback at `port`, but nothing
  * listens on the address `is`. `maintenance`: the active server waits for somebody's work on the resource.
  * `unpausable`: the configuration promises a pause, but the running resource does not allow one.
+ * `restarting`: an operator has requested the restart of the group or resource `name`, which is under way.
  */
 export const TROUBLE_KINDS = [
   "monitor-error",
@@ -23,13 +24,14 @@ export const TROUBLE_KINDS = [
   "not-listening",
   "maintenance",
   "unpausable",
+  "restarting",
 ] as const;
 
 /** Something that is wrong with a group on one server. */
 export interface Trouble {
   /**
-   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance or unpausable; later
-   * versions may add more.
+   * One of monitor-error, resource-down, unchecked, stray, awaited, not-listening, maintenance, unpausable or
+   * restarting; later versions may add more.
    *
    * @open
    */

@@ -15,13 +15,41 @@ import type { Union } from "./kinds.ts";
  */
 export type DownWhy = "removed" | "timing" | "witness" | "regrouped" | "no-witness";
 
-/** The state of a rollback, which begins when no agent can start with a file. */
+/** `servers`: the change alters servers, votes or the witness. `storage`: changed storage has been started. */
+export type UndoBar = "servers" | "storage";
+
+/** A start that has failed because of a configuration change. */
+export interface FailedChange {
+  /** The group that did not start. */
+  group: string;
+  /** The server on which its start failed. */
+  server: string;
+  /** The resource or monitor that failed. */
+  name: string;
+  /** A description of the failure. */
+  message: string;
+}
+
+/** A mistake that the test of a configuration has found before its commit. */
+export interface Mistake {
+  /** `check`: a changed check fails. `preflight`: a changed resource can't start. `script`: a drop-in does not parse. */
+  kind: "check" | "preflight" | "script";
+  server: string;
+  /** The monitor, resource or type. */
+  name: string;
+  message: string;
+}
+
+/** The state of a rollback, which begins when no agent can start with a file, or a group can't. */
 export type Rollback = Union<{
   "begun": unknown;
   /** The file that failed was itself the result of a rollback. */
   "not-twice": unknown;
   "unheard": { server: string };
   "no-majority": unknown;
+  "barred": { bar: UndoBar };
+  /** A server may still start the changed storage. */
+  "storage-pending": unknown;
   "failed": { message: string };
 }>;
 
@@ -63,6 +91,8 @@ export interface FileWaits {
   "failed": { message: string };
   /** No agent can start here with the file. */
   "rejected": { failure: StartFailure; rollback: Rollback };
+  /** A group does not start with the file. `rollback` is absent if the failure may have another cause. */
+  "group-fails": { failure: FailedChange; rollback?: Rollback };
 }
 
 /** The condition for which an agent waits before it runs the file on its disk. */
@@ -137,6 +167,7 @@ export interface FileRefusals {
   "no-such-server": { server: string };
   "not-absent": { server: string };
   "obstacles": { obstacles: readonly FileObstacle[] };
+  "mistakes": { mistakes: readonly Mistake[] };
   /** These servers did not accept the file. None: the operation was ended. */
   "not-accepted": { servers: readonly { server: string; why: FileRefusal }[] };
   /** The server `by` gives all servers another file. */

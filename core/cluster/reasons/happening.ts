@@ -8,7 +8,7 @@
  */
 import type { DrillHappenings } from "./drill.ts";
 import type { FailedStopHappenings } from "./failed_stop.ts";
-import type { FileWait, StartFailure, TakenUp } from "./file.ts";
+import type { FailedChange, FileWait, StartFailure, TakenUp } from "./file.ts";
 import type { NotifyHappenings } from "./notify.ts";
 import type { PauseHappenings } from "./pause.ts";
 import type { SwitchHappenings } from "./switch.ts";
@@ -126,6 +126,7 @@ interface GroupHappenings {
   "stop-wait": { group: string; after: readonly string[] };
   "stop-wait-over": { group: string; after: readonly string[]; withinMs: number };
   "operator-starts": { group: string; by: string };
+  "operator-restarts": { group: string; target: string; by: string };
   "operator-stops": { group: string; by: string };
   "operator-moves": { group: string; by: string; to: string };
   /** The group can't be moved to the wanted server now. */
@@ -327,6 +328,8 @@ interface AgentHappenings {
   "file-not-taken-up": { why: FileWait };
   /** No agent can start with the new file, so this one runs the previous one, which `before` holds. */
   "file-rejected": { digest: string; why: StartFailure; before: string };
+  /** A group does not start with the configuration of this generation. */
+  "change-failed": { generation: number; failure: FailedChange };
   /** A resource or the witness can't load what it needs to be quick later. */
   "not-prepared": Unprepared & { about: ReasonCode; group?: string };
   /** The mirror of the resource `name` does not do what it has to do on this server. */

@@ -153,6 +153,7 @@ interface GroupWhys {
   "stopped": { by: Asker };
   "moved": { by: Asker; to: string };
   "asked-again": { by: Asker };
+  "restart-requested": { target: string; by: string };
   "asked-to-leave": { by: string };
   "leaves": { server: string };
   "monitor-error": { monitor: string; failure: Said; step?: Step };
@@ -321,6 +322,9 @@ interface FinalWhys {
 
 /** The reasons for which a request is refused. */
 interface RefusalWhys {
+  "no-restart-target": { target: string; targets: readonly string[] };
+  /** `server`: where the group is online; null if it is nowhere. */
+  "not-online-here": { group: string; server: string | null };
   "no-group": { group: string; groups: readonly string[] };
   "no-server": { server: string; servers: readonly string[] };
   "no-monitor": { monitor: string; monitors: readonly string[] };

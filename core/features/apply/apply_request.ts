@@ -1,4 +1,5 @@
 /** A request to apply a file. */
+import type { FailedChange } from "../../cluster/reasons/file.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
 export interface ApplyRequest {
   text: string;
@@ -13,8 +14,11 @@ export interface ApplyRequest {
   /** Agents that carry groups may start again. */
   mayMove: boolean;
   by: string;
-  /** Rolls back to the file before, because a server could not start with the one that is in place. */
+  /** Mistakes that the test before the commit finds are only warnings. */
+  force?: boolean;
+  /** Rolls back to the file before, because a server or a group could not start with the one that is in place. */
   back?: boolean;
+  undoes?: FailedChange;
   /** The digest of the shared settings with which all servers have started. */
   presented?: string;
   /** The generation that this server had when the file was read. With it, a file that all servers have is not applied. */

@@ -16,11 +16,11 @@ const REACH: Readonly<Record<Change["reach"], string>> = {
 };
 
 /** Returns lines that say what the change needs, what has to be done first, and what prevents it. */
-export function describeChange(before: ClusterConfig, after: ClusterConfig): string {
+export function describeChange(before: ClusterConfig, after: ClusterConfig, hasNewDropIns = false): string {
   const change = changeOf(before, after);
   const named = (what: string, names: readonly string[]) => names.length === 0 ? [] : [`${what}: ${names.join(", ")}`];
   return [
-    REACH[change.reach],
+    REACH[change.reach === "nothing" && hasNewDropIns ? "live" : change.reach],
     ...named("Changed monitors", change.monitors),
     ...named("Changed groups", change.groups),
     ...(change.tieBreakers

@@ -10,6 +10,8 @@
  * | `prepared.json`     | its content, in the layout of `committed.json`                          |
  * | `drop-ins/`         | the committed drop-ins as files, while those in `plugins` are unusable  |
  * | `set-aside.yaml`    | the latest edited file that a commit has replaced                       |
+ * | `set-aside.plugins` | the edited drop-ins that it has replaced                                |
+ * | `set-aside.unseen`  | exists until a command has told the author of that edit                 |
  *
  * The rename of `applied.json.next` decides a commit. Everything that needs space comes before it, and what follows is
  * repeated after a crash. A commit also writes `cluster.yaml`, so that editors and earlier releases start from it.
@@ -19,12 +21,19 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import { count, edition } from "../../agent/schemas.ts";
+import { count, edition, failedChange, undoBar } from "../../agent/schemas.ts";
 import { rename } from "../../base/held_files.ts";
 import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
 import { digestOf, replaceSynced, sameRights, syncFolder } from "../../base/synced_files.ts";
-import { type DropInFiles, dropInFilesSchema, installDropIns, stageDropIns, writeDropIns } from "./drop_in_files.ts";
+import {
+  type DropInFiles,
+  dropInFilesSchema,
+  installDropIns,
+  setDropInsAside,
+  stageDropIns,
+  writeDropIns,
+} from "./drop_in_files.ts";
 import { Trial } from "./trial.ts";
 
 /** The version of the file that a server has, and how the servers take it up. */
@@ -34,6 +43,20 @@ export type Applied = z.output<typeof appliedSchema>;
 export const MAX_BY = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
+
+/** The schema of a `Watch` (`core/cluster/files/undo.ts`). */
+export const watchSchema = z.object({
+  groups: z.readonly(z.array(z.object({
+    group: z.string(),
+    server: z.string(),
+    size: count,
+    affected: z.readonly(z.array(z.string())),
+    added: z.readonly(z.array(z.string())),
+  }))),
+  storage: z.readonly(z.array(z.object({ group: z.string(), index: count }))),
+  bar: z.optional(undoBar),
+  failure: z.optional(failedChange),
+});
 
 /** The schema of what is on disk. */
 export const appliedSchema = z.object({
@@ -48,6 +71,10 @@ export const appliedSchema = z.object({
   by: z.string().check(z.maxLength(MAX_BY)),
   /** This is the rollback from a configuration with which a server could not start. It can't be rolled back itself. */
   back: z.optional(z.boolean()),
+  /** The failed start for which it undoes the configuration before. */
+  undoes: z.optional(failedChange),
+  /** The groups that have to start with it. Only the servers that take part in its commit watch them. */
+  watch: z.optional(watchSchema),
   /** Absent if it was applied by the rules of the first cluster version. */
   edition: z.optional(edition),
   /**
@@ -87,6 +114,7 @@ export class ConfigStore {
   readonly committedPath: string;
   readonly dropInsDir: string;
   readonly setAsidePath: string;
+  readonly #unseenPath: string;
   readonly #appliedPath: string;
   readonly #preparedPath: string;
   readonly #provisionalPath: string;
@@ -96,6 +124,7 @@ export class ConfigStore {
     this.committedPath = join(stateDir, "committed.json");
     this.dropInsDir = join(stateDir, "drop-ins");
     this.setAsidePath = join(stateDir, "set-aside.yaml");
+    this.#unseenPath = join(stateDir, "set-aside.unseen");
     this.#appliedPath = join(stateDir, "applied.json");
     this.#preparedPath = join(stateDir, "prepared.json");
     this.#provisionalPath = join(stateDir, "provisional.json");
@@ -184,9 +213,15 @@ export class ConfigStore {
 
   /**
    * Commits the prepared version. With `onTrial`, an agent that can't start with it starts with the previous one.
-   * `isSetAside`: `cluster.yaml` had another text than this one and `unedited`, and that was saved.
+   * `isSetAside`: `cluster.yaml` had another text than this one and `unedited`, and that was saved. `isAnnounced`:
+   * the author of that text knows that it is replaced.
    */
-  commit(applied: Applied, onTrial: boolean, unedited: string): Promise<{ committed: Committed; isSetAside: boolean }> {
+  commit(
+    applied: Applied,
+    onTrial: boolean,
+    unedited: string,
+    { isAnnounced = true }: { isAnnounced?: boolean } = {},
+  ): Promise<{ committed: Committed; isSetAside: boolean }> {
     return this.#inTurn(async () => {
       const committed = await this.#preparedAs(applied);
       if (committed === undefined) {
@@ -198,6 +233,9 @@ export class ConfigStore {
       const isSetAside = old !== undefined && existsSync(`${this.path}.next`) &&
         ![committed.text, unedited].includes(old);
       if (isSetAside) await writePrivate(this.setAsidePath, old);
+      if (isSetAside && !isAnnounced) await writePrivate(this.#unseenPath, "");
+      else await remove(this.#unseenPath);
+      if (applied.back) await setDropInsAside(this.path, committed.dropIns, join(this.stateDir, "set-aside.plugins"));
       if (onTrial) await Trial.announce(this.stateDir, applied.digest);
       else await Trial.pass(this.stateDir);
       await writePrivate(`${this.#appliedPath}.next`, JSON.stringify(applied));
@@ -207,6 +245,17 @@ export class ConfigStore {
       await this.#install(committed);
       return { committed, isSetAside };
     });
+  }
+
+  /** Returns, once, whether the latest commit has replaced an edit without its author's knowledge. */
+  takeUnseen(): Promise<boolean> {
+    return Deno.remove(this.#unseenPath).then(() => true, () => false);
+  }
+
+  /** Returns whether `cluster.yaml` has an edit that is none of these texts. */
+  async hasEditBesides(...texts: string[]): Promise<boolean> {
+    const text = await this.#onDisk();
+    return text !== undefined && !texts.includes(text);
   }
 
   /** Finishes a commit that was decided before a crash. */

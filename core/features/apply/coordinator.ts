@@ -10,19 +10,29 @@ import { digestOf } from "../../base/synced_files.ts";
 import type { Proposal } from "../../cluster/files/edition.ts";
 import type { Proposals, Stamping } from "../../cluster/files/proposals.ts";
 import { hasNext } from "../../cluster/numbers.ts";
-import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
+import type { FileObstacle, FileRefusal, Mistake } from "../../cluster/reasons/file.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import type { View } from "../../cluster/view.ts";
+import { WITNESS_VOTE } from "../../cluster/votes/vote_names.ts";
 import type { Change, Reach } from "../../config/change.ts";
 import { ConfigError } from "../../config/problem.ts";
-import { fileRefusalText } from "../../sentences/file.ts";
+import { cannotStartText, fileRefusalText, mistakeText } from "../../sentences/file.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { Applied } from "./config_store.ts";
 import { demands, interrupted } from "./demands.ts";
 import { dropInDigests } from "./drop_in_files.ts";
 import { Occupied } from "./hold.ts";
 import type { Applying, Prepared } from "./participant.ts";
-import { abortFile, commitFile, type FileVersion, prepareFile } from "./questions.ts";
+import {
+  abortFile,
+  commitFile,
+  type FileVersion,
+  prepareFile,
+  PRETEST_MS,
+  pretestFile,
+  type PretestResult,
+} from "./questions.ts";
+import { watchOf } from "./watch_plan.ts";
 
 /** The outcome of an apply. */
 export interface ApplyOutcome {
@@ -36,6 +46,8 @@ export interface ApplyOutcome {
   warnings: string[];
   /** The groups that stop for it, and where. No other group does. */
   stops: { group: string; server: string }[];
+  /** New groups that can't start until the servers that are left out return. Absent: there are none. */
+  cannotStart?: string[];
   /** The cluster version to which the file raises the cluster; null if it does not. */
   raisesVersion: number | null;
   /** False if all servers had the file already, and nothing was applied. */
@@ -104,6 +116,7 @@ export class Coordinator {
     if (!hasNext(latest)) throw new ApplyRefused({ kind: "generations-ended", generation: latest });
     const without = [...new Set([...request.without, ...request.gone ?? []])];
     checkAbsent(host.view(), without);
+    const tested = await this.#pretest(request, without, signal);
     const digest = await digestOf(text);
     const draft: Applied = {
       generation: latest + 1,
@@ -112,6 +125,7 @@ export class Coordinator {
       mayMove,
       by,
       ...(request.back && { back: true }),
+      ...(request.undoes && { undoes: request.undoes }),
       ...(presented !== undefined && { presented }),
     };
     let own: Prepared;
@@ -130,17 +144,31 @@ export class Coordinator {
       if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(LOOK_MS, signal)) break;
     }
     const { generation, after, proposal, obstacles, others, order, stops, raisesTo: raisesVersion } = plan;
-    const { reach, warnings } = change;
-    const outcome = { generation, digest, reach, order, late: [], warnings, stops, raisesVersion, changed: true };
+    const { reach } = change;
+    const { mistakes } = tested;
+    const { cannotStart, absent } = plan;
+    const warnings = [
+      ...change.warnings,
+      ...tested.warnings,
+      ...cannotStart.length > 0 ? [cannotStartText(cannotStart, absent)] : [],
+    ];
+    const outcome = {
+      ...{ generation, digest, reach, order, late: [], warnings, stops, raisesVersion, changed: true },
+      ...cannotStart.length > 0 && { cannotStart },
+    };
     if (ifChangedSince !== undefined && after !== ifChangedSince) {
       await applying.abort(digest);
       throw new ApplyRefused({ kind: "outdated", generation: after });
     }
-    if (obstacles.length > 0 || request.dryRun) await applying.abort(digest);
+    if (mistakes.length + obstacles.length > 0 || request.dryRun) await applying.abort(digest);
+    if (mistakes.length > 0) throw new ApplyRefused({ kind: "mistakes", mistakes });
     if (obstacles.length > 0) throw new ApplyRefused({ kind: "obstacles", obstacles });
     if (request.dryRun) return outcome;
+    const watch = tested.serving.size > 0 && applying.versions.isRunning &&
+      watchOf(host.running(), config, change, tested.serving);
     const applied: Applied = {
       ...draft,
+      ...watch && { watch },
       generation,
       order,
       plan: {
@@ -190,6 +218,25 @@ export class Coordinator {
     const committed = await this.#ask(others, commitFile, applied, COMMIT_MS, signal);
     for (const [server, { why }] of committed) if (why) late.push({ server, why: fileRefusalText(why) });
     return { ...outcome, late };
+  }
+
+  /** Has the servers test a configuration that an operator has sent. One that does not answer refuses nothing. */
+  async #pretest(
+    { text, dropIns, back, presented, force }: ApplyRequest,
+    without: readonly string[],
+    signal: AbortSignal,
+  ): Promise<Tested> {
+    if (back || presented !== undefined) return judged(new Map(), true);
+    const { host } = this.applying;
+    const others = host.view().servers.filter(({ name, status }) =>
+      name !== host.server && status === "online" && !without.includes(name)
+    ).map(({ name }) => name);
+    const [own, answers] = await Promise.all([
+      this.applying.pretest({ text, dropIns }).catch(() => undefined),
+      this.#ask(others, pretestFile, { text, dropIns }, PRETEST_MS + COMMIT_MS / 2, signal),
+    ]);
+    const results = [...answers].map(([server, { answer }]) => [server, answer] as const);
+    return judged(new Map([[host.server, own], ...results]), force === true);
   }
 
   /** Returns the outcome for a file that every server that is heard has committed, or is about to fetch. */
@@ -253,7 +300,13 @@ export class Coordinator {
       ...decision.obstacles,
     ];
     const order = inTurn(view, asked.filter((server) => !change.gone.includes(server)));
-    return { ...decision, after, obstacles, others, order, stops: interrupted(view, change) };
+    // A group without a record in the witness needs a majority of servers, or the word of all of them.
+    const needsAll = Boolean(view.witness) && absent.some((server) => !change.gone.includes(server)) &&
+      view.votes.visible.filter((vote) => vote !== WITNESS_VOTE).length < view.votes.majority;
+    const cannotStart = config.groups.filter(({ name, startup }) =>
+      needsAll && startup !== "manual" && !view.groups.some((group) => group.name === name)
+    ).map(({ name }) => name);
+    return { ...decision, after, obstacles, absent, others, order, cannotStart, stops: interrupted(view, change) };
   }
 
   /** Has the engine stamp the records of the witness. Resolves with how far it has come in its time. */
@@ -312,6 +365,31 @@ export class Coordinator {
     }));
     return answers;
   }
+}
+
+/** The result of the test before a commit. */
+interface Tested {
+  /** The mistakes that refuse the change. */
+  mistakes: Mistake[];
+  warnings: string[];
+  /** The server of each group that serves. */
+  serving: Map<string, string>;
+}
+
+function judged(results: ReadonlyMap<string, PretestResult | undefined>, force: boolean): Tested {
+  const all = [...results];
+  const serving = new Map(all.flatMap(([server, result]) => result?.serving.map((group) => [group, server]) ?? []));
+  const found = all.flatMap(([, result]) => result?.found ?? []);
+  const refusing = found.filter(({ isCertain, group }) => !force && isCertain && (!group || serving.has(group)));
+  const warnings = [
+    ...found.filter((one) => !refusing.includes(one)).map(({ mistake }) => mistakeText(mistake)),
+    ...all.flatMap(([server, result]) =>
+      result?.setsAside
+        ? `the change replaces an unapplied edit on ${server}, which is kept in ${result.setsAside}`
+        : []
+    ),
+  ];
+  return { mistakes: refusing.map(({ mistake }) => mistake), warnings, serving };
 }
 
 /** Throws unless the servers that are left out are not heard, and the others are a majority. */

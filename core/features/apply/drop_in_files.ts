@@ -4,10 +4,12 @@
  *
  * @module
  */
+import { existsSync } from "node:fs";
 import { dirname, isAbsolute, join, parse, relative, sep } from "node:path";
 import * as z from "zod/mini";
 import { dropInsIn } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
+import { assertSyntax } from "../../cli/script_syntax.ts";
 import { dropInFiles } from "../../plugin/loader.ts";
 import { isScriptFile, SCRIPT_EXTENSIONS } from "../../plugin/script_types.ts";
 import { importedFiles } from "../../plugin/stripped_copy.ts";
@@ -80,6 +82,12 @@ export async function dropInsOf(config: ClusterConfig): Promise<{ files: DropInF
   return { files, left };
 }
 
+/** Throws a `ConfigError` if a script of the configuration differs from the `committed` one, and does not parse. */
+export async function assertScriptsParse(config: ClusterConfig, committed: DropInFiles): Promise<void> {
+  const edited = (await changedDropIns(config.path, committed)).map((below) => parse(below).name);
+  await assertSyntax({ ...config, monitors: config.monitors.filter(({ type }) => edited.includes(type)) });
+}
+
 function textOf(bytes: Uint8Array): string | undefined {
   try {
     return new TextDecoder("utf-8", { fatal: true, ignoreBOM: true }).decode(bytes);
@@ -93,6 +101,21 @@ export async function changedDropIns(configPath: string, files: DropInFiles): Pr
   const present = (below: string) => Deno.readFile(join(folderOf(configPath), below)).then(textOf, () => undefined);
   const same = await Promise.all(Object.entries(files).map(async ([below, text]) => await present(below) === text));
   return Object.keys(files).filter((_, index) => !same[index]);
+}
+
+/** Copies the present versions of those `files` that differ into `dir`, because they are about to be replaced. */
+export async function setDropInsAside(configPath: string, files: DropInFiles, dir: string): Promise<void> {
+  for (const below of await changedDropIns(configPath, files)) {
+    const text = await Deno.readTextFile(join(folderOf(configPath), below)).catch(() => undefined);
+    if (text !== undefined) await write(join(dir, below), text);
+  }
+}
+
+/** Writes those of the files that are not in the folder `plugins` yet. Returns their paths below it. */
+export async function addMissingDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
+  const missing = Object.entries(files).filter(([below]) => !existsSync(join(folderOf(configPath), below)));
+  await writeDropIns(folderOf(configPath), Object.fromEntries(missing));
+  return missing.map(([below]) => below);
 }
 
 /** Lets the files wait, in place of any that did. Nothing is written if this server has them all. */

@@ -56,13 +56,19 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
       }),
     // The new configuration may be the fix for an obstacle.
     move: (group, to, by) => host.request({ op: "move", group, to, by, force: true }),
+    startAgain: (group, by) => void host.request({ op: "start", group, by }),
+    async pretest(...asked) {
+      const { pretest } = await import("./pretest.ts");
+      const seen = { running: () => parts.config, state: () => engine.state(), view: () => engine.view() };
+      return await pretest({ server, os: parts.os, ...seen }, ...asked);
+    },
     restart: (by) => host.leave(`baton apply (${by})`, "again"),
   });
   return {
     api: { apply: (request) => files.apply(request) },
     handlers: files.handlers,
     start: () => files.start(),
-    stepped: () => files.look(),
+    stepped: () => files.stepped(parts.config.digest),
     view: () => ({ file: files.view }),
     news: () => files.news,
     receive: (heartbeat) => files.receive(heartbeat),

@@ -15,7 +15,14 @@ export default {
       task: "set up",
       before: "key",
       summary: "apply the edited cluster.yaml to all servers",
-      load: async () => (await import("./command.ts")).reload,
+      load: async () => (await import("./reload.ts")).reload,
+    },
+    {
+      name: "rollback",
+      task: "set up",
+      before: "key",
+      summary: "list earlier configurations, or go back to one",
+      load: async () => (await import("./rollback.ts")).rollback,
     },
     {
       name: "diff",

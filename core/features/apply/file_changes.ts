@@ -20,8 +20,11 @@ import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
 
 /** The agent's side of file changes. */
-export interface FileChangesParts
-  extends Pick<ApplyingHost, "load" | "handle" | "renewDropIns" | "expect" | "retire" | "startup" | "inherits"> {
+export interface FileChangesParts extends
+  Pick<
+    ApplyingHost,
+    "load" | "handle" | "renewDropIns" | "expect" | "retire" | "startup" | "inherits" | "pretest" | "startAgain"
+  > {
   config: ClusterConfig;
   server: string;
   engine: Pick<Engine, "proposals" | "isGone" | "state" | "hasQuorum">;
@@ -80,6 +83,8 @@ export class FileChanges {
       restart: (_config, by) => parts.restart(by),
       apply: async (request) => void await changes.apply(request),
       startup: parts.startup,
+      pretest: parts.pretest,
+      startAgain: parts.startAgain,
     });
     const changes = new FileChanges(applying, new Coordinator(applying, () => parts.engine.proposals), parts.engine);
     return changes;
@@ -90,8 +95,9 @@ export class FileChanges {
     this.applying.start();
   }
 
-  /** Looks for a new file. Each step of the engine may have brought news of one. */
-  look(): void {
+  /** Follows a step of the engine, which runs the configuration with this digest. It may have brought news of a file. */
+  stepped(digest: string): void {
+    this.applying.stepped(digest, this.engine.state());
     this.applying.look();
   }
 
@@ -105,7 +111,7 @@ export class FileChanges {
   }
 
   receive({ from, file }: Heartbeat): void {
-    this.applying.board.receive(from, file);
+    this.applying.receive(from, file);
   }
 
   /** Returns the handlers for the questions of other servers about the file. */

@@ -14,13 +14,16 @@ import { existsSync } from "node:fs";
 import type { AgentParts } from "../../agent/extension.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { printToStderr, WorkError } from "../../cli/command.ts";
+import { inspectConfig } from "../../cli/config_file.ts";
+import { isScriptFile } from "../../plugin/script_types.ts";
 import { printLog } from "../../cli/output_queue.ts";
 import { withLocalSettings } from "../../config/local_settings.ts";
 import { ConfigError } from "../../config/problem.ts";
 import { startFailureText } from "../../sentences/file.ts";
 import type { Attempt, Launch } from "../feature.ts";
 import type { Committed, ConfigStore } from "./config_store.ts";
-import { differingTypes } from "./drop_in_files.ts";
+import { assertScriptsParse, changedDropIns, differingTypes } from "./drop_in_files.ts";
+import { fetchDropIns, mayLackDropIns } from "./first_contact.ts";
 import { firstLineOf } from "./first_line.ts";
 import { join, type Newcomer, ownAddresses } from "./joining.ts";
 import { find, type Found, proposalOf, type Startup } from "./startup.ts";
@@ -29,11 +32,11 @@ import type { Trial } from "./trial.ts";
 /** Returns the launch of one process. Its restarts for a commit are not the operator's, so they present no later edit. */
 export function launcher(): Launch {
   let first: Found | undefined;
-  return async (path, run, stop) => {
+  return async (path, run, stop, server) => {
     await (await find(path)).store.finishCommit();
     const found = await find(path);
     first ??= found;
-    return await runFirstThatWorks(new Starts(found.store, run, stop), path, found, found.text === first.text);
+    return await runFirstThatWorks(new Starts(found.store, run, stop), path, found, found.text === first.text, server);
   };
 }
 
@@ -42,10 +45,18 @@ async function runFirstThatWorks<Result>(
   path: string,
   { store, text, error, committed, trial, isStored }: Found,
   mayPresent: boolean,
+  server: string | undefined,
 ): Promise<Result> {
   if (committed === undefined) {
     if (text === undefined) throw error;
-    return await starts.run({ committed: { text, dropIns: {} }, origin: "first" });
+    const first: Startup = { committed: { text, dropIns: {} }, origin: "first" };
+    return await starts.run(first).catch(async (thrown) => {
+      if (starts.isOver || !mayLackDropIns(thrown) || (await fetchDropIns(path, text, server)).length === 0) {
+        throw thrown;
+      }
+      printLog("info", "The missing drop-in plugins were fetched from the cluster.");
+      return await starts.run(first);
+    });
   }
   const startup: Startup = { committed, origin: isStored ? "stored" : "edited" };
   if (text === undefined) printUnusable(error);
@@ -139,6 +150,8 @@ class Starts<Result> {
   async run(startup: Startup, more: Attempt = {}): Promise<Result> {
     const { text, dropIns }: Committed = startup.rejected ? startup.committed.previous! : startup.committed;
     try {
+      const isEdited = (await changedDropIns(this.store.path, dropIns)).some(isScriptFile);
+      if (isEdited) await assertScriptsParse(await inspectConfig(this.store.path, { text }), dropIns);
       return await this.#attempt(startup, { ...more, source: { text } });
     } catch (thrown) {
       if (this.isOver || !(thrown instanceof ConfigError) || Object.keys(dropIns).length === 0) throw thrown;

@@ -13,7 +13,7 @@ import type { FileWait } from "../../cluster/reasons/file.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { readConfigText } from "../../config/load.ts";
 import type { Content } from "./config_store.ts";
-import { type DropInFiles, dropInsOf } from "./drop_in_files.ts";
+import { assertScriptsParse, type DropInFiles, dropInsOf } from "./drop_in_files.ts";
 import { firstLineOf } from "./first_line.ts";
 import type { Startup } from "./startup.ts";
 
@@ -89,7 +89,7 @@ export class LocalFiles {
     // Wrong access rights don't show in the content, so those drop-ins are tried each time.
     if (seen === this.#broken?.seen && seen !== canonical(dropIns)) return { trouble: this.#broken.trouble };
     try {
-      await this.host.load({ text });
+      await assertScriptsParse(await this.host.load({ text }), dropIns);
       // A file that was being written is looked at again.
       if (canonical((await dropInsOf(this.host.running())).files) !== seen) return {};
       this.#doubtsDropIns = false;

@@ -17,23 +17,34 @@ import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
 import type { Edition } from "../../cluster/files/edition.ts";
 import type { Proposals } from "../../cluster/files/proposals.ts";
+import { rollbackOf, undoOf } from "../../cluster/files/undo.ts";
+import type { EngineState } from "../../cluster/state.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
-import { error as failure, info, warning } from "../../cluster/reasons.ts";
+import { error, info, warning } from "../../cluster/reasons.ts";
 import type { FileRefusal, FileWait, Rollback } from "../../cluster/reasons/file.ts";
-import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { sharedDigest } from "../../config/local_settings.ts";
 import { differenceBetween } from "../../config/outline.ts";
 import { fileWaitText, rollbackAuthor } from "../../sentences/file.ts";
-import { type Applied, MAX_BY } from "./config_store.ts";
+import { ChangeWatch } from "./change_watch.ts";
+import { type Applied, type Content, MAX_BY } from "./config_store.ts";
+import type { DropInFiles } from "./drop_in_files.ts";
 import { demands } from "./demands.ts";
 import { FileNewsBoard } from "./file_news.ts";
 import { firstLineOf } from "./first_line.ts";
 import { Busy, Hold, InDoubt, Occupied, Outdated } from "./hold.ts";
 import { LocalFiles } from "./local_files.ts";
 import { Presenter, type PresenterHost } from "./presenter.ts";
-import { abortFile, commitFile, fetchFile, type FileVersion, prepareFile } from "./questions.ts";
+import {
+  abortFile,
+  commitFile,
+  fetchFile,
+  type FileVersion,
+  prepareFile,
+  pretestFile,
+  type PretestResult,
+} from "./questions.ts";
 import { TakeUp, type TakeUpHost } from "./take_up.ts";
 import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
@@ -49,6 +60,10 @@ export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   handle(event: Event): void;
   /** Loads the drop-ins anew whose files have changed. */
   renewDropIns(): Promise<void>;
+  /** Tests a configuration against what runs here. `committed`: the drop-ins that the cluster has now. */
+  pretest(next: Content, committed: DropInFiles, signal: AbortSignal): Promise<Omit<PretestResult, "setsAside">>;
+  /** Starts a group that has been stopped after failed starts. */
+  startAgain(group: string, by: string): void;
   ask: Ask;
 }
 
@@ -91,6 +106,9 @@ export class Applying {
   /** False while a first file has seen no quorum. One that never does must stay easy to correct. */
   #isBound: boolean;
   readonly #taking: TakeUp;
+  readonly #watch: ChangeWatch;
+  /** The wait of a failed change for its undo, and the earliest time of the next attempt. */
+  #undoing: { waits: FileWait; notBeforeMs: number } | undefined;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
   #looking: Promise<void> = Promise.resolve();
@@ -104,6 +122,7 @@ export class Applying {
     this.#files = new LocalFiles(host, host.startup);
     this.#presenter = new Presenter(host, this.board, host.startup.presented);
     this.#taking = new TakeUp(host, this.board);
+    this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
     // The file before a rejected one may be of any earlier generation.
     this.#runs = versions.rejected ? 0 : versions.applied.generation;
     const { prepared } = versions, coordinator = prepared?.plan?.asked[0] ?? host.server;
@@ -113,8 +132,10 @@ export class Applying {
   static async open(host: ApplyingHost): Promise<Applying> {
     const versions = await Versions.open(host);
     const { rejected, store } = versions;
-    if (rejected) host.record([failure({ kind: "file-rejected", ...rejected, before: store.committedPath })]);
-    return new Applying(host, versions);
+    if (rejected) host.record([error({ kind: "file-rejected", ...rejected, before: store.committedPath })]);
+    const applying = new Applying(host, versions);
+    await applying.#watch.inherit();
+    return applying;
   }
 
   start(): void {
@@ -135,6 +156,16 @@ export class Applying {
     this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });
   }
 
+  /** Follows a step of the engine, which runs the configuration with this digest. */
+  stepped(digest: string, state: EngineState): void {
+    if (digest === this.versions.digest) this.#watch.stepped(this.versions.applied.generation, state);
+  }
+
+  receive(server: string, news: FileNews | undefined): void {
+    this.board.receive(server, news);
+    if (news) this.#watch.receive(news);
+  }
+
   /** Looks at the files if it is time. Only while a change is under way a timer does so too. */
   look(): void {
     // Groups may start from now on, and the next step may be a heartbeat interval away.
@@ -152,7 +183,8 @@ export class Applying {
 
   get #isAtRest(): boolean {
     const { applied: { generation }, isRunning } = this.versions;
-    return isRunning && Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation;
+    return isRunning && Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation &&
+      !this.#watch.of(generation);
   }
 
   async close(): Promise<void> {
@@ -160,24 +192,29 @@ export class Applying {
     this.#closed.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.#looking;
     await this.versions.store.settled();
+    if (this.#taking.restarting) await this.#watch.bequeath();
   }
 
   /** Returns what the heartbeats say about the file. */
   get news(): FileNews {
     const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
     const { file } = this.#presenter;
+    const watch = this.#watch.news(generation);
     return {
       generation,
       digest,
       running: this.host.running().digest,
       ...file && { presents: file.shared },
       ...Object.keys(dropIns).length > 0 && { dropIns },
+      ...watch && { watch },
     };
   }
 
   get view(): FileView {
-    const waits = this.#waits && { ...this.#waits, text: fileWaitText(this.#waits, this.host.server) };
-    return { ...this.news, by: this.versions.applied.by, waits, others: this.board.all() };
+    const wait = this.#undoing?.waits ?? this.#waits;
+    const waits = wait && { ...wait, text: fileWaitText(wait, this.host.server) };
+    const { by, undoes } = this.versions.applied;
+    return { ...this.news, by, ...undoes && { undoes }, waits, others: this.board.all() };
   }
 
   /** Returns the handlers for the questions of other servers about the file. */
@@ -203,7 +240,16 @@ export class Applying {
         return null;
       }),
       handler(fetchFile, () => Promise.resolve(this.versions.version)),
+      handler(pretestFile, (file) => this.pretest(file)),
     ];
+  }
+
+  /** Tests a configuration against what runs here, and changes nothing. */
+  async pretest({ text, dropIns = {} }: Omit<FileVersion, "applied">): Promise<PretestResult> {
+    const { committed, store, isRunning } = this.versions;
+    const { found, serving } = await this.host.pretest({ text, dropIns }, committed.dropIns, this.#closed.signal);
+    const setsAside = await store.hasEditBesides(committed.text, text) ? store.setAsidePath : undefined;
+    return { found, serving: isRunning ? serving : [], setsAside };
   }
 
   /**
@@ -232,9 +278,9 @@ export class Applying {
       this.#change = prepared.change;
       this.#tell();
       return prepared;
-    } catch (error) {
+    } catch (thrown) {
       if (this.#hold.release(held)) await this.#dropPrepared();
-      throw error;
+      throw thrown;
     }
   }
 
@@ -282,6 +328,8 @@ export class Applying {
       );
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
+    // The undo goes back to what runs here now.
+    if (versions.isRunning) this.#watch.begin(own);
     try {
       await this.#took(own, this.#change);
     } finally {
@@ -331,13 +379,16 @@ export class Applying {
   async #took(applied: Applied, change: Change | null, keepsFile = false): Promise<void> {
     this.#assertMayCommit();
     this.#tell(true);
-    const isSetAside = await this.versions.commit(applied, isBearable(change, applied)).catch((thrown) => {
+    const isAnnounced = applied.back === true || applied.plan?.asked[0] === this.host.server;
+    const isSetAside = await this.versions.commit(applied, isBearable(change, applied), isAnnounced).catch((thrown) => {
       this.#tell();
       throw thrown;
     });
     const { path, setAsidePath: kept } = this.versions.store;
     if (isSetAside) this.host.record([warning({ kind: "file-set-aside", path, kept })]);
     [this.#complaint, this.#trouble, this.#waits, this.#notBeforeMs] = [null, null, null, 0];
+    this.#undoing = undefined;
+    if (this.versions.isRunning) this.#startAfterUndo(applied);
     if (!keepsFile) this.#presenter.committed();
     this.#files.replaced();
     this.#taking.replaced();
@@ -381,13 +432,14 @@ export class Applying {
       const newer = this.board.newerThan(versions.applied.generation);
       if (newer && !this.#hold.commitComes) await this.#catchUp(newer);
       else await this.#rollForward();
+      await this.#undo();
       if (versions.rejected) await this.#goBack(versions.rejected);
       else if (!versions.isRunning) await this.#takeUp();
       else await this.#watchFiles();
-    } catch (error) {
+    } catch (thrown) {
       if (this.#closed.signal.aborted) return;
       this.#notBeforeMs = performance.now() + AGAIN_MS;
-      const failed = { kind: "failed" as const, message: firstLineOf(error) };
+      const failed = { kind: "failed" as const, message: firstLineOf(thrown) };
       const why = versions.rejected ? rejectedWait(versions.rejected, failed) : failed;
       const said = fileWaitText(why);
       if (this.#complaint !== said) this.host.record([warning({ kind: "file-not-taken-up", why })]);
@@ -414,15 +466,54 @@ export class Applying {
   /** Has all servers go back to the previous version as soon as they can, because no agent can run the committed one. */
   async #goBack(rejected: Rejected): Promise<void> {
     const { applied, runs: { text, dropIns } } = this.versions;
-    const waiting = rollback(applied, this.host.view());
+    const waiting = rollbackOf(applied, this.host.view());
     if ("waits" in waiting) {
       this.#waits = rejectedWait(rejected, waiting.waits);
       return;
     }
     this.#waits = rejectedWait(rejected, { kind: "begun" });
     const by = rollbackAuthor(this.host.server, applied.generation, rejected.why).slice(0, MAX_BY);
-    await this.host.apply({ text, dropIns, without: waiting.without, mayMove: applied.mayMove, by, back: true });
+    const { generation: ifChangedSince, mayMove } = applied;
+    await this.host.apply({ text, dropIns, without: waiting.without, mayMove, by, back: true, ifChangedSince });
     this.#waits = null;
+  }
+
+  /** Has all servers go back to the previous version if a group does not start with the committed one. */
+  async #undo(): Promise<void> {
+    const { host, versions: { applied, applied: { generation }, committed: { previous } } } = this;
+    const watch = this.#watch.of(generation);
+    const failure = watch?.failure;
+    if (!watch || !failure || !previous) return void (this.#undoing = undefined);
+    if (this.#undoing && performance.now() < this.#undoing.notBeforeMs) return;
+    const isMine = failure.server === host.server;
+    if (!this.#undoing && isMine) host.record([error({ kind: "change-failed", generation, failure })]);
+    const waitFor = (rollback: Rollback, pauseMs = 0): void => {
+      if (this.versions.applied.generation !== generation) return;
+      this.#undoing = { waits: { kind: "group-fails", failure, rollback }, notBeforeMs: performance.now() + pauseMs };
+    };
+    const files = [{ ...this.news, server: host.server }, ...this.board.all()];
+    const next = undoOf(watch, applied, host.view(), files);
+    waitFor("waits" in next ? next.waits : { kind: "begun" });
+    if ("waits" in next || !isMine) return;
+    const by = rollbackAuthor(host.server, generation, { kind: "failed", message: failure.message }).slice(0, MAX_BY);
+    const { text, dropIns } = previous;
+    await host.apply({
+      text,
+      dropIns,
+      ...next,
+      mayMove: true,
+      by,
+      back: true,
+      undoes: failure,
+      ifChangedSince: generation,
+    })
+      .catch((thrown) => waitFor({ kind: "failed", message: firstLineOf(thrown) }, AGAIN_MS));
+  }
+
+  /** A group that has failed everywhere is stopped, and would stay so with the configuration that works. */
+  #startAfterUndo({ undoes, by }: Applied): void {
+    const intent = this.host.view().groups.find(({ name }) => name === undoes?.group)?.intent;
+    if (intent?.run === false && typeof intent.by !== "string") this.host.startAgain(undoes!.group, by);
   }
 
   /** Fetches a newer file from a peer. */
@@ -431,8 +522,8 @@ export class Applying {
     this.#assertMayCommit();
     this.#waits = { kind: "fetches", server, generation };
     const signal = AbortSignal.any([this.#closed.signal, AbortSignal.timeout(FETCH_MS)]);
-    const sent = await this.host.ask(server, fetchFile, null, signal).catch((error: Error) => {
-      throw new Error(`can't fetch the configuration from ${server}: ${error.message}`, { cause: error });
+    const sent = await this.host.ask(server, fetchFile, null, signal).catch((thrown: Error) => {
+      throw new Error(`can't fetch the configuration from ${server}: ${thrown.message}`, { cause: thrown });
     });
     if (sent.applied.generation <= versions.applied.generation) return;
     if (await digestOf(sent.text) !== sent.applied.digest) {
@@ -457,9 +548,9 @@ export class Applying {
       const keepsFile = file !== undefined && file.shared !== await sharedDigest(version.text);
       await versions.prepare(version, config, keepsFile);
       await this.#took(version.applied, changeOf(this.host.running(), config), keepsFile);
-    } catch (error) {
+    } catch (thrown) {
       if (this.#hold.has(held)) await this.#dropPrepared();
-      throw error;
+      throw thrown;
     } finally {
       this.#hold.release(held);
     }
@@ -472,8 +563,9 @@ export class Applying {
     const { versions, versions: { committed, version: { applied } } } = this;
     const config = await this.host.load({ text: committed.text });
     if (versions.digest !== config.digest) return;
-    this.#waits = await this.#taking.next(config, committed.text, applied);
+    this.#waits = await this.#taking.next(config, committed.text, applied, this.#watch.of(applied.generation));
     if (this.#waits !== null) return;
+    this.#startAfterUndo(applied);
     this.#runs = applied.generation;
     this.board.keepOnly(config.servers.map(({ name }) => name));
     this.#tell();
@@ -488,21 +580,4 @@ function rejectedWait({ why }: Rejected, state: Rollback): FileWait {
 /** Returns whether an agent that can't start with a file may go on with the one before, while others run it. */
 function isBearable(change: Change | null, { edition }: Applied): boolean {
   return change !== null && change.bearable && (!change.timing || edition !== undefined);
-}
-
-// Decides when a server that can't start with a new file may have all servers go back to the former one. No other
-// server knows that something is wrong, and those before it in the order run the new file already. So the server itself
-// applies the former file, like any other, and all have one file again.
-
-/** Returns the servers to leave out, or what the rollback waits for. */
-export function rollback(applied: Applied, view: View): { without: string[] } | { waits: Rollback } {
-  // Two servers that each can't start with the other's file would go on for ever.
-  if (applied.back) return { waits: { kind: "not-twice" } };
-  const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
-  // A server that was dead when the file was applied, or that the file takes out, does not keep the others from going
-  // back.
-  const missed = silent.filter((name) => applied.order.includes(name));
-  if (missed.length > 0) return { waits: { kind: "unheard", server: missed[0]! } };
-  if (!view.votes.quorum) return { waits: { kind: "no-majority" } };
-  return { without: silent };
 }

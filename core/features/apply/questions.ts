@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import type { FileRefusal, Mistake } from "../../cluster/reasons/file.ts";
 import { type AnyQuestion, done } from "../../agent/channel/question.ts";
 import { reasonSchema } from "../../agent/schemas.ts";
 import { appliedSchema } from "./config_store.ts";
@@ -45,3 +45,24 @@ export const abortFile = {
 
 /** Asks a server for the file that it has. */
 export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyQuestion;
+
+/** The time for the test of a configuration on one server, in milliseconds. */
+export const PRETEST_MS = 15_000;
+
+export type PretestResult = z.output<typeof pretestFile.answered>;
+
+/** Asks a server to test a configuration against what runs there (`pretest.ts`). */
+export const pretestFile = {
+  name: "pretest file",
+  asked: z.omit(versionSchema, { applied: true }),
+  answered: z.object({
+    /** A certain mistake refuses the change if its `group` serves, or if it has none. */
+    found: z.array(
+      z.object({ mistake: reasonSchema<Mistake>(), isCertain: z.boolean(), group: z.optional(z.string()) }),
+    ),
+    /** The groups that serve there with the committed configuration. */
+    serving: z.array(z.string()),
+    /** The place to which the commit would move an unapplied edit of its `cluster.yaml`. */
+    setsAside: z.optional(z.string()),
+  }),
+} satisfies AnyQuestion;

@@ -59,7 +59,13 @@ export async function reconfigure(
   for (const group of added) groups.add(group);
   for (const group of next.groups) if (moves.includes(group.name) && !isRebuilt(group)) groups.change(group);
   for (const monitor of next.monitors) if (!were.has(monitor.name)) parts.monitors.add(monitor);
-  parts.handle({ type: "file", spec: toSpec(next), rebuilt, ...(others ? { tieBreakers: true } : {}) });
+  parts.handle({
+    type: "file",
+    spec: toSpec(next),
+    rebuilt,
+    redefined: moves,
+    ...(others ? { tieBreakers: true } : {}),
+  });
   others?.take();
   for (const { name } of added) groups.startUp(name);
   const peersOf = ({ servers, groups }: ClusterConfig, group: GroupConfig) =>

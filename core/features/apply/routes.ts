@@ -25,6 +25,7 @@ const OUTCOME = z.object({
   stops: z.array(
     z.object({ group: text("a group that stops for this change"), server: text("the group's active server") }),
   ),
+  cannotStart: z.optional(z.array(text("a new group that can't start until the skipped servers return"))),
   raisesVersion: z.nullable(
     z.number().check(z.describe("the new cluster (protocol) version, if this change raises it")),
   ),
@@ -68,6 +69,11 @@ const apply = route({
         ),
       ),
     ),
+    force: z.optional(
+      z.boolean().check(
+        z.describe("true: apply the configuration even if a changed check or resource fails its test; default false"),
+      ),
+    ),
     ifChangedSince: z.optional(
       z.int().check(z.describe(
         "the configuration generation on which your edit is based. If the cluster is at a different generation, the " +
@@ -76,14 +82,16 @@ const apply = route({
     ),
   },
   answers: { 200: json("All servers have the configuration.", z.object({ outcome: OUTCOME })) },
-  async handle({ agent, by, body: { file, without = [], gone, dropIns, dryRun, ifChangedSince, mayMove = false } }) {
+  async handle(
+    { agent, by, body: { file, without = [], gone, dropIns, dryRun, force, ifChangedSince, mayMove = false } },
+  ) {
     try {
       const outcome = await agent.apply({
         text: file,
         without,
         mayMove,
         by,
-        ...defined({ gone, dropIns, dryRun, ifChangedSince }),
+        ...defined({ gone, dropIns, dryRun, force, ifChangedSince }),
       });
       return reply(200, { outcome });
     } catch (error) {

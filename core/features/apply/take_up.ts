@@ -11,7 +11,8 @@ import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
-import type { FileWait, TakenUp } from "../../cluster/reasons/file.ts";
+import type { Watch } from "../../cluster/files/undo.ts";
+import type { FailedChange, FileWait, TakenUp } from "../../cluster/reasons/file.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
@@ -42,6 +43,9 @@ export interface TakeUpHost {
   restart(config: ClusterConfig, by: string): void;
 }
 
+/** A group that was asked to move has begun to stop after this time, in milliseconds. */
+const LEAVE_MS = 1_000;
+
 /** Takes up the files of one agent. */
 export class TakeUp {
   /** True once the agent was told to start again. It has nothing more to do then. */
@@ -52,6 +56,8 @@ export class TakeUp {
    * come and go.
    */
   readonly #moved = new Map<string, string>();
+  /** Those among them that are online here again, or have never left. They restart in place. */
+  readonly #returned = new Set<string>();
   #movedMs = -Infinity;
   /** The groups that stop here for the file on disk. */
   #vacated: readonly string[] = [];
@@ -65,6 +71,7 @@ export class TakeUp {
   replaced(): void {
     this.#waitingSinceMs = null;
     this.#moved.clear();
+    this.#returned.clear();
     if (this.#vacated.length > 0) this.host.vacate(this.#vacated = []);
   }
 
@@ -72,7 +79,7 @@ export class TakeUp {
    * Does what can be done now for the file on disk. Resolves with what it waits for, or null if the agent runs the
    * file.
    */
-  async next(config: ClusterConfig, text: string, applied: Applied): Promise<FileWait | null> {
+  async next(config: ClusterConfig, text: string, applied: Applied, watch?: Watch): Promise<FileWait | null> {
     const { server: me } = this.host;
     const change = changeOf(this.host.running(), config);
     const view = this.host.view();
@@ -86,10 +93,11 @@ export class TakeUp {
     // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
     const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
     if (blocked.length > 0) return { kind: "stops", groups: blocked.map(({ name }) => name) };
-    // No server may start these as they were, and other groups wait for their stop.
+    // No server may start these as they were, and other groups wait for their stop; or they don't work as they are.
     const { givers = [], heirs = [], removed = [] } = applied.edition ?? {};
     const passing = up.filter((name) =>
-      stopsAll || (change.movesOn[me]!.includes(name) && [...givers, ...heirs, ...removed].includes(name))
+      stopsAll ||
+      (change.movesOn[me]!.includes(name) && [...givers, ...heirs, ...removed, applied.undoes?.group].includes(name))
     );
     if (passing.length > 0 && canStop(view, passing)) return this.#vacate(passing);
     const elsewhere = view.groups.filter(({ servers }) =>
@@ -97,12 +105,15 @@ export class TakeUp {
     );
     if (elsewhere.length > 0) return { kind: "stop-elsewhere", groups: elsewhere.map(({ name }) => name) };
     if (leave.length > 0 && up.length === 0) {
-      const pending = [...this.#moved].find(([name]) => !settledElsewhere(view, name, me));
+      const pending = [...this.#moved].find(([name]) => !this.#returned.has(name) && !isSettled(view, name, me));
       if (pending && performance.now() - this.#movedMs < READY_MS) return { kind: "settles", group: pending[0] };
     }
     if (!restarts && up.length === 0) return await this.#reconfigure(config, text, change, view);
     if (!restarts && up.every((name) => this.#vacated.includes(name)) && canStop(view, up)) return this.#vacate(up);
     const nowMs = performance.now();
+    const failure = this.#noteReturns(view, up, watch);
+    if (failure) return { kind: "group-fails", failure };
+    const leaving = up.filter((name) => !this.#returned.has(name));
     const facts: RestartOrderFacts = {
       me,
       applied,
@@ -112,13 +123,13 @@ export class TakeUp {
       ...(restarts ? {} : { groups: up }),
       still: !change.bearable || (change.timing && applied.edition === undefined),
     };
-    const waiting = waitsFor(facts);
+    const waiting = up.length > 0 && leaving.length === 0 ? null : waitsFor(facts);
     this.#waitingSinceMs = waiting?.patient ? this.#waitingSinceMs ?? nowMs : null;
     if (waiting) return waiting.why;
     // A group leaves while this server still votes for the server that takes it, and can come back.
-    if (up.length > 0 && up.every((name) => this.#moved.has(name) || takerOf(name, facts) !== undefined)) {
-      if (this.#moveAway(up, facts)) {
-        return { kind: "moves", groups: up.map((group) => ({ group, to: this.#moved.get(group)! })) };
+    if (leaving.length > 0 && leaving.every((name) => this.#moved.has(name) || takerOf(name, facts) !== undefined)) {
+      if (this.#moveAway(leaving, facts)) {
+        return { kind: "moves", groups: leaving.map((group) => ({ group, to: this.#moved.get(group)! })) };
       }
     }
     if (!restarts && canStop(view, up)) return this.#vacate(up);
@@ -126,6 +137,23 @@ export class TakeUp {
     this.host.record([info({ kind: "file-restarts", digest: config.digest })]);
     this.host.restart(config, applied.by);
     return { kind: "restarts" };
+  }
+
+  /**
+   * Notes the groups that are back from their move. One that has failed elsewhere is tried here only if Baton can undo
+   * the change then. Otherwise it keeps running as it is, and its failure is returned.
+   */
+  #noteReturns(view: View, up: readonly string[], watch: Watch | undefined): FailedChange | undefined {
+    if (performance.now() - this.#movedMs < LEAVE_MS) return undefined;
+    for (const { name: group, status, waiting, intent } of view.groups) {
+      const isOnItsWay = waiting !== null && intent.to === this.#moved.get(group);
+      if (!up.includes(group) || !this.#moved.has(group) || status !== "online" || isOnItsWay) continue;
+      const failure = failedStartOf(view, group);
+      const isUndoable = watch?.groups.some((one) => one.group === group) && !watch.bar && !watch.failure;
+      if (failure && !isUndoable && !this.#returned.has(group)) return failure;
+      this.#returned.add(group);
+    }
+    return undefined;
   }
 
   #vacate(groups: readonly string[]): FileWait {
@@ -174,6 +202,14 @@ export class TakeUp {
     }
     return true;
   }
+}
+
+/** Returns a failed start of the group on another server. */
+function failedStartOf({ me, servers }: View, group: string): FailedChange | undefined {
+  return servers.flatMap(({ name: server, obstacles = [] }) =>
+    obstacles.filter((one) => server !== me && one.kind === "start" && one.group === group)
+      .map(({ name, message = "" }) => ({ group, server, name, message }))
+  )[0];
 }
 
 /** Returns false if a stop has failed, or a sweep does: only a new agent tries that with the new file. */
@@ -283,9 +319,9 @@ export function takerOf(name: string, { me, applied, view, board }: RestartOrder
   return (best?.find((one) => runs(board.of(one.name), applied)) ?? best?.[0])?.name;
 }
 
-/** Returns true if a group that has left this server is online on another one, or nobody wants it online. */
-function settledElsewhere(view: View, name: string, me: string): boolean {
+/** Returns true if a group that has left this server is online on another one, is wanted back, or is stopped. */
+function isSettled(view: View, name: string, me: string): boolean {
   const group = view.groups.find((one) => one.name === name);
-  if (!group?.intent.run) return true;
+  if (!group?.intent.run || (group.intent.to === me && typeof group.intent.by === "string")) return true;
   return group.carrier !== me && group.servers.some((one) => one.name === group.carrier && one.status === "online");
 }

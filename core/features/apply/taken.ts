@@ -8,12 +8,17 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import type { AgentClient, Status } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Result } from "../../cli/result.ts";
+import type { FailedChange, Rollback } from "../../cluster/reasons/file.ts";
+import { failedChangeText } from "../../sentences/file.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 
 /** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 200;
 /** The least time before the command says what it waits for, and between two such lines. In milliseconds. */
 const SAY_MS = 3_000;
+
+/** The states of an undo that needs no operator. */
+const UNDOING: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
 
 /** Returns the first client whose agent answers, with the answer. */
 export async function answering(
@@ -27,22 +32,37 @@ export async function answering(
 }
 
 /** Returns the server on which each group is online, or undefined when there is none. */
-export function activeServersIn({ view }: Pick<Status, "view">): Map<string, string | undefined> {
+function activeServersIn({ view }: Pick<Status, "view">): Map<string, string | undefined> {
   const groups = view?.groups ?? [];
   return new Map(groups.map(({ name, servers }) => [name, servers.find(({ status }) => status === "online")?.name]));
 }
 
+/** The circumstances of a change that is followed. */
+export interface Following {
+  /** The status before the change. */
+  before: Pick<Status, "view">;
+  waitMs: number;
+  /** Is told what has become true, and what takes long. */
+  say(text: string): void;
+  /** The place to which an undo moves the configuration. */
+  setAsidePath: string;
+}
+
 /**
  * Waits until every server of `order` runs the file, and until all new groups and those that were online before are
- * online. `clients`: the addresses that the agent has before and after. `say` is told what has become true, and what takes long.
+ * online. Throws as soon as that can't happen any more. `clients`: the addresses that the agent has before and after.
  */
 export async function taken(
   clients: readonly AgentClient[],
-  { digest, generation, order }: Pick<ApplyOutcome, "digest" | "generation" | "order">,
-  before: ReadonlyMap<string, string | undefined>,
-  waitMs: number,
-  say: (text: string) => void,
+  { digest, generation, order, cannotStart = [] }: Pick<
+    ApplyOutcome,
+    "digest" | "generation" | "order" | "cannotStart"
+  >,
+  { waitMs, say, setAsidePath, ...following }: Following,
 ): Promise<Result[]> {
+  const before = activeServersIn(following.before);
+  const told = new Set(failedStartsIn(following.before).map(failedChangeText));
+  const failed: FailedChange[] = [];
   const startedMs = performance.now();
   const done = new Set<string>();
   const results: Result[] = [];
@@ -51,6 +71,7 @@ export async function taken(
     results.push({ about, state: "done", text, afterMs: Math.round(afterMs) });
     say(`${text} after ${measured(afterMs)}`);
   };
+  const failure = (message: string): WorkError => new WorkError(message, FAULT_CODES.refused, { results });
   let last = "";
   let said = { wait: "", atMs: startedMs };
   let down: string[] = [];
@@ -58,14 +79,18 @@ export async function taken(
     // The agent of this server restarts meanwhile, and does not answer then.
     const seen = (await answering(clients))?.status;
     if (seen?.file) {
+      const { undoes, watch, waits, by } = seen.file;
       if (seen.file.digest !== digest && seen.file.generation > generation) {
-        throw new WorkError(
-          `a newer configuration replaced this one: all servers now have generation ${seen.file.generation}, ` +
-            `applied by ${seen.file.by}`,
-          FAULT_CODES.refused,
-          { results },
+        throw failure(
+          undoes
+            ? `${
+              failedChangeText(undoes)
+            }. Baton has undone the change on all servers. Your version is in ${setAsidePath}`
+            : `a newer configuration replaced this one: all servers now have generation ${seen.file.generation}, ` +
+              `applied by ${by}`,
         );
       }
+      if (waits?.kind === "group-fails" && !UNDOING.includes(waits.rollback?.kind)) throw failure(waits.text);
       const running = new Map(seen.file.others.map((other) => [other.server, other.running]));
       running.set(seen.server, seen.file.running);
       for (const server of order) {
@@ -73,6 +98,16 @@ export async function taken(
         done.add(server);
         note(server, `${server} uses the new configuration`);
       }
+      for (const one of failedStartsIn(seen)) {
+        if (!done.has(one.server) || told.has(failedChangeText(one))) continue;
+        told.add(failedChangeText(one));
+        failed.push(one);
+        say(failedChangeText(one));
+      }
+      const lost = failed.find((one) =>
+        (watch?.bar || !watch?.groups.includes(one.group)) && isLost(one, seen, failed, done)
+      );
+      if (lost) throw failure(`${failedChangeText(lost)}. Fix the cause, or run \`baton rollback\``);
       last = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
       const retimes = seen.view.files?.retimes ?? [];
       if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing settings.`;
@@ -81,7 +116,10 @@ export async function taken(
         const wanted = seen.view.groups.filter(({ name, intent }) =>
           intent.run && (!before.has(name) || before.get(name) !== undefined)
         ).map(({ name }) => name);
-        down = wanted.filter((name) => now.get(name) === undefined);
+        down = wanted.filter((name) => now.get(name) === undefined || watch?.groups.includes(name));
+        if (down.length > 0 && down.every((name) => cannotStart.includes(name))) {
+          throw failure(`the configuration is applied, but ${down.join(", ")} can't start yet; see \`baton status\``);
+        }
         if (down.length === 0) {
           for (const name of wanted) {
             const server = now.get(name)!;
@@ -101,21 +139,40 @@ export async function taken(
   const open = order.filter((server) => !done.has(server));
   const waited = duration(waitMs);
   if (open.length === 0 && down.length === 0) {
-    throw new WorkError(
+    throw failure(
       `all servers have received the new configuration, but the change is still not complete after ${waited}.${last}`,
-      FAULT_CODES.refused,
-      { results },
     );
   }
   if (open.length > 0) {
     const message = `all servers have received the new configuration, but after ${waited} it is still not in use on ` +
       `${open.join(", ")}.${last}`;
-    throw new WorkError(message, FAULT_CODES.refused, { results });
+    throw failure(message);
   }
-  throw new WorkError(
+  throw failure(
     `all servers use the new configuration, but ${down.join(", ")} did not come online within ${waited}. ` +
       "See `baton status`",
-    FAULT_CODES.refused,
-    { results },
+  );
+}
+
+function failedStartsIn({ view }: Pick<Status, "view">): FailedChange[] {
+  return (view?.servers ?? []).flatMap(({ name: server, obstacles = [] }) =>
+    obstacles.flatMap(({ kind, group, name, message = "" }) =>
+      kind === "start" && group !== undefined ? [{ group, server, name, message }] : []
+    )
+  );
+}
+
+/** Returns whether a group has failed on all servers that are heard, or has fallen back to one without the change. */
+function isLost(
+  { group }: FailedChange,
+  { view }: Status,
+  failed: readonly FailedChange[],
+  changed: ReadonlySet<string>,
+): boolean {
+  const servers = view.groups.find(({ name }) => name === group)?.servers ?? [];
+  const online = servers.find(({ status }) => status === "online");
+  if (online) return !changed.has(online.name);
+  return servers.every(({ name, status }) =>
+    status === "unknown" || failed.some((one) => one.group === group && one.server === name)
   );
 }

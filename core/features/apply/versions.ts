@@ -7,6 +7,7 @@ import type { LoadConfig } from "../../agent/extension.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { type Applied, type Committed, ConfigStore, type Content } from "./config_store.ts";
+import { logCommit } from "./config_log.ts";
 import { dropInDigests, type DropInFiles, dropInsOf, stagedDropIns } from "./drop_in_files.ts";
 import type { FileVersion } from "./questions.ts";
 import type { Startup } from "./startup.ts";
@@ -100,11 +101,16 @@ export class Versions {
     return this.store.dropPrepared();
   }
 
-  /** Commits the prepared version. Returns whether edits of `cluster.yaml` were set aside. */
-  async commit(applied: Applied, onTrial: boolean): Promise<boolean> {
-    // The operator may want to correct a text that was rejected.
-    const unedited = (this.rejected ? this.runs : this.committed).text;
-    const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited);
+  /**
+   * Commits the prepared version. Returns whether edits of `cluster.yaml` were set aside. `isAnnounced`: their author
+   * knows of that.
+   */
+  async commit(applied: Applied, onTrial: boolean, isAnnounced = true): Promise<boolean> {
+    const before = [this.applied, this.committed] as const;
+    // The operator may want to correct a text that was rejected or is undone.
+    const unedited = applied.back ? "" : (this.rejected ? this.runs : this.committed).text;
+    const { committed, isSetAside } = await this.store.commit(applied, onTrial, unedited, { isAnnounced });
+    await logCommit(this.store.stateDir, before, [applied, committed]).catch(() => {});
     await this.#set(committed, () => {
       [this.applied, this.prepared, this.rejected, this.isStored] = [applied, undefined, undefined, true];
     });

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { basename, dirname } from "node:path";
+import { existsSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
 import { lacksIds } from "../../aws/own_interfaces.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { WorkError } from "../../cli/command.ts";
@@ -121,7 +122,7 @@ export async function refuseUnbootable(config: ClusterConfig, layout: Layout, is
         "Secrets Manager, and refer to them as aws:NAME in cluster.yaml",
     );
   }
-  const other = await neighbourOf(config) ??
+  const other = [join(dirname(path), "plugins")].find(existsSync) ?? await neighbourOf(config) ??
     (dirname(keyFile) !== dirname(path) || basename(keyFile) !== "baton.key" ? keyFile : undefined);
   if (other !== undefined) refuse(`the configuration needs ${other}, which would not be copied to the instances`);
   const odd = config.servers.flatMap(({ name }) => servicesOn(config, name)).find((name) => /[<>\p{C}]/u.test(name));

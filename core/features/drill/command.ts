@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Took } from "../../agent/operations.ts";
 import type { DrillHow } from "../../cluster/reasons/drill.ts";
 import { duration, noLess } from "../../base/durations.ts";
 import { longestOutage } from "../../config/longest_outage.ts";
@@ -10,7 +11,7 @@ import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
 import { drillClient, type DrillWish, rehearse, type Rehearsed } from "./rehearsal.ts";
-import { drillText, type DrillVerdict, isProbed, verdictOf } from "./text.ts";
+import { drillText, type DrillVerdict, expectedOutageMs, isProbed, limitOf, verdictOf } from "./text.ts";
 import { Probe } from "./probe.ts";
 import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
 import { printResult } from "../../cli/result.ts";
@@ -34,9 +35,9 @@ export const drill: Command = {
             [--max-outage TIME] [--consent-power] [-c FILE [--url URL]] [--json]
 
 Rehearses a failover, which causes real downtime. The drill measures the outage,
-shows how long each phase took, and compares the result with the worst case that
-\`baton check --verbose\` prints. Without --yes, the command only describes what
-would happen.
+shows how long each phase took, and compares the result with a limit: Baton's
+own times, twice the group's latest stop and start, and 10 s. Without --yes, the
+command only describes what would happen.
 
   --how move         switch the group over to the next standby; the default
   --how agent        kill the active server's agent, as with kill -9
@@ -94,9 +95,11 @@ refused; 2 usage error.`,
     const config = await openConfig(options.string("config"));
     const configured = config.groups.find(({ name }) => name === group);
     if (configured === undefined) throw new WorkError(`${config.path} has no group ${group}`);
-    const { moveMs, lossMs } = longestOutage(config, configured);
-    const promisedMs = how === "move" ? moveMs : lossMs;
-    const wish: DrillWish = { group, how, maxOutageMs, promisedMs, consentPower: options.boolean("consent-power") };
+    const longest = longestOutage(config, configured);
+    const promisedMs = how === "move" ? longest.moveMs : longest.lossMs;
+    const expectedMs = Math.min(promisedMs, expectedOutageMs(longest, how, await tookOf(client, group)));
+    const consentPower = options.boolean("consent-power");
+    const wish: DrillWish = { group, how, maxOutageMs, promisedMs, expectedMs, consentPower };
     if (!options.boolean("yes")) return await dryDrill(client, wish, options);
     const stop = new AbortController();
     const ignore = onSignals(() => stop.abort());
@@ -109,6 +112,11 @@ refused; 2 usage error.`,
     return verdict.passed ? 0 : 1;
   },
 };
+
+/** Returns how long the latest start and stop of a group took on its active server. */
+async function tookOf(client: AgentClient, group: string): Promise<Took | undefined> {
+  return await client.operate("start", { group, dryRun: true }).then(({ took }) => took, () => undefined);
+}
 
 /** Has the result written down, so that `baton why` tells it later. The drill counts also if that fails. */
 async function keepResult(
@@ -146,9 +154,12 @@ function maxOutageOf(options: Options): number | null {
 
 async function dryDrill(client: AgentClient, wish: DrillWish, options: Options): Promise<number> {
   const { group, how, consentPower, promisedMs } = wish;
+  const limitMs = limitOf(wish);
   const { carrier, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
   const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take over. The outage would last at most ` +
-    `${noLess(promisedMs)} (from baton check --verbose). Nothing was done; add --yes to start the drill.`;
-  printResult(options, { group, how, promisedMs, carrier, to, begun: false, text }, () => folded(text));
+    `${noLess(promisedMs)} (from baton check --verbose), and the drill passes within ${
+      noLess(limitMs)
+    }. Nothing was done; add --yes to start the drill.`;
+  printResult(options, { group, how, promisedMs, limitMs, carrier, to, begun: false, text }, () => folded(text));
   return 0;
 }

@@ -29,6 +29,8 @@ export interface DrillWish {
   maxOutageMs: number | null;
   /** The outage that `baton check` promises, in milliseconds. */
   promisedMs: number;
+  /** The longest outage that the group's recent times make normal, in milliseconds. Absent: the promised one. */
+  expectedMs?: number;
 }
 
 /** The result of a drill. */

@@ -4,6 +4,9 @@
  * @module
  */
 import { duration, exactly, noLess } from "../../base/durations.ts";
+import type { Took } from "../../agent/operations.ts";
+import type { DrillHow } from "../../cluster/reasons/drill.ts";
+import type { LongestOutage } from "../../config/longest_outage.ts";
 import { renderTold } from "../history/why_text.ts";
 import { type Style, wrapped } from "../../base/style.ts";
 import type { DrillWish, Rehearsed } from "./rehearsal.ts";
@@ -25,12 +28,26 @@ export function isProbed({ probe, told, fencing }: Rehearsed): boolean {
   return probe !== null && (told !== null || fencing?.confirmed !== false);
 }
 
-/** Returns whether the outage was within the promise, and within `--max-outage`. */
-export function verdictOf({ promisedMs, maxOutageMs }: DrillWish, rehearsed: Rehearsed): DrillVerdict {
+/** The time that a start or stop is assumed to take if none was measured, and the margin for clients to follow. */
+const [UNMEASURED_MS, MARGIN_MS] = [15_000, 10_000];
+
+/** Returns the longest outage that is normal for a group. The sum of its timeouts would let nearly every drill pass. */
+export function expectedOutageMs({ votesMs, silenceMs, fenceMs }: LongestOutage, how: DrillHow, took?: Took): number {
+  const [startMs, stopMs] = [took?.startMs ?? UNMEASURED_MS, took?.stopMs ?? took?.startMs ?? UNMEASURED_MS];
+  const ownMs = votesMs + (how === "move" ? 0 : silenceMs + fenceMs);
+  return Math.round(ownMs + 2 * (startMs + stopMs) + MARGIN_MS);
+}
+
+export function limitOf({ promisedMs, expectedMs, maxOutageMs }: DrillWish): number {
+  return Math.min(promisedMs, maxOutageMs ?? expectedMs ?? Infinity);
+}
+
+/** Returns whether the outage was within the limit. */
+export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
   const { probe, told } = rehearsed;
   const measuredMs = isProbed(rehearsed) ? probe!.outageMs : told?.story?.outageMs ?? null;
   const outageMs = measuredMs && Math.round(measuredMs);
-  const limitMs = Math.min(promisedMs, maxOutageMs ?? Infinity);
+  const limitMs = limitOf(wish);
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
 }
 
@@ -41,7 +58,11 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
   const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
   const { story } = told ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
-  const limit = limitMs < promisedMs ? "--max-outage allows" : "baton check promises";
+  const limit = limitMs >= promisedMs
+    ? "baton check promises"
+    : maxOutageMs === null
+    ? "the group's recent times suggest"
+    : "--max-outage allows";
   const found = outageMs === null ? "The actual outage is unknown" : `The actual outage was ${exactly(outageMs)}`;
   const paragraphs = [
     ...(story ? [] : [

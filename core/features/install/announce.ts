@@ -33,6 +33,15 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
   });
 }
 
+/** Returns the sentences for a server that joins a cluster that already runs. */
+export function joiningNotes(found: readonly RunningServices[]): string[] {
+  const services = found.flatMap((one) => one.services);
+  return [
+    "The cluster is running, so this server is joining as a standby.",
+    ...services.length > 0 ? [`Baton stops ${list(services)} here, unless the cluster makes this server active.`] : [],
+  ];
+}
+
 /** Returns a sentence for each running service that the agent of an earlier installation will stop. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>

@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { dirname, resolve } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { Discovery } from "../../agent/discovery.ts";
 import { noteInstallation, runningServices } from "../../agent/groups/preexisting.ts";
@@ -26,8 +27,12 @@ import { CONFIG_HELP, JSON_HELP, type Options, readOptions, SYSTEM_FILE } from "
 import { printDone } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { Waiting } from "../../cli/waiting.ts";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { readConfigText } from "../../config/load.ts";
+import { addMissingDropIns } from "../apply/drop_in_files.ts";
+import { contactCluster } from "../apply/first_contact.ts";
 import { preflightAlone } from "../preflight/command.ts";
-import { adoptionNotes, reinstallationNotes, removalNotes, removalText } from "./announce.ts";
+import { adoptionNotes, joiningNotes, reinstallationNotes, removalNotes, removalText } from "./announce.ts";
 import { closeFirewall, openFirewall } from "./firewall.ts";
 import { placeExecutable, placeFile } from "./places.ts";
 
@@ -50,16 +55,17 @@ effect at the agent's next start.
 
 If your application's service is already running, it keeps running until all
 servers have joined. One server then adopts it without a restart, and Baton
-stops it on the other servers.
+stops it on the other servers. A server that joins a running cluster gets the
+drop-in plugins from there.
 
 ${CONFIG_HELP}
-  --now              install and start in one step: copy cluster.yaml, the key
-                     and this executable to their system locations with the
-                     correct owner and permissions, run the preflight checks,
-                     and start the agent. On Windows, also open the firewall
-                     ports and add Baton to PATH. Without -c, cluster.yaml and
-                     the key are moved instead of copied, so that later commands
-                     in this directory use the installed files
+  --now              install and start in one step: copy cluster.yaml, the key,
+                     plugins/ and this executable to their system locations with
+                     the correct owner and permissions, run the preflight
+                     checks, and start the agent. On Windows, also open the
+                     firewall ports and add Baton to PATH. Without -c, the files
+                     that the cluster uses are moved instead of copied, so that
+                     later commands in this directory use the installed files
   --server NAME      which server in cluster.yaml this machine is; default:
                      detected from its host name and addresses
   --no-power         for evaluation: report reboots, shutdowns and fencing
@@ -74,13 +80,21 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     needExecutable("install");
     const now = options.boolean("now");
     const given = resolve(await configPath(options.string("config")));
+    const wasPlaced = existsSync(SYSTEM_FILE);
     const originals = now ? await placeFile(given) : [];
     const path = now ? SYSTEM_FILE : given;
     const program = now && FORM === "executable" ? await placeExecutable() : Deno.execPath();
     // The service runs them with all rights, and does not trust the account that types this.
     const scripts = FORM === "package" ? [fileURLToPath(Deno.mainModule)] : [];
     for (const file of [program, ...scripts, path]) await trustFile(file, SERVICE_ACCOUNT);
-    const config = await openConfig(path);
+    const contact = await contactCluster(path, await readConfigText(path), options.string("server"));
+    const fetched = await addMissingDropIns(path, contact?.dropIns ?? {});
+    if (fetched.length > 0) printMessage(`Fetched drop-in plugins from ${contact!.server}: ${fetched.join(", ")}`);
+    const config = await openConfig(path).catch(async (thrown) => {
+      // A copy with a mistake would stand in the way of the corrected file.
+      if (originals.includes(given) && !wasPlaced) await Deno.remove(path);
+      throw thrown;
+    });
     await readKeys(config.keyFile, SERVICE_ACCOUNT);
     const [server, names] = [options.string("server"), config.servers.map(({ name }) => name)];
     if (server !== undefined && !names.includes(server)) {
@@ -92,13 +106,17 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     ];
     await INSTALLER.install(ownCommand(["run", "-c", path, ...more], program), AbortSignal.timeout(INSTALL_MS));
     const isFirst = await noteInstallation(config);
-    if (now) await start(config, options, isFirst, program);
+    if (now) await start(config, options, contact?.isEstablished ? "joins" : isFirst ? "first" : "again", program);
     const moved = options.string("config") === undefined ? originals : [];
     for (const file of moved) await Deno.remove(file);
+    // It stays unless it is empty now.
+    if (moved.length > 0) await Deno.remove(join(dirname(given), "plugins")).catch(() => {});
     const whence = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
     const text = now
       ? `the service "${SERVICE_NAME}" is running with ${path}${whence}, and starts at each boot; next: ` +
         statusCommand(program)
+      : await isRunning()
+      ? `the service "${SERVICE_NAME}" is running, and starts at each boot; to use changed options now: baton restart`
       : `the service "${SERVICE_NAME}" starts at each boot; to start it now: ${INSTALLER.startCommand}`;
     printDone(options, { about: SERVICE_NAME, state: "done", text });
     return 0;
@@ -142,7 +160,12 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
 };
 
 /** Says first what would keep the agent from starting, because the service manager would not say why. */
-async function start(config: ClusterConfig, options: Options, isFirst: boolean, program: string): Promise<void> {
+async function start(
+  config: ClusterConfig,
+  options: Options,
+  how: "first" | "again" | "joins",
+  program: string,
+): Promise<void> {
   const os = await createOs();
   const within = () => AbortSignal.timeout(INSTALL_MS);
   const addresses = (await os.nics(within())).flatMap((nic) => nic.addresses.map(({ ip }) => ip));
@@ -152,19 +175,27 @@ async function start(config: ClusterConfig, options: Options, isFirst: boolean, 
     await openFirewall(config, within());
     if (FORM === "executable") await setInPath(dirname(program), true);
   }
-  if (await os.serviceState(SERVICE_NAME, within()) !== "running") {
-    await tellPreflight(config, options);
+  if (!await isRunning()) {
+    await tellPreflight(config, options, how === "joins");
     const found = await runningServices(config.groups, me, os);
-    for (const note of (isFirst ? adoptionNotes : reinstallationNotes)(found)) printMessage(note);
+    const notes = { first: adoptionNotes, again: reinstallationNotes, joins: joiningNotes };
+    for (const note of notes[how](found)) printMessage(note);
   }
   await os.startService(SERVICE_NAME, within());
 }
 
+async function isRunning(): Promise<boolean> {
+  const state = (await createOs()).serviceState(SERVICE_NAME, AbortSignal.timeout(INSTALL_MS));
+  return await state.catch(() => undefined) === "running";
+}
+
 /** Its findings stop nothing: some can only be fixed once all servers run, and the agent keeps reporting them. */
-async function tellPreflight({ path }: ClusterConfig, options: Options): Promise<void> {
+async function tellPreflight({ path }: ClusterConfig, options: Options, joins: boolean): Promise<void> {
   const waiting = new Waiting(options.boolean("json"));
   const { own } = await waiting.for("the preflight checks of this server", () => preflightAlone(path, options));
-  for (const { status, subject, message, remedy } of own?.findings ?? []) {
+  for (const { status, code, subject, message, remedy } of own?.findings ?? []) {
+    // The records in the witness are those of the cluster that has answered.
+    if (joins && code === FAULT_CODES.foreign && status === "warning") continue;
     if (status !== "ok") printMessage(`warning: ${subject}: ${message}${remedy === "" ? "" : `; ${remedy}`}`);
   }
 }

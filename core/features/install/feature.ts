@@ -14,7 +14,7 @@ export default {
       name: "restart",
       task: "set up",
       before: "check",
-      summary: "restart the agent while its groups keep running",
+      summary: "restart a group, a resource, or only the agent",
       load: async () => (await import("./restart.ts")).restart,
     },
     {

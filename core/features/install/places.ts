@@ -1,8 +1,10 @@
 /**
- * Copies a file, its key and the executable to where the service finds them, and nobody else can change them.
+ * Copies a file, its key, its drop-ins and the executable to where the service finds them, and nobody else can change them.
  *
  * @module
  */
+import { existsSync } from "node:fs";
+import { readdir, readFile } from "node:fs/promises";
 import { dirname, join, relative, sep } from "node:path";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { rename } from "../../base/held_files.ts";
@@ -10,6 +12,9 @@ import { writePrivate } from "../../base/private_files.ts";
 import { UsageError, WorkError } from "../../cli/command.ts";
 import { neighbourOf, openConfig } from "../../cli/config_file.ts";
 import { SYSTEM_FILE } from "../../cli/options.ts";
+import { readConfigText } from "../../config/load.ts";
+import { dropInsOf } from "../apply/drop_in_files.ts";
+import { mayLackDropIns, outlineOf } from "../apply/first_contact.ts";
 import { readIfThere } from "../../os/machine_files.ts";
 
 const HOME = dirname(SYSTEM_FILE);
@@ -18,11 +23,18 @@ const EXECUTABLES = Deno.build.os === "windows"
   ? [join(HOME, "baton.exe")]
   : ["/usr/local/bin/baton", "/usr/bin/baton"];
 
-/** Copies the file at `path` and its key. Returns the originals. Replaces nothing. */
+/** A folder `plugins` with more files belongs to another program. */
+const MAX_DROP_IN_FILES = 1_000;
+
+/** Copies the file at `path`, its key and its drop-ins. Returns the originals that may go. Replaces nothing. */
 export async function placeFile(path: string): Promise<string[]> {
   const from = dirname(path);
   if (await isSame(path, SYSTEM_FILE)) return [];
-  const config = await openConfig(path);
+  // The cluster may have the drop-ins that are missing here.
+  const config = await openConfig(path).catch(async (thrown) => {
+    if (!mayLackDropIns(thrown)) throw thrown;
+    return await outlineOf(path, await readConfigText(path)).catch(() => Promise.reject(thrown));
+  });
   const other = await neighbourOf(config);
   if (other !== undefined && from !== HOME) {
     throw new UsageError(
@@ -40,18 +52,46 @@ export async function placeFile(path: string): Promise<string[]> {
       throw new UsageError(`${source} is missing; copy it from the machine where you ran baton init`);
     }
     if (there === undefined) missing.push([target, text]);
-    else if (there !== text) {
-      throw new WorkError(
-        `${target} already exists and differs from ${source}. To change an existing cluster, run baton apply; to ` +
-          `start over, remove ${target}`,
-        FAULT_CODES.output,
-      );
-    }
+    else if (there !== text) throw differs(source, target);
   }
+  const dropIns = from === HOME ? [] : await missingDropIns(join(from, "plugins"));
   await Deno.mkdir(HOME, { recursive: true, mode: 0o755 }).catch(notAllowed);
+  for (const [source, target] of dropIns) await copyDropIn(source, target).catch(notAllowed);
   for (const [target, text] of missing) await writePrivate(target, text, { createNew: true }).catch(notAllowed);
   const apart = await Promise.all(files.map(async ([source, target]) => await isSame(source, target) ? [] : [source]));
-  return apart.flat();
+  const used = from === HOME ? [] : Object.keys((await dropInsOf(config)).files);
+  return [...apart.flat(), ...used.map((below) => join(from, "plugins", below))];
+}
+
+/** Returns the files below `dir` that the system's folder lacks, each with its place there. Throws if one differs. */
+async function missingDropIns(dir: string): Promise<[source: string, target: string][]> {
+  const names = await readdir(dir, { recursive: true }).catch(() => []);
+  if (names.length > MAX_DROP_IN_FILES) {
+    throw new UsageError(`${dir} has too many files for drop-in plugins; run the command in another directory`);
+  }
+  const missing: [string, string][] = [];
+  for (const name of names) {
+    const [source, target] = [join(dir, name), join(HOME, "plugins", name)];
+    if (!(await Deno.stat(source).catch(() => undefined))?.isFile) continue;
+    if (!existsSync(target)) missing.push([source, target]);
+    else if (!(await readFile(source)).equals(await readFile(target).catch(notAllowed))) throw differs(source, target);
+  }
+  return missing;
+}
+
+/** Writes the file anew, because a copy on Windows would bring the rights of the original. Only its owner may change it. */
+async function copyDropIn(source: string, target: string): Promise<void> {
+  const mode = ((await Deno.stat(source)).mode ?? 0o644) & 0o755;
+  await Deno.mkdir(dirname(target), { recursive: true, mode: 0o755 });
+  await Deno.writeFile(target, await Deno.readFile(source), { createNew: true, mode });
+}
+
+function differs(source: string, target: string): WorkError {
+  return new WorkError(
+    `${target} already exists and differs from ${source}. To change an existing cluster, run baton apply; to ` +
+      `start over, remove ${target}`,
+    FAULT_CODES.output,
+  );
 }
 
 /** Returns whether two paths lead to one file, also through links. */

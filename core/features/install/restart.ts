@@ -10,10 +10,11 @@ import { createOs } from "../../os/mod.ts";
 import { SERVICE_NAME, SERVICE_STOP_MS } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
-import { type Command, WorkError } from "../../cli/command.ts";
+import { type Command, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
 import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions } from "../../cli/options.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
+import { restartInPlace } from "../../cli/operations/restart_in_place.ts";
 import { printDone } from "../../cli/result.ts";
 import { stateFindings } from "../preflight/stored_files.ts";
 import { trustFile } from "../../cli/trust.ts";
@@ -37,13 +38,17 @@ export interface RestartParts {
 
 /** `baton restart`. */
 export const restart: Command = {
-  help: `baton restart [-c FILE] [--wait SECONDS] [--json]
+  help: `baton restart GROUP|RESOURCE [-c FILE [--url URL]] [--wait SECONDS] [--json]
+baton restart [-c FILE] [--wait SECONDS] [--json]
 
-Restarts this server's agent while its groups keep running, for example after an
-upgrade of the executable. The command freezes the groups that are active here
-(maintenance mode), restarts the Baton service, waits until the new agent has
-adopted the groups, and thaws them. Groups that were already frozen stay frozen.
-Run this command as root or as an administrator.
+Restarts a group on its active server, or one resource together with those that
+start after it. If the start fails, the group fails over.
+
+Without an argument, restarts this server's agent while its groups keep running,
+for example after an upgrade of the executable. The command freezes the groups
+that are active here (maintenance mode), restarts the Baton service, waits until
+the new agent has adopted the groups, and thaws them. Groups that were already
+frozen stay frozen. Run this command as root or as an administrator.
 
 Nothing is restarted if this executable can't use the configuration, the cluster
 key or the stored state, or if a group can't be frozen. If the new agent fails
@@ -51,13 +56,19 @@ to start, the groups stay frozen and keep running.
 
 ${CONFIG_HELP}
   --wait SECONDS     how long to wait for each step; default 60
+${URL_HELP}
 ${JSON_HELP}
 
 Exit status: 0 success, 1 failure, 2 usage error.`,
-  options: { string: ["config", "wait"] },
+  options: { string: ["config", "url", "wait"], args: ["GROUP|RESOURCE?"] },
 
   async run(argv) {
     const options = readOptions("restart", argv, restart.options);
+    const [target] = options.args;
+    if (target !== undefined) return await restartInPlace(target, options);
+    if (options.string("url") !== undefined) {
+      throw new UsageError("baton restart takes --url only with a group or resource");
+    }
     const waitMs = Math.max(1_000, waitOf(options));
     const client = await AgentClient.find(options);
     await checkStart(options.string("config"), await client.status());

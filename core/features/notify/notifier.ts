@@ -17,6 +17,7 @@ import { Events, type EventsParts } from "./events.ts";
 import type { Memory } from "./memory.ts";
 import { type ReceiverAsked, receiverQuestion, type ReceiverState } from "./question.ts";
 import { Receiver } from "./receiver.ts";
+import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";
 
 /** The time between two looks at the problems, and the time in which another server has to answer. In milliseconds. */
@@ -51,6 +52,7 @@ export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
 export class Notifier {
   readonly #receivers = new Map<string, { receiver: Receiver; removed: AbortController }>();
   readonly #events: Events;
+  readonly #requested = new RequestedOutages();
   readonly #failing = new Set<string>();
   readonly #startedMs = performance.now();
   /** The memory of the receivers that have not been opened yet. */
@@ -122,9 +124,13 @@ export class Notifier {
 
   #look(): void {
     const nowMs = Date.now();
-    const seen = this.#withLead(this.parts.view());
+    const whole = this.parts.view();
+    const seen = this.#withLead(whole);
+    this.#requested.observe(seen.view.groups);
     this.#events.look(seen.view);
-    const alerts = problemsOf(seen).map((one) => plainValue(alertOf(one, nowMs - (one.forMs ?? 0)))).map(withoutLog);
+    const alerts = problemsOf(seen).filter((one) => !this.#requested.includes(one, whole)).map((one) =>
+      plainValue(alertOf(one, nowMs - (one.forMs ?? 0)))
+    ).map(withoutLog);
     this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
   }
 

@@ -3,7 +3,9 @@
  *
  * @module
  */
-import { extname, join, relative } from "node:path";
+import { access, constants } from "node:fs/promises";
+import { dirname, extname, join, relative } from "node:path";
+import { configPath } from "../../cli/config_file.ts";
 import type { PluginKind } from "../../plugin/contract.ts";
 import { TYPE_NAME, yieldsToDropIn } from "../../plugin/registry.ts";
 import { isScriptFile, mayBeScript, type ScriptExtension } from "../../plugin/script_types.ts";
@@ -20,7 +22,7 @@ const KINDS: readonly PluginKind[] = ["monitor", "resource", "quorum", "fence"];
 
 /** Writes a plugin, its test and the types of the contract. */
 export async function newPlugin(argv: string[]): Promise<number> {
-  const options = readOptions("plugin", argv, { string: ["kind", "dir"], args: ["NAME"] });
+  const options = readOptions("plugin", argv, { string: ["kind", "dir", "config"], args: ["NAME"] });
   const [given = ""] = options.args;
   const extension = isScriptFile(given) ? extname(given) as ScriptExtension : undefined;
   const name = extension === undefined ? given : given.slice(0, -extension.length);
@@ -32,7 +34,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
   if (!KINDS.every((each) => yieldsToDropIn(each, name))) {
     throw new UsageError(`${name} is a built-in type; choose another name`);
   }
-  const dir = options.string("dir") ?? "plugins";
+  const dir = await dirOf(options);
   if (extension !== undefined) {
     if (kind !== "monitor") {
       throw new UsageError(`a script can only define a monitor; for a ${kind} plugin, omit the extension ${extension}`);
@@ -63,6 +65,15 @@ export async function newPlugin(argv: string[]): Promise<number> {
   return 0;
 }
 
+/** Returns the folder in which the agent and the commands would find a new plugin, if this account can write there. */
+async function dirOf(options: Options): Promise<string> {
+  const [named, config] = [options.string("dir"), options.string("config")];
+  if (named !== undefined) return named;
+  const beside = dirname(await configPath(config).catch(() => "."));
+  const isWritable = config !== undefined || await access(beside, constants.W_OK).then(() => true, () => false);
+  return join(isWritable ? beside : ".", "plugins");
+}
+
 async function newScript(options: Options, name: string, extension: ScriptExtension, dir: string): Promise<number> {
   if (!mayBeScript(name)) throw new UsageError(`${name} is a built-in type; choose another name`);
   const file = join(dir, `${name}${extension}`);
@@ -84,8 +95,8 @@ async function newScript(options: Options, name: string, extension: ScriptExtens
 
 /** Writes the current types of the contract. */
 export async function writeTypes(argv: string[]): Promise<number> {
-  const options = readOptions("plugin", argv, { string: ["dir"] });
-  const dir = options.string("dir") ?? "plugins";
+  const options = readOptions("plugin", argv, { string: ["dir", "config"] });
+  const dir = await dirOf(options);
   await Deno.mkdir(dir, { recursive: true });
   const file = join(dir, TYPES_FILE);
   await Deno.writeTextFile(file, typesText());

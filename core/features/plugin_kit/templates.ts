@@ -99,6 +99,12 @@ const plugin: ResourcePlugin<{ text: string }> = {
       if (!(error instanceof Deno.errors.NotFound)) throw error;
     });
   },
+  // Tells a new agent whether the resource is active. \`baton freeze\` and \`baton restart\` need that.
+  async check(context) {
+    const isActive = await Deno.stat(fileOf(context)).then(() => true, () => false);
+    if (isActive) return { status: "normal", message: "the file exists" };
+    return { status: "error", message: "the file is missing" };
+  },
   // Commands that stop the resource if the agent dies. The dead man's switch runs them without this module.
   guard: (context) => Promise.resolve([["rm", "-f", fileOf(context)]]),
 };

@@ -25,7 +25,7 @@ import { usesEc2, witnessRecordFindings } from "./plugins.ts";
 import { readinessOf } from "./report.ts";
 import { runPreflight } from "./run.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import { AgentClient } from "../../cli/agent_client.ts";
+import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { printMessage, WorkError } from "../../cli/command.ts";
 import { openConfig, SILENT } from "../../cli/config_file.ts";
 import { type Options, SYSTEM_FILE } from "../../cli/options.ts";
@@ -71,8 +71,10 @@ function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | un
 
 /** Runs a preflight of this server: by its agent, which knows more, or without one. */
 export async function preflightHere(config: ClusterConfig, options: Options): Promise<PreflightState> {
-  const client = await runningAgent(config, options);
-  if (client !== undefined) {
+  const { client, status } = await runningAgent(config, options) ?? {};
+  if (status && !runs(status, config)) {
+    printMessage(`The agent runs another configuration, so ${config.path} is checked without the other servers.`);
+  } else if (client !== undefined) {
     try {
       const found = await askAgent(client, false);
       // An agent says only whether its own version can read the witness's records.
@@ -86,20 +88,34 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   // An installed configuration has to pass as the agent will judge it.
   if (resolve(config.path) !== SYSTEM_FILE) await trustSudoUser();
   const waiting = new Waiting(options.boolean("json"));
-  const found = await waiting.for("the preflight checks of this server", () => preflightAlone(config.path, options));
+  const found = await waiting.for(
+    "the preflight checks of this server",
+    () => preflightAlone(config.path, options, status),
+  );
   return await withStoredFiles(config, found, []);
 }
 
 /** Runs preflights of all servers by their agents. Throws a {@linkcode WorkError} when none runs here. */
 export async function preflightAll(config: ClusterConfig, options: Options): Promise<PreflightState> {
-  const client = await runningAgent(config, options);
+  const { client, status } = await runningAgent(config, options) ?? {};
   if (client === undefined) {
     throw new WorkError(
       "checking all servers requires a running agent of this cluster on this machine; use --here on each server",
       FAULT_CODES.noAgent,
     );
   }
+  if (status && !runs(status, config)) {
+    throw new WorkError(
+      `the agents can check only the configuration that they run, and ${config.path} differs from it. To test it on ` +
+        `all servers, run baton apply ${config.path} --dry-run`,
+    );
+  }
   return await askAgent(client, true);
+}
+
+/** Returns whether the agent runs this configuration, or is about to. */
+function runs({ configDigest, file }: Status, { digest }: ClusterConfig): boolean {
+  return configDigest === undefined || digest === configDigest || digest === file?.digest;
 }
 
 async function askAgent(client: AgentClient, all: boolean): Promise<PreflightState> {
@@ -108,24 +124,29 @@ async function askAgent(client: AgentClient, all: boolean): Promise<PreflightSta
 }
 
 /** The agent at the address in the file may belong to another cluster, or be another server of a test. */
-async function runningAgent(config: ClusterConfig, options: Options): Promise<AgentClient | undefined> {
+async function runningAgent(
+  config: ClusterConfig,
+  options: Options,
+): Promise<{ client: AgentClient; status: Status } | undefined> {
   const client = await AgentClient.find(options);
   try {
-    const { cluster, server } = await client.status();
+    const status = await client.status(), { cluster, server } = status;
     const wanted = options.string("server");
-    return cluster === config.cluster && (wanted === undefined || wanted === server) ? client : undefined;
+    return cluster === config.cluster && (wanted === undefined || wanted === server) ? { client, status } : undefined;
   } catch (error) {
     if (error instanceof WorkError) return undefined;
     throw error;
   }
 }
 
-/** Runs a preflight of this server without its agent. */
-export function preflightAlone(path: string, options: Options): Promise<PreflightState> {
-  return withParts(path, options.string("server"), async (parts, contexts) => {
+/** Runs a preflight of this server without its agent. `beside`: the status of an agent that runs here all the same. */
+export function preflightAlone(path: string, options: Options, beside?: Status): Promise<PreflightState> {
+  return withParts(path, options.string("server") ?? beside?.server, async (parts, contexts) => {
     const { config, server } = parts;
     if (usesEc2(config)) await contexts.warmUp(new AbortController().signal);
-    const own = await runPreflight(parts);
+    const isOnline = (group: string): boolean =>
+      beside!.view.groups.some(({ name, status }) => name === group && status === "online");
+    const own = await runPreflight({ ...parts, ...beside && { isOnline } });
     const groups = config.groups.filter(({ servers }) => servers.includes(server));
     return { own, peers: {}, readiness: groups.map(({ name }) => readinessOf(name, server, own)) };
   });

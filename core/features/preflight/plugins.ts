@@ -6,11 +6,11 @@
 import type { ReportedFinding } from "../../agent/reports.ts";
 import { isTimeout } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
-import type { ClusterConfig } from "../../config/config.ts";
+import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
 import type { PreflightContext } from "../../plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, findingOfVerdict, unclear } from "../../plugin/finding.ts";
 import { everywhere } from "../../plugin/permission.ts";
-import { FOREIGN_REMEDY, foreignHolder } from "../../sentences/witness.ts";
+import { FOREIGN_REMEDY, foreignHolder, UNKNOWN_MARK_REMEDY } from "../../sentences/witness.ts";
 import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 
@@ -41,6 +41,14 @@ export async function pluginFindings(parts: PreflightParts): Promise<ReportedFin
   return [...found, ...records.filter(({ status }) => !isReported || status !== "unknown")];
 }
 
+/** The inputs that the preflight of a resource needs. */
+type ResourceParts = Pick<PreflightParts, "config" | "server" | "isOnline" | "context" | "bounded">;
+
+/** Runs the preflight of one resource of the configuration. */
+export function resourceFindings(parts: ResourceParts, { name }: ResourceConfig): Promise<ReportedFinding[]> {
+  return carryOutAll(parts, resources(parts).filter((look) => look.name === name));
+}
+
 /** Reads the witness's record of every group, and changes nothing. */
 export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const { witness, groups } = parts.config;
@@ -57,7 +65,7 @@ export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFi
   );
 }
 
-async function carryOutAll(parts: PreflightParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
+async function carryOutAll(parts: ResourceParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
   const found: ReportedFinding[][] = looks.map(() => []);
   let next = 0;
   const worker = async () => {
@@ -67,7 +75,7 @@ async function carryOutAll(parts: PreflightParts, looks: readonly Look[]): Promi
   return found.flat();
 }
 
-async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
+async function carryOut(parts: ResourceParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
   try {
     const findings: unknown = await parts.bounded(withinMs, work);
     if (!Array.isArray(findings) || !findings.every(isFinding)) {
@@ -86,7 +94,7 @@ async function carryOut(parts: PreflightParts, { name, group, withinMs, work }: 
   }
 }
 
-function resources(parts: PreflightParts): Look[] {
+function resources(parts: ResourceParts): Look[] {
   const groups = parts.config.groups.filter(({ servers }) => servers.includes(parts.server));
   return groups.flatMap((group) =>
     group.resources.flatMap((resource, index) => {
@@ -247,7 +255,8 @@ export async function recordFindings(
   }
   const isOwn = read.mark === undefined ? null : isOwnMark?.(read.mark);
   const wrong = foreignHolder({ ...read, isOwn }, cluster, group, servers.map(({ name }) => name));
-  return wrong === undefined
-    ? []
-    : [(isOwn === undefined ? doubtful : broken)(context.name, FAULT_CODES.foreign, wrong, FOREIGN_REMEDY)];
+  if (wrong === undefined) return [];
+  return isOwn === undefined
+    ? [doubtful(context.name, FAULT_CODES.foreign, wrong, UNKNOWN_MARK_REMEDY)]
+    : [broken(context.name, FAULT_CODES.foreign, wrong, FOREIGN_REMEDY)];
 }

@@ -28,7 +28,7 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
   const ids = await idFindings(parts);
   const [plugins, machine, unit, own, cloud, pause] = await Promise.all([
     pluginFindings(parts),
-    machineFindings(config, parts.slowDiskMs, parts.peers !== undefined),
+    machineFindings(config, parts.slowDiskMs, parts.isOnline !== undefined),
     unitFindings(parts),
     ownFindings(parts),
     cloudFindings(parts),

@@ -72,6 +72,10 @@ export class LinuxOs extends Systemd implements Os {
     return readNics(signal);
   }
 
+  isLinkUp(nic: string): Promise<boolean> {
+    return Deno.readTextFile(`/sys/class/net/${nic}/carrier`).then((text) => text.trim() === "1", () => false);
+  }
+
   async routes(signal: AbortSignal): Promise<string> {
     const texts: string[] = [];
     for (const command of commands.showRoutes()) texts.push(await checked(command, { env: ENGLISH, signal }));

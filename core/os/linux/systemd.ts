@@ -205,6 +205,12 @@ export class Systemd implements ServiceControl {
     return own.some((pids) => pids.length === 0) ? [] : await named(await processesOfUnits(core, extras));
   }
 
+  async isServiceMasked(service: string): Promise<boolean> {
+    const names = [service, `${service}.service`].filter((name) => !name.includes("/"));
+    const paths = ["/etc", "/run"].flatMap((root) => names.map((name) => `${root}/systemd/system/${name}`));
+    return (await Promise.all(paths.map((path) => Deno.readLink(path).catch(() => "")))).includes("/dev/null");
+  }
+
   async relatedUnits(service: string, signal: AbortSignal): Promise<string[]> {
     return loadedNames((await this.#recentFamily(service, signal)).slice(1));
   }

@@ -96,6 +96,11 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
         what: `the edited cluster.yaml of ${server} has not been applied to the cluster yet`,
         todo: [`restart Baton with the same cluster.yaml on all servers, or run on ${server}: baton reload`],
       };
+    case "group-fails":
+      return {
+        what: `${wait.failure.group} does not start with the new configuration`,
+        todo: ["go back to the previous configuration: baton rollback"],
+      };
     case "drop-ins-unusable":
       return { what: `a drop-in plugin on ${server} can't be used`, todo: ["fix the plugin's file"] };
   }

@@ -92,6 +92,7 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
   ["docs/quick-start.md", "aws ", "output of the AWS CLI"],
   ["docs/quick-start.md", "curl -sI http://10.1.0.20/", "output of nginx"],
   ["docs/quick-start.md", "while sleep 1; do curl", "output of curl"],
+  ["README.md", "port443 ", "tests/systemd/reload_test.ts runs it"],
   ["README.md", "clients\n", "a diagram"],
   ["docs/architecture.md", "app ", "a diagram"],
   ["docs/architecture.md", "(lease + pause + stop)", "a formula"],

@@ -14,7 +14,19 @@ import { batonCommand } from "../../baton.ts";
 /**
  * These need an account of AWS or another environment, or go on until somebody ends them: they have tests of their own.
  */
-const APART = ["allow-start", "demo", "init", "install", "mirror", "restart", "run", "selftest", "setup", "uninstall"];
+const APART = [
+  "allow-start",
+  "demo",
+  "init",
+  "install",
+  "mirror",
+  "restart",
+  "rollback",
+  "run",
+  "selftest",
+  "setup",
+  "uninstall",
+];
 
 async function spawned(args: readonly string[], env: Record<string, string>, cwd: string): Promise<Printed> {
   const { code, stdout, stderr } = await batonCommand(args, {

@@ -50,6 +50,7 @@ const EXPECTED: Readonly<Record<"http" | "https", Readonly<Record<Right, readonl
 /** Values for all fields of requests. */
 const FIELDS: Readonly<Record<string, unknown>> = {
   group: "failover1",
+  target: "failover1",
   to: "server2",
   monitor: "httpw1",
   server: "server2",

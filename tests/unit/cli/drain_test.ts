@@ -19,7 +19,7 @@ function drained(before: (world: World) => void, force = false) {
 
 Deno.test("drain: it is in flight until nothing is left, and then done", () => {
   const { world, fate } = drained(() => {});
-  assert.deepEqual(fate(), { is: "in progress", text: "failover1 is moving to another server" });
+  assert.deepEqual(fate(), { is: "in progress", text: "failover1 is moving to another server", isAdvancing: true });
   while (world.machine("server1").active("failover1")) world.run(1);
   assert.equal(fate().is, "in progress", "it is not online on the other server yet");
   world.run(3_000);

@@ -33,7 +33,7 @@ Deno.test("baton why: a drill has its result", () => {
   const story = { ...told.story!, drill: { ...drill, result } };
   assert.match(
     renderTold({ ...told, story }, [], undefined, styleFor(false)).replaceAll(/\s+/g, " "),
-    /The drill of web by ann failed: the service was down for 3\.00 s\. To pass, .* 2 s \(set by --max-outage\)\./,
+    /The drill of web by ann failed: the service was down for 3\.00 s\. To pass, .* 2 s \(the drill's limit\)\./,
   );
 });
 

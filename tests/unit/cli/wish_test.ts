@@ -85,6 +85,7 @@ Deno.test("wish: a target that dies, and a stop that fails, are told; what is on
   assert.deepEqual(fate(viewOf({ carrier: "server2", intent: toServer2 }, coming), { op: "move", to: "server2" }), {
     is: "in progress",
     text: "online-pending on server2; it is so",
+    isAdvancing: true,
   });
   const stopped = { version: 3, run: false, by: "alice" };
   const stuck = viewOf({ carrier: "server1", intent: stopped }, [{ status: "offline-failure" }]);

@@ -40,8 +40,8 @@ Deno.test("apply: without the token, or with a wrong body, it is refused before 
     ["", /^the request parameter file is missing: the text of the new cluster\.yaml/],
     ['{"file": 1}', /^the request parameter file is invalid: the text/],
     [
-      '{"file": "", "force": true}',
-      /^the request body has an unknown field "force"; the allowed fields are file, without, gone, dropIns, dryRun, mayMove, ifChangedSince, reason, by/,
+      '{"file": "", "hurry": true}',
+      /^the request body has an unknown field "hurry"; the allowed fields are file, without, gone, dropIns, dryRun, mayMove, force, ifChangedSince, reason, by/,
     ],
     ['{"__proto__": {"file": "x"}}', /^the request body has an unknown field "__proto__"/],
   ];

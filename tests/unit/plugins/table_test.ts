@@ -29,7 +29,12 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
     for (const [type, load] of Object.entries(builtIns[kind])) {
       const plugin = (await load()).default;
       // Only built-in types have these members.
-      checkShape(type, kind, without(plugin, ["mirrored", "stopTraits", "stopPlan", "obstruction", "repair"]), type);
+      checkShape(
+        type,
+        kind,
+        without(plugin, ["mirrored", "stopTraits", "stopPlan", "obstruction", "standbyFault", "repair"]),
+        type,
+      );
       assert.match(plugin.description, /^[A-Z].*\.$/, type);
       for (const spec of Object.values(plugin.options)) assert.match(spec.description, /^[a-zA-Z].*[^.]$/, type);
     }

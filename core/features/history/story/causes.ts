@@ -58,6 +58,7 @@ function subjectOf(reason: Reason): Subject | undefined {
     case "drill":
     case "operator-starts":
     case "operator-stops":
+    case "operator-restarts":
     case "operator-moves":
     case "drain-moves":
     case "failback":

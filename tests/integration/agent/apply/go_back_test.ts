@@ -88,6 +88,7 @@ Deno.test("go back: the file before is given to all, as it was, and with who cou
       mayMove: true,
       by: "server1 to undo generation 1, which had failed on server1 (the port is taken)",
       back: true,
+      ifChangedSince: 1,
     });
   }));
 
@@ -107,7 +108,7 @@ Deno.test("go back: what is refused is told once, and not tried again at once", 
   rejecting(async ({ applying, asked, notes }) => {
     await eventually(
       "that it has failed",
-      () => /could not roll back the other servers: not now$/.test(applying.view.waits?.text ?? ""),
+      () => /could not roll back the other servers: not now\. Fix that/.test(applying.view.waits?.text ?? ""),
     );
     // Three looks at the files.
     await sleep(800);

@@ -5,7 +5,7 @@
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import type { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
-import { commitFile, type FileVersion, prepareFile } from "../../../../core/features/apply/questions.ts";
+import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../../../core/features/apply/questions.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 import type { Change } from "../../../../core/config/change.ts";
 
@@ -59,6 +59,7 @@ export function coordinating(facts: Coordinating): Coordinator {
   const ask = async (server: string, { name }: { name: string }, asked: unknown) => {
     if (name === prepareFile.name) await facts.prepared?.(server, (asked as FileVersion).applied);
     if (name === commitFile.name) await facts.committed?.(server, asked as Applied);
+    if (name === pretestFile.name) return { found: [], serving: [] };
     return name === prepareFile.name ? { refused: null } : null;
   };
   const applying = {
@@ -68,6 +69,7 @@ export function coordinating(facts: Coordinating): Coordinator {
     },
     board: { generation: others, all: () => [{ server: "server2", generation: others }] },
     host: { server: "server1", view: () => view, ask, handle: () => {} },
+    pretest: () => Promise.resolve({ found: [], serving: [] }),
     prepare: () => Promise.resolve({ change, config: { servers: [], groups: [] } }),
     commit: () => Promise.resolve(facts.commit?.()),
     abort: () => Promise.resolve(),

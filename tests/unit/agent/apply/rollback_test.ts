@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
-import { rollback } from "../../../../core/features/apply/participant.ts";
+import { rollbackOf } from "../../../../core/cluster/files/undo.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
 const APPLIED: Applied = { generation: 3, digest: "d", order: ["a", "b"], mayMove: true, by: "test" };
@@ -11,12 +11,12 @@ function view(silent: readonly string[], quorum = true): View {
 }
 
 Deno.test("rollback: everybody who is heard takes part; who was left out of the file that failed does not hold it up", () => {
-  assert.deepEqual(rollback(APPLIED, view([])), { without: [] });
-  assert.deepEqual(rollback(APPLIED, view(["c"])), { without: ["c"] });
+  assert.deepEqual(rollbackOf(APPLIED, view([])), { without: [] });
+  assert.deepEqual(rollbackOf(APPLIED, view(["c"])), { without: ["c"] });
 });
 
 Deno.test("rollback: waits for who has the file that failed, for a majority, and never goes back from a rollback", () => {
-  assert.deepEqual(rollback(APPLIED, view(["b"])), { waits: { kind: "unheard", server: "b" } });
-  assert.deepEqual(rollback(APPLIED, view(["c"], false)), { waits: { kind: "no-majority" } });
-  assert.deepEqual(rollback({ ...APPLIED, back: true }, view([])), { waits: { kind: "not-twice" } });
+  assert.deepEqual(rollbackOf(APPLIED, view(["b"])), { waits: { kind: "unheard", server: "b" } });
+  assert.deepEqual(rollbackOf(APPLIED, view(["c"], false)), { waits: { kind: "no-majority" } });
+  assert.deepEqual(rollbackOf({ ...APPLIED, back: true }, view([])), { waits: { kind: "not-twice" } });
 });

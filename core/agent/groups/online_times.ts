@@ -1,0 +1,41 @@
+/**
+ * Knows since when each group has been online on this server, also across a restart of the agent under the group.
+ * Heartbeats share these times. They are on the wall clock, and decide nothing.
+ *
+ * @module
+ */
+import type { GroupState } from "../../cluster/groups/group_state.ts";
+import type { RememberedLists } from "../../plugin/contract.ts";
+
+const KEY = "online since";
+
+export class OnlineTimes {
+  /** In milliseconds since 1970, by group. */
+  #since = new Map<string, number>();
+  /** The times of the previous agent, for the groups that this one may still adopt. */
+  #inherited = new Map<string, number>();
+
+  /** Takes the times of the previous agent. They are removed, because a crash would leave them out of date. */
+  inherit(remembered: RememberedLists): void {
+    const entries = remembered.get(KEY).map((entry) => entry.split(" "));
+    this.#inherited = new Map(entries.map(([group = "", ms]) => [group, Number(ms)]));
+    remembered.set(KEY, []);
+  }
+
+  bequeath(remembered: RememberedLists): void {
+    remembered.set(KEY, [...this.#inherited, ...this.#since].map((entry) => entry.join(" ")));
+  }
+
+  stepped(groups: readonly Pick<GroupState, "name" | "phase" | "awaited">[]): void {
+    for (const { name, phase, awaited } of groups) {
+      if (phase !== "online" || awaited) this.#since.delete(name);
+      else if (!this.#since.has(name)) this.#since.set(name, this.#inherited.get(name) || Date.now());
+      if (phase !== "adopting" && phase !== "sweeping") this.#inherited.delete(name);
+    }
+  }
+
+  /** Returns undefined if no group is online here. */
+  get news(): Record<string, number> | undefined {
+    return this.#since.size === 0 ? undefined : Object.fromEntries(this.#since);
+  }
+}

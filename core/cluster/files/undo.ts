@@ -1,0 +1,149 @@
+/**
+ * Decides when a committed change is undone, because a group that served before it does not start with it.
+ *
+ * Each server that commits the change *watches* those groups, and names them in its heartbeats.
+ *
+ * - **The failure must be due to the change.** A failure on a standby may be the standby's own. So it counts only on the
+ *   server where the group served before, where nothing else differs, or if what fails is new.
+ * - **Nothing is undone once the group has served.** A server stops watching a group in the step in which it serves
+ *   there, before any heartbeat can release it, and a server that hears that stops too. A server that fetched the change,
+ *   crashed or runs an earlier release watches nothing, which ends the watch everywhere. An undo needs all servers that
+ *   took part in the change to be heard with its generation.
+ * - **Changed storage that has started may hold new data.** Its server bars the undo in the same way. No undo begins
+ *   while a server could still start that storage.
+ *
+ * The undo itself is an ordinary change that names the generation it follows, so it never replaces a later one.
+ *
+ * @module
+ */
+import type { GroupState } from "../groups/group_state.ts";
+import { mayBeActive } from "../groups/status.ts";
+import type { FailedChange, Rollback, UndoBar } from "../reasons/file.ts";
+import type { EngineState } from "../state.ts";
+import type { WatchNews } from "../protocol/message.ts";
+import type { View } from "../view.ts";
+
+/** A group that served before a change, and has to start again for it. */
+export interface WatchedGroup {
+  group: string;
+  /** The server on which it served. */
+  server: string;
+  /** The number of its resources. */
+  size: number;
+  /** The resources and monitors that the change can make fail: the changed ones, and all that start after them. */
+  affected: readonly string[];
+  /** Those among them that are new, or have a new check. */
+  added: readonly string[];
+}
+
+/** The work that a change leaves to watch. */
+export interface Watch {
+  /** The groups that have not served with the change. */
+  groups: readonly WatchedGroup[];
+  /** The first changed storage resource of each group. */
+  storage: readonly { group: string; index: number }[];
+  bar?: UndoBar | undefined;
+  failure?: FailedChange | undefined;
+}
+
+type Observed = Pick<EngineState, "groups" | "monitors">;
+
+/** The longest message in a heartbeat, in characters. */
+const MAX_MESSAGE = 400;
+
+/** Returns the watch after a step of the server `me`, which runs the changed configuration. */
+export function afterStep(watch: Watch, me: string, state: Observed): Watch {
+  const stateOf = (group: string): GroupState | undefined => state.groups.find(({ name }) => name === group);
+  const hasStarted = watch.storage.some(({ group, index }) => {
+    const { raised = 0, phase, awaited } = stateOf(group) ?? {};
+    return raised > index + 1 || (raised > index && (phase === "online" || Boolean(awaited)));
+  });
+  const groups = watch.groups.filter((watched) => !serves(watched, state));
+  const failure = watch.failure ?? groups.map((watched) => failureOf(watched, me, state)).find(Boolean);
+  return narrowed({ ...watch, failure, bar: watch.bar ?? (hasStarted ? "storage" : undefined) }, groups);
+}
+
+/** Returns the watch after a heartbeat of a server that has the same generation. */
+export function afterNews(watch: Watch, news: WatchNews | undefined): Watch {
+  const groups = watch.groups.filter(({ group }) => news?.groups.includes(group));
+  return narrowed({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
+}
+
+export function newsOf({ groups, bar, failure }: Watch): WatchNews | undefined {
+  if (groups.length === 0) return undefined;
+  return { groups: groups.map(({ group }) => group), ...bar && { bar }, ...failure && { failure } };
+}
+
+/** A committed change. `order`: the servers that took part. `back`: it is a rollback itself. */
+interface Change {
+  generation: number;
+  order: readonly string[];
+  back?: boolean | undefined;
+}
+
+/** The servers that a rollback leaves out, or what it waits for. */
+type Next = { without: string[] } | { waits: Rollback };
+
+/** Decides about the rollback of a change that does not work. */
+export function rollbackOf({ back, order }: Omit<Change, "generation">, view: View): Next {
+  // Two servers that each can't start with the other's file would go on for ever.
+  if (back) return { waits: { kind: "not-twice" } };
+  const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
+  // A server that was dead when the file was applied, or that the file takes out, does not keep the others from going
+  // back.
+  const missed = silent.find((name) => order.includes(name));
+  if (missed !== undefined) return { waits: { kind: "unheard", server: missed } };
+  return view.votes.quorum ? { without: silent } : { waits: { kind: "no-majority" } };
+}
+
+/** The same for a watched change that has a failure. `files`: the latest news of all servers, this one included. */
+export function undoOf(
+  watch: Watch,
+  change: Change,
+  view: View,
+  files: readonly { server: string; generation: number; digest: string; running: string }[],
+): Next {
+  if (watch.bar) return { waits: { kind: "barred", bar: watch.bar } };
+  const current = files.filter(({ generation }) => generation === change.generation);
+  const behind = change.order.find((name) => !current.some(({ server }) => server === name));
+  if (behind !== undefined) return { waits: { kind: "unheard", server: behind } };
+  const changed = current.filter(({ digest, running }) => digest === running).map(({ server }) => server);
+  return mayStartStorage(watch, view, changed) ? { waits: { kind: "storage-pending" } } : rollbackOf(change, view);
+}
+
+/** Returns whether a server among `changed`, which run the change, may be about to start changed storage. */
+function mayStartStorage({ storage }: Watch, { groups }: View, changed: readonly string[]): boolean {
+  return groups.some(({ name, intent, servers }) =>
+    storage.some(({ group }) => group === name) &&
+    servers.some(({ name, ready, status }) =>
+      changed.includes(name) && (status === "unknown" || mayBeActive(status) || (ready && intent.run))
+    )
+  );
+}
+
+/** Returns whether a group is online with all of its resources, and none of these monitors fails. */
+export function serves(
+  { group, size, affected }: Pick<WatchedGroup, "group" | "size" | "affected">,
+  { groups, monitors }: Observed,
+): boolean {
+  const state = groups.find(({ name }) => name === group);
+  return state?.phase === "online" && !state.awaited && state.raised === size &&
+    monitors.every(({ name, running, failures }) => !running || failures === 0 || !affected.includes(name));
+}
+
+function narrowed(watch: Watch, groups: Watch["groups"]): Watch {
+  const hasServed = !groups.some(({ group }) => group === watch.failure?.group);
+  return { ...watch, groups, ...hasServed && { failure: undefined } };
+}
+
+function failureOf(watched: WatchedGroup, me: string, { groups, monitors }: Observed): FailedChange | undefined {
+  const { group, server, affected, added } = watched;
+  const isBlamed = (name: string): boolean => (me === server ? affected : added).includes(name);
+  const failed = (name: string, message: string): FailedChange | undefined =>
+    isBlamed(name) ? { group, server: me, name, message: message.slice(0, MAX_MESSAGE) } : undefined;
+  const { phase, why } = groups.find(({ name }) => name === group) ?? {};
+  if (phase === "deactivating" && why?.kind === "start-failed") return failed(why.resource, why.failure.message);
+  if (phase === "deactivating" && why?.kind === "monitor-error") return failed(why.monitor, why.failure.message);
+  const monitor = monitors.find(({ name, status, forcedBy }) => status === "error" && !forcedBy && isBlamed(name));
+  return phase === "online" && monitor ? failed(monitor.name, monitor.message) : undefined;
+}

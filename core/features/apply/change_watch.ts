@@ -1,0 +1,70 @@
+/**
+ * Watches the groups of the latest change on one server, by the rules of `core/cluster/files/undo.ts`.
+ *
+ * The watch is in memory, so a crash ends it. An agent that restarts for the change leaves it to its successor in
+ * `watch.json`, which is read once.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { count } from "../../agent/schemas.ts";
+import { writePrivate } from "../../base/private_files.ts";
+import { afterNews, afterStep, newsOf, type Watch } from "../../cluster/files/undo.ts";
+import type { FileNews, WatchNews } from "../../cluster/protocol/message.ts";
+import type { EngineState } from "../../cluster/state.ts";
+import { type Applied, watchSchema } from "./config_store.ts";
+
+const storedSchema = z.object({ format: z.literal(1), generation: count, watch: watchSchema });
+
+export class ChangeWatch {
+  #watched: { generation: number; watch: Watch } | undefined;
+  readonly #path: string;
+
+  constructor(stateDir: string, private readonly server: string) {
+    this.#path = join(stateDir, "watch.json");
+  }
+
+  /** Takes over the watch of the previous agent. */
+  async inherit(): Promise<void> {
+    try {
+      const stored = storedSchema.parse(JSON.parse(await Deno.readTextFile(this.#path)));
+      await Deno.remove(this.#path);
+      this.#watched = stored;
+    } catch {
+      // Nothing is watched, and so nothing is undone.
+    }
+  }
+
+  async bequeath(): Promise<void> {
+    if (!this.#watched?.watch.groups.length) return;
+    await writePrivate(this.#path, JSON.stringify({ format: 1, ...this.#watched })).catch(() => {});
+  }
+
+  /** Begins to watch a version that is about to be committed. */
+  begin({ generation, watch }: Applied): void {
+    this.#watched = watch && { generation, watch };
+  }
+
+  /** Returns the watch of a generation; undefined if it has ended. */
+  of(generation: number): Watch | undefined {
+    const { watch, generation: watched } = this.#watched ?? {};
+    return watched === generation && watch?.groups.length ? watch : undefined;
+  }
+
+  news(generation: number): WatchNews | undefined {
+    const watch = this.of(generation);
+    return watch && newsOf(watch);
+  }
+
+  /** Follows a step of an engine that runs the configuration of this generation. */
+  stepped(generation: number, state: EngineState): void {
+    const watch = this.of(generation);
+    if (watch) this.#watched = { generation, watch: afterStep(watch, this.server, state) };
+  }
+
+  receive({ generation, watch: news }: FileNews): void {
+    const watch = this.of(generation);
+    if (watch) this.#watched = { generation, watch: afterNews(watch, news) };
+  }
+}

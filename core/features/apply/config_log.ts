@@ -1,0 +1,62 @@
+/**
+ * The latest committed configurations of a server, for `baton rollback`. They are in `configurations.json` in the state
+ * directory, the oldest first. No agent depends on that file.
+ *
+ * @module
+ */
+import { join } from "node:path";
+import * as z from "zod/mini";
+import { count } from "../../agent/schemas.ts";
+import { exposed } from "../../base/ownership.ts";
+import { replaceSynced } from "../../base/synced_files.ts";
+import type { Applied, Content } from "./config_store.ts";
+import { dropInFilesSchema } from "./drop_in_files.ts";
+
+const KEPT = 10;
+
+const entrySchema = z.object({
+  generation: count,
+  /** The time of the commit on this server (ISO 8601); null if it was before the log began. */
+  at: z.nullable(z.string()),
+  by: z.string(),
+  text: z.string(),
+  dropIns: dropInFilesSchema,
+  /** Baton has undone it, because it did not work. */
+  undone: z.optional(z.boolean()),
+});
+const logSchema = z.object({ format: z.literal(1), entries: z.array(entrySchema) });
+
+export type LogEntry = z.output<typeof entrySchema>;
+
+function pathOf(stateDir: string): string {
+  return join(stateDir, "configurations.json");
+}
+
+/** Returns no entry if the file is missing, torn or can't be trusted. */
+export async function readLog(stateDir: string): Promise<LogEntry[]> {
+  try {
+    const { entries } = logSchema.parse(JSON.parse(await Deno.readTextFile(pathOf(stateDir))));
+    return await exposed(pathOf(stateDir)) === undefined ? entries : [];
+  } catch {
+    return [];
+  }
+}
+
+/** Returns the entries with `current` at their end. Its drop-ins may have been edited since its commit. */
+export function endingWith(entries: readonly LogEntry[], { generation, by }: Applied, current: Content): LogEntry[] {
+  const known = entries.find((entry) => entry.generation === generation);
+  const last = { generation, by, at: known?.at ?? null, text: current.text, dropIns: current.dropIns };
+  return [...entries.filter((entry) => entry.generation < generation), last];
+}
+
+/** Notes that the configuration `after` has replaced the one `before`. */
+export async function logCommit(
+  stateDir: string,
+  before: readonly [Applied, Content],
+  [{ generation, by, back }, { text, dropIns }]: readonly [Applied, Content],
+): Promise<void> {
+  const entries = endingWith(await readLog(stateDir), ...before);
+  if (back) entries.at(-1)!.undone = true;
+  entries.push({ generation, by, at: new Date().toISOString(), text, dropIns });
+  await replaceSynced(pathOf(stateDir), JSON.stringify({ format: 1, entries: entries.slice(-KEPT) }));
+}

@@ -1,0 +1,81 @@
+/**
+ * Asks the other servers, before this one has an agent, whether their cluster already runs, and for its drop-ins. That
+ * needs only the names, the addresses and the key, so it works with a configuration whose types are still missing.
+ *
+ * @module
+ */
+import { identify } from "../../agent/identity.ts";
+import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
+import { readKeys } from "../../agent/keys/key.ts";
+import { KeyRing } from "../../agent/keys/key_ring.ts";
+import { type AgentStatus, statusQuestion } from "../../agent/operations.ts";
+import { elapsed } from "../../base/deadline.ts";
+import { openConfig } from "../../cli/config_file.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { valuesIn } from "../../config/edited_text.ts";
+import { ConfigError } from "../../config/problem.ts";
+import { createOs } from "../../os/mod.ts";
+import { addMissingDropIns, type DropInFiles } from "./drop_in_files.ts";
+import { ownAddresses } from "./joining.ts";
+import { fetchFile } from "./questions.ts";
+
+/** The time in which a knock has arrived, and that for the answers, in milliseconds. */
+const [KNOCK_MS, ANSWER_MS] = [100, 3_000];
+
+/** The answer of another server. */
+export interface Contact {
+  server: string;
+  /** True if the cluster has run groups. Otherwise it is being installed for the first time. */
+  isEstablished: boolean;
+  dropIns: DropInFiles;
+}
+
+/** Returns the configuration without any of its types. It has only the names, the addresses and the paths. */
+export function outlineOf(path: string, text: string): Promise<ClusterConfig> {
+  const { cluster, key, state, servers } = valuesIn(text) as Record<string, unknown>;
+  const groups = { "any-group": { resources: { "any-resource": { type: "service", service: "any" } } } };
+  return openConfig(path, undefined, { text: JSON.stringify({ cluster, key, state, servers, groups }) });
+}
+
+/** Returns whether a configuration may have failed to load only because it lacks drop-ins. */
+export function mayLackDropIns(thrown: unknown): boolean {
+  return thrown instanceof ConfigError && thrown.problems.some(({ keyPath }) => keyPath.endsWith(".type"));
+}
+
+/** Returns the first answer; undefined if there is none. Never rejects. `named`: this server, if it was specified. */
+export async function contactCluster(path: string, text: string, named?: string): Promise<Contact | undefined> {
+  try {
+    const config = await outlineOf(path, text);
+    const os = await createOs();
+    const addresses = (await os.nics(AbortSignal.timeout(ANSWER_MS))).flatMap((nic) =>
+      nic.addresses.map(({ ip }) => ip)
+    );
+    const settings = interconnectOf(config, identify(config.servers, { hostname: os.hostname(), addresses }, named));
+    const substitutes = ownAddresses(settings.own, addresses);
+    const nothing = (): void => {};
+    const interconnect = await Interconnect.open({
+      ...settings,
+      ...substitutes.length > 0 && { own: substitutes },
+      keys: new KeyRing(await readKeys(config.keyFile), config.keyFile),
+      ...{ onHeartbeat: nothing, onUnclear: nothing, onTrouble: nothing },
+    });
+    return await Promise.any([...settings.peers.keys()].map((peer) => ask(interconnect, peer)))
+      .finally(() => interconnect.close());
+  } catch {
+    return undefined;
+  }
+}
+
+/** Fetches the drop-ins that this server lacks. Returns their paths below `plugins`. */
+export async function fetchDropIns(path: string, text: string, named?: string): Promise<string[]> {
+  return await addMissingDropIns(path, (await contactCluster(path, text, named))?.dropIns ?? {});
+}
+
+async function ask(interconnect: Interconnect, server: string): Promise<Contact> {
+  const signal = AbortSignal.timeout(ANSWER_MS);
+  interconnect.knock(server);
+  await elapsed(KNOCK_MS, signal);
+  const { view } = await interconnect.ask(server, statusQuestion, null, signal) as unknown as AgentStatus;
+  const { dropIns = {} } = await interconnect.ask(server, fetchFile, null, signal);
+  return { server, isEstablished: view.groups.some(({ voteRecord }) => voteRecord.won), dropIns };
+}

@@ -1,0 +1,135 @@
+/**
+ * `baton reload` applies the edited `cluster.yaml`. It never loses an edit without saying so.
+ *
+ * @module
+ */
+import { resolve } from "node:path";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { type Command, WorkError } from "../../cli/command.ts";
+import { configPath } from "../../cli/config_file.ts";
+import { type Options, readOptions } from "../../cli/options.ts";
+import { printStep, printWhole } from "../../cli/result.ts";
+import { Waiting } from "../../cli/waiting.ts";
+import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import { lacksCommittedConfiguration } from "../../compat/committed_configuration.ts";
+import { ConfigStore } from "./config_store.ts";
+import {
+  agentOf,
+  committedVersion,
+  follow,
+  OPTIONS,
+  OPTIONS_HELP,
+  type Plan,
+  planOf,
+  printPlan,
+  printRehearsal,
+  refusalIn,
+  send,
+  type Sent,
+  waitOf,
+} from "./sending.ts";
+import { find } from "./startup.ts";
+
+/** A reload tries this long while another apply is under way, with random pauses of up to the second time. */
+const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
+
+/** `baton reload`. */
+export const reload: Command = {
+  help: `baton reload [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
+             [--gone SERVER,...] [--force] [--dry-run] [--wait SECONDS] [--json]
+
+Applies this server's edited cluster.yaml and its drop-in plugins to all
+servers, like baton apply. If the cluster already uses them, nothing changes,
+and --json reports "changed": false. It is safe to run this on all servers at
+once. systemctl reload baton does the same, but never moves a group.
+
+${OPTIONS_HELP}`,
+  options: OPTIONS,
+
+  async run(argv) {
+    const options = readOptions("reload", argv, reload.options);
+    const waitMs = waitOf(options);
+    const path = await configPath(options.string("config"));
+    if (options.string("config") === undefined) await refuseStaleCopy(path);
+    printStep(options, `Reloading ${resolve(path)}`);
+    const { plan, ...sent } = await reloadWhenFree(options, path);
+    const { changed, stops, raisesVersion } = sent.applied;
+    const isDry = options.boolean("dry-run");
+    if (!changed && !isDry) await refuseReplacedEdit(path, sent);
+    if (changed) printPlan(options, plan);
+    else printStep(options, "Nothing has changed.");
+    if (isDry && changed) printRehearsal(options, plan, sent.applied);
+    const outcome = isDry
+      ? { applied: null, stops, raisesVersion }
+      : { applied: sent.applied, results: await follow(options, plan, sent, waitMs) };
+    printWhole(options, { ...plan.told?.data, file: resolve(path), fileWarnings: plan.warnings, changed, ...outcome });
+    return 0;
+  },
+};
+
+/** Throws if the file that was found in the current directory would replace an edit of the agent's own file. */
+async function refuseStaleCopy(path: string): Promise<void> {
+  const { store, text = "" } = await find(path);
+  const committed = await store.committed();
+  if (committed === undefined || committed.path === store.path) return;
+  if (!await new ConfigStore(committed.path, store.stateDir).hasEditBesides(committed.text, text)) return;
+  throw new WorkError(
+    `nothing was changed: ${store.path} would overwrite an edit of ${committed.path} that is not applied yet. ` +
+      `Choose the file: baton reload -c ${committed.path}, or baton reload -c ${store.path}`,
+  );
+}
+
+/** Throws if the file has no edit only because the change of another server has replaced it. */
+async function refuseReplacedEdit(path: string, { status }: Sent): Promise<void> {
+  const { store } = await find(path);
+  if (await store.takeUnseen()) throw overtaken(status.file?.by, store.setAsidePath, store.path);
+}
+
+function overtaken(by: string | undefined, kept: string, own: string): WorkError {
+  return new WorkError(
+    `your edit was not applied, because ${by || "another operator"} changed the configuration first. Your version is ` +
+      `in ${kept}. Make your change again in ${own}, and reload`,
+  );
+}
+
+/** Sends the file in place. It is read anew for each try, because the apply of another server may have replaced it. */
+async function reloadWhenFree(options: Options, path: string): Promise<Sent & { plan: Plan }> {
+  const committed = (await committedVersion(options))?.config;
+  const waiting = new Waiting(options.boolean("json"));
+  let base: string | undefined;
+  for (const untilMs = performance.now() + CONTENTION_MS.inAll;;) {
+    try {
+      const { client, status } = await agentOf(options, committed);
+      if (!status.file || lacksCommittedConfiguration(status.version)) {
+        throw new WorkError("baton reload needs a newer agent on this server; use baton apply");
+      }
+      const { digest, generation, by } = status.file;
+      base ??= digest;
+      const plan = await planOf(options, path);
+      const { store } = await find(path);
+      const own = (await store.committed())?.path ?? store.path;
+      // A copy in another directory is not replaced, and would undo the other change.
+      if (own !== store.path && ![base, plan.after.config.digest].includes(digest)) {
+        throw overtaken(by, store.path, own);
+      }
+      return {
+        client,
+        status,
+        plan,
+        applied: await send(options, plan, client, status, { ifChangedSince: generation }),
+      };
+    } catch (thrown) {
+      if (!(thrown instanceof WorkError) || base === undefined || performance.now() > untilMs) throw thrown;
+      // The agent may be restarting for the apply of another server.
+      if (thrown.code !== FAULT_CODES.noAgent && !isContention(refusalIn(thrown))) throw thrown;
+    }
+    waiting.tell("a configuration change from another server to finish");
+    await new Promise((resolve) => setTimeout(resolve, Math.random() * CONTENTION_MS.pause));
+  }
+}
+
+function isContention(why: FileRefusal | undefined): boolean {
+  if (why?.kind === "not-accepted") return why.servers.every((one) => isContention(one.why));
+  if (why?.kind === "not-stamped") return why.overtaken;
+  return ["applying", "busy", "outdated", "agent-stopping"].includes(why?.kind ?? "");
+}

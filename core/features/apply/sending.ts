@@ -1,0 +1,259 @@
+/**
+ * The steps that `baton apply`, `baton reload` and `baton rollback` share: compare, send, and follow.
+ *
+ * @module
+ */
+import { existsSync } from "node:fs";
+import { FAULT_CODES } from "../../base/fault.ts";
+import { AgentClient, type Status } from "../../cli/agent_client.ts";
+import { printMessage, UsageError, WorkError } from "../../cli/command.ts";
+import { configPath, openConfig, warningLines } from "../../cli/config_file.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, URL_HELP } from "../../cli/options.ts";
+import { printStep, type Result } from "../../cli/result.ts";
+import type { FileRefusal } from "../../cluster/reasons/file.ts";
+import { testsChanges } from "../../compat/committed_configuration.ts";
+import { changeOf, keyChangeLine, keyChanges, secretOptions } from "../../config/change.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { describeChange } from "./change_text.ts";
+import { ConfigStore, type Content } from "./config_store.ts";
+import type { ApplyOutcome } from "./coordinator.ts";
+import { dropInDigests, type DropInFiles, dropInsOf } from "./drop_in_files.ts";
+import { find } from "./startup.ts";
+import { answering, taken } from "./taken.ts";
+
+export const OPTIONS = {
+  string: ["config", "without", "gone", "wait", "url"],
+  boolean: ["allow-restart", "force", "dry-run"],
+} as const;
+
+export const OPTIONS_HELP = `${CONFIG_HELP}
+  --without SERVER   skip servers that are down; they fetch the configuration
+                     when they return
+  --gone SERVER      skip servers that are down and will never return
+  --allow-restart    let Baton move groups (none more than once)
+  --force            apply even if a changed check or resource fails its test
+  --dry-run          only show what would be done, or why it would be refused
+  --wait SECONDS     how long to wait until all servers use the configuration
+                     and all groups are online; 0: do not wait; default 300
+${URL_HELP}
+${JSON_HELP}
+
+Exit status: 0 success, 1 refused or timed out, 2 invalid configuration.`;
+
+/** A configuration with its text. */
+interface Version {
+  config: ClusterConfig;
+  text: string;
+  /** Its drop-ins, if they are stored with it. */
+  dropIns?: DropInFiles;
+}
+
+/** A new configuration, compared with the committed one. */
+export interface Plan {
+  /** Undefined if it can't be loaded here. The agent compares in any case. */
+  before: Version | undefined;
+  after: Version;
+  told: ReturnType<typeof toldChange> | undefined;
+  warnings: string[];
+  /** `changed`: the files that a server lacks in this version. `left`: those that can't be sent. */
+  dropIns: { files: DropInFiles; changed: string[]; left: string[] };
+}
+
+/** A file that an agent has accepted, and its status before. */
+export interface Sent {
+  client: AgentClient;
+  status: Status;
+  applied: ApplyOutcome;
+}
+
+export function waitOf(options: Options): number {
+  const waitMs = Number(options.string("wait") ?? 300) * 1_000;
+  if (!Number.isFinite(waitMs) || waitMs < 0) throw new UsageError("--wait: specify a number of seconds");
+  return waitMs;
+}
+
+export async function planOf(options: Options, path: string): Promise<Plan> {
+  const text = await readText(path);
+  const config = await openConfig(path);
+  const warnings = warningLines(config.path, text, config.warnings);
+  return { ...await compared(options, { config, text }, await dropInsOf(config)), warnings };
+}
+
+export async function compared(
+  options: Options,
+  after: Version,
+  { files, left }: Omit<Plan["dropIns"], "changed">,
+): Promise<Omit<Plan, "warnings">> {
+  const before = await committedVersion(options);
+  const digests = await dropInDigests(files), paths = Object.keys(digests);
+  // The committed drop-ins of this server follow its edits, so only the other servers show what is new.
+  const agent = before && paths.length > 0 ? await answering([AgentClient.of(before.config, options)]) : undefined;
+  const changed = paths.filter((path) =>
+    before?.dropIns?.[path] !== files[path] ||
+    agent?.status.file?.others.some(({ dropIns }) => dropIns?.[path] !== digests[path])
+  );
+  const told = before && toldChange(before, after, changed.length > 0);
+  return { before, after, told, dropIns: { files, changed, left } };
+}
+
+/** Returns the committed configuration of this server. Earlier releases keep none, so it is their file then. */
+export async function committedVersion(options: Options): Promise<Version | undefined> {
+  const path = await configPath(options.string("config"));
+  const { committed, provisional, store: { dropInsDir: dir } } = await find(path);
+  const open = ({ text, dropIns }: Content): Promise<Version | undefined> => {
+    const source = { text, staged: existsSync(dir) ? { dir } : undefined };
+    return openConfig(path, undefined, source).then((config) => ({ config, text, dropIns }), () => undefined);
+  };
+  const unstored = provisional && await open(provisional);
+  if (unstored && await agentHas(unstored, options)) return unstored;
+  return committed ? await open(committed) : { config: await openConfig(path), text: await readText(path) };
+}
+
+/** Returns whether the agent is running, and treats this version as its committed one. */
+async function agentHas({ config }: Version, options: Options): Promise<boolean> {
+  return (await answering([AgentClient.of(config, options)]))?.status.file?.digest === config.digest;
+}
+
+/** Prints what differs. Throws if that is not possible in a running cluster. */
+export function printPlan(options: Options, { told, warnings, dropIns }: Plan): void {
+  if (told) printStep(options, told.words);
+  for (const line of warnings) printMessage(`warning: ${line}`);
+  if (told?.change.refusals.length) {
+    throw new WorkError(told.change.refusals.join("; "), FAULT_CODES.refused, told.data);
+  }
+  const { changed } = dropIns;
+  if (changed.length > 0) printStep(options, `Drop-in plugins to copy to all servers: ${changed.join(", ")}`);
+  for (const path of dropIns.left) {
+    printMessage(`warning: ${path} is too large or is not text; copy it to each server yourself`);
+  }
+}
+
+/** Finds the agent. An edit may have given the file another address than the one at which it listens. */
+export async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<Sent, "applied">> {
+  const found = committed && options.string("url") === undefined &&
+    await answering([AgentClient.of(committed, options)]);
+  if (found) return found;
+  const client = await AgentClient.find(options);
+  return { client, status: await client.status() };
+}
+
+export async function send(
+  options: Options,
+  plan: Plan,
+  client: AgentClient,
+  { view, version }: Status,
+  more = {},
+): Promise<ApplyOutcome> {
+  const [without, gone] = ["without", "gone"].map((name) => (options.string(name) ?? "").split(",").filter(Boolean));
+  if (view.version === undefined && gone!.length > 0) {
+    throw new WorkError("the local agent is too old to support --gone; upgrade it first");
+  }
+  const later = view.version === undefined
+    ? {}
+    : { gone, dropIns: plan.dropIns.files, dryRun: options.boolean("dry-run") };
+  // An agent of an earlier release tests nothing, and does not know the field.
+  const force = options.boolean("force") && testsChanges(version) && { force: true };
+  const asked = {
+    file: plan.after.text,
+    without,
+    mayMove: options.boolean("allow-restart"),
+    ...later,
+    ...force,
+    ...more,
+  };
+  const answer = await client.post("apply", asked, {
+    timeoutMs: 90_000,
+    what: "all servers to validate the configuration",
+  });
+  return (answer as { outcome: ApplyOutcome }).outcome;
+}
+
+/** Prints what was applied, and waits until the cluster runs it. */
+export async function follow(
+  options: Options,
+  { told, after }: Plan,
+  { client, status, applied }: Sent,
+  waitMs: number,
+): Promise<Result[] | undefined> {
+  if (applied.changed !== false) {
+    printStep(options, `All servers have configuration generation ${applied.generation}${notYet(applied)}.`);
+  }
+  if (applied.raisesVersion) printStep(options, raiseText(applied.raisesVersion));
+  printWarnings({ told }, applied);
+  if (waitMs === 0) return undefined;
+  const clients = [client, AgentClient.of(after.config, options)];
+  const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
+  const { setAsidePath } = new ConfigStore(after.config.path, after.config.stateDir);
+  return await taken(clients, applied, { before: status, waitMs, say, setAsidePath });
+}
+
+/** Prints the warnings that only the agents know of. */
+function printWarnings({ told }: Pick<Plan, "told">, { warnings }: ApplyOutcome): void {
+  for (const warning of warnings) if (!told?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
+}
+
+/** Asks the agent for its decision, and prints it. Without an agent that can tell, the differences are all. */
+export async function rehearse(
+  options: Options,
+  plan: Plan,
+): Promise<Partial<Pick<ApplyOutcome, "stops" | "raisesVersion">> & { refused?: string }> {
+  const agent = await agentOf(options, plan.before?.config).catch(() => undefined);
+  // An agent of 0.1.0 knows no dry run, and would apply the file.
+  if (agent?.status.view.version === undefined) return {};
+  try {
+    const outcome = await send(options, plan, agent.client, agent.status);
+    printRehearsal(options, plan, outcome);
+    return { stops: outcome.stops, raisesVersion: outcome.raisesVersion ?? null };
+  } catch (error) {
+    if (!(error instanceof WorkError) || refusalIn(error)?.kind === "mistakes") throw error;
+    printStep(options, `Applying the change now would fail with the error "${error.message}".`);
+    return { refused: error.message };
+  }
+}
+
+export function printRehearsal(options: Options, plan: Plan, outcome: ApplyOutcome): void {
+  const { stops, raisesVersion } = outcome;
+  printWarnings(plan, outcome);
+  const named = stops.map(({ group, server }) => `${group} on ${server}`).join(", ");
+  printStep(
+    options,
+    `The change can be applied now. ${
+      named === "" ? "No group stops." : `These groups will stop: ${named}. ` +
+        "Each starts again, on the same or another server, unless the change removes it."
+    }`,
+  );
+  if (raisesVersion) printStep(options, raiseText(raisesVersion));
+}
+
+function raiseText(version: number): string {
+  return `This change raises the cluster version (the agents' protocol version) to ${version}. ` +
+    "After that, no server can be downgraded to Baton 0.1.0.";
+}
+
+/** Returns a change as words, and as data for `--json`. */
+export function toldChange(before: Version, after: Version, hasNewDropIns = false) {
+  const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
+  const change = changeOf(before.config, after.config);
+  const words = [...keys.map(keyChangeLine), describeChange(before.config, after.config, hasNewDropIns)].join("\n");
+  return { change, words, data: { keys, change } };
+}
+
+/** Names the servers that have not confirmed the file, with the reason. */
+function notYet({ late }: Pick<ApplyOutcome, "late">): string {
+  if (late.length === 0) return "";
+  return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}. ` +
+    "If a server has an older configuration, it will catch up automatically";
+}
+
+export async function readText(path: string): Promise<string> {
+  try {
+    return await Deno.readTextFile(path);
+  } catch (error) {
+    throw new UsageError(`${path} can't be read: ${(error as Error).message}`, FAULT_CODES.fileText);
+  }
+}
+
+/** Returns why the agent has refused a configuration; undefined for other errors. */
+export function refusalIn({ details }: WorkError): FileRefusal | undefined {
+  return (details as { why?: FileRefusal }).why;
+}

@@ -1,0 +1,70 @@
+/**
+ * Determines what the servers watch after a change (`core/cluster/files/undo.ts`).
+ *
+ * @module
+ */
+import type { Watch, WatchedGroup } from "../../cluster/files/undo.ts";
+import { groupOf } from "../../cluster/recovery/grace.ts";
+import { type Change, isSameCheck, isSameResource, unchangedCount } from "../../config/change.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "../../config/config.ts";
+import { meaningOn } from "../../config/outline.ts";
+import { traitsOf } from "../../plugin/stop_plan.ts";
+
+/** Returns undefined if no group has to start again. `serving`: the server of each group that serves now. */
+export function watchOf(
+  before: ClusterConfig,
+  after: ClusterConfig,
+  change: Change,
+  serving: ReadonlyMap<string, string>,
+): Watch | undefined {
+  const groups = after.groups.flatMap((group) => {
+    const server = serving.get(group.name);
+    const former = before.groups.find(({ name }) => name === group.name);
+    if (server === undefined || !former || !change.movesOn[server]?.includes(group.name)) return [];
+    return [watched(former, group, server, [before.monitors, after.monitors])];
+  });
+  if (groups.length === 0) return undefined;
+  const storage = after.groups.flatMap((group) => {
+    const former = before.groups.find(({ name }) => name === group.name);
+    const isChangedStorage = (resource: ResourceConfig): boolean =>
+      group.servers.some((server) =>
+        traitsOf(resource, server).storage && !isSameResource(namesakeIn(former, resource), resource, server)
+      );
+    const index = group.resources.findIndex(isChangedStorage);
+    return index === -1 ? [] : [{ group: group.name, index }];
+  });
+  return { groups, storage, ...changesVotes(before, after, change) && { bar: "servers" } };
+}
+
+export function namesakeIn(group: GroupConfig | undefined, { name }: ResourceConfig): ResourceConfig | undefined {
+  return group?.resources.find((one) => one.name === name);
+}
+
+function watched(
+  former: GroupConfig,
+  group: GroupConfig,
+  server: string,
+  [monitorsBefore, monitors]: readonly (readonly MonitorConfig[])[],
+): WatchedGroup {
+  const later = group.resources.slice(unchangedCount(former, group, server));
+  const own = monitors!.filter((monitor) => groupOf(monitor) === group.name && monitor.timing === "active");
+  const isChanged = (monitor: MonitorConfig): boolean =>
+    !monitor.companion && !isSameCheck(monitorsBefore!.find(({ name }) => name === monitor.name), monitor, server);
+  const added = [
+    ...later.filter((one) => namesakeIn(former, one)?.type !== one.type).map(({ name }) => name),
+    ...own.filter(isChanged).flatMap(({ name, checks }) => checks ? [name, checks.resource] : name),
+  ];
+  const follows = ({ checks, companionOf, recovery: { target } }: MonitorConfig): boolean => {
+    const resource = checks?.resource ?? companionOf ?? ("resource" in target ? target.resource : undefined);
+    return resource === undefined || later.some(({ name }) => name === resource);
+  };
+  const affected = [...new Set([...[...later, ...own.filter(follows)].map(({ name }) => name), ...added])];
+  return { group: group.name, server, size: group.resources.length, affected, added };
+}
+
+function changesVotes(before: ClusterConfig, after: ClusterConfig, change: Change): boolean {
+  const { added, gone, replaced, tieBreakers, witness } = change;
+  const servers = before.servers.map(({ name }) => name);
+  return added.length + gone.length + replaced.length > 0 || tieBreakers || witness ||
+    meaningOn(servers, before.fence) !== meaningOn(servers, after.fence);
+}

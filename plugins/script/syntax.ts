@@ -1,0 +1,48 @@
+/**
+ * Finds syntax errors in a drop-in script with the parser of its own interpreter. The script does not run.
+ *
+ * @module
+ */
+import { basename, extname } from "node:path";
+import type { RunParser } from "../../core/plugin/script_types.ts";
+
+/** The exit status with which the parsers below report a syntax error. A shell uses 1 or 2. */
+const INVALID = 3;
+
+const PYTHON = `import sys
+try: compile(open(sys.argv[1], "rb").read(), sys.argv[1], "exec")
+except SyntaxError as e: sys.stderr.write("%s: line %s: %s" % (e.filename, e.lineno, e.msg)); sys.exit(${INVALID})`;
+
+const POWERSHELL = "$e = $null; " +
+  "[void][Management.Automation.Language.Parser]::ParseFile($env:BATON_SCRIPT, [ref]$null, [ref]$e); " +
+  "if ($e) { [Console]::Error.Write($env:BATON_SCRIPT + ': line ' + $e[0].Extent.StartLineNumber + ': ' + " +
+  `$e[0].Message); exit ${INVALID} }`;
+
+/** Returns the error; undefined if there is none, or no parser. `interpreter`: the words that run the script. */
+export async function syntaxErrorOf(
+  interpreter: readonly string[],
+  file: string,
+  run: RunParser,
+): Promise<string | undefined> {
+  const parser = parserOf(interpreter, file);
+  if (parser === undefined) return undefined;
+  const result = await run(parser.command, { env: { BATON_SCRIPT: file } }).catch(() => undefined);
+  if (result === undefined || !parser.invalid.some((status) => status === result.status)) return undefined;
+  return result.stderr.trim().split("\n")[0] || `${file} has a syntax error`;
+}
+
+function parserOf(
+  interpreter: readonly string[],
+  file: string,
+): { command: [string, ...string[]]; invalid: readonly number[] } | undefined {
+  const [first = "powershell", second = ""] = interpreter;
+  const program = basename(first) === "env" ? second : first;
+  const name = basename(program);
+  // A script may turn extended patterns on, which `-n` would not notice.
+  if (name === "bash") return { command: [program, "-O", "extglob", "-n", file], invalid: [1, 2] };
+  if (/^(?:a|da|k)?sh$/.test(name)) return { command: [program, "-n", file], invalid: [1, 2] };
+  if (/^python[\d.]*$/.test(name)) return { command: [program, "-I", "-c", PYTHON, file], invalid: [INVALID] };
+  if (name === "py") return { command: [program, "-3", "-I", "-c", PYTHON, file], invalid: [INVALID] };
+  if (extname(file) !== ".ps1" || !/^(?:pwsh|powershell)$/.test(name)) return undefined;
+  return { command: [program, "-NoProfile", "-NonInteractive", "-Command", POWERSHELL], invalid: [INVALID] };
+}

@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { exec } from "../../../core/os/exec.ts";
+import { syntaxErrorOf } from "../../../plugins/script/syntax.ts";
+
+Deno.test("script syntax: the interpreter's parser decides, and the script does not run", async () => {
+  const dir = await Deno.makeTempDir();
+  const errorOf = async (interpreter, text) => {
+    await Deno.writeTextFile(join(dir, "script"), text);
+    return await syntaxErrorOf(
+      interpreter,
+      join(dir, "script"),
+      (command) => exec(command, { signal: AbortSignal.timeout(60_000) }),
+    );
+  };
+  try {
+    assert.equal(await errorOf(["sh"], `touch ${dir}/ran; exit 1\n`), undefined);
+    assert.equal(existsSync(join(dir, "ran")), false);
+    assert.match(await errorOf(["sh"], "if true; then\n"), /script.*yntax error/);
+    assert.equal(await errorOf(["/usr/bin/env", "bash"], "shopt -s extglob\nls !(a)\n"), undefined);
+    assert.match(await errorOf(["/usr/bin/env", "bash"], "echo 'open\n"), /script: line \d/);
+    assert.equal(await errorOf([join(dir, "missing/sh")], "if\n"), undefined);
+    assert.equal(await errorOf(["perl"], "if\n"), undefined);
+  } finally {
+    await Deno.remove(dir, { recursive: true });
+  }
+});

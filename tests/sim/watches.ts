@@ -1,0 +1,141 @@
+/**
+ * The agents' watch of a change, by the rules of `core/cluster/files/undo.ts`, and the facts by which an undo is judged.
+ * A resource that a group gains counts as new, and as storage if it is a database.
+ */
+import { afterNews, afterStep, newsOf, undoOf, type Watch } from "../../core/cluster/files/undo.ts";
+import type { Event, Output } from "../../core/cluster/events.ts";
+import type { Heartbeat, WatchNews } from "../../core/cluster/protocol/message.ts";
+import type { ClusterSpec } from "../../core/cluster/spec.ts";
+import type { View } from "../../core/cluster/view.ts";
+import type { Machine } from "../../core/simulation/machine.ts";
+import { Violation } from "../../core/simulation/trace.ts";
+import type { File } from "./edits.ts";
+
+/** A watched change. `order`: the servers that take part. */
+export interface WatchedChange {
+  watch: Watch;
+  previous: File;
+  spec: ClusterSpec;
+  generation: number;
+  order: string[];
+  /** The groups that have served with it, and whether its storage has started. No server knows these for certain. */
+  served: Set<string>;
+  hasStorageStarted?: true;
+}
+
+/** The part of a heartbeat that an agent adds. */
+interface Said {
+  server: string;
+  generation: number;
+  digest: string;
+  running: string;
+  watch: WatchNews | undefined;
+}
+
+/** The memory of one agent. */
+interface Agent {
+  life: number;
+  board: Map<string, Said>;
+  own?: { change: WatchedChange; watch: Watch };
+}
+
+/** Returns the watch of a change, as the server with this view plans it. */
+export function watchOf(before: ClusterSpec, after: ClusterSpec, view: View): Watch {
+  const changed = after.groups.flatMap(({ name: group, resources }) => {
+    const former = before.groups.find(({ name }) => name === group)?.resources.map(({ name }) => name) ?? [];
+    const names = resources.map(({ name }) => name);
+    const first = names.findIndex((name, index) => name !== former[index]);
+    const added = names.filter((name) => !former.includes(name));
+    const server = view.groups.find(({ name }) => name === group)?.servers.find(({ status }) => status === "online");
+    const index = names.findIndex((name) => name.startsWith("db") && added.includes(name));
+    return first === -1
+      ? []
+      : [{ group, server: server?.name, size: names.length, affected: names.slice(first), added, index }];
+  });
+  return {
+    groups: changed.flatMap(({ server, index: _, ...rest }) => server === undefined ? [] : [{ ...rest, server }]),
+    storage: changed.filter(({ index }) => index !== -1).map(({ group, index }) => ({ group, index })),
+  };
+}
+
+export class Watches {
+  readonly #agents = new Map<Machine, Agent>();
+  readonly #said = new Map<string, Said>();
+  readonly #changes = new Map<ClusterSpec, WatchedChange>();
+
+  /** Follows the steps of these machines. Until then a history pays nothing for the watch. */
+  follow(machines: readonly Machine[]): void {
+    for (const machine of machines) machine.onStep ??= (events, output) => this.#stepped(machine, events, output);
+  }
+
+  /** Notes that a machine is about to commit a change. It watches only one that it has prepared, from the latest file. */
+  begin(machine: Machine, change: WatchedChange | undefined): void {
+    if (change) this.#changes.set(change.spec, change);
+    const isWatching = change && machine.spec === machine.file && !machine.isPrevious;
+    this.#agentOf(machine).own = isWatching ? { change, watch: change.watch } : undefined;
+  }
+
+  /** Returns the change that this machine undoes now. Throws if it must not. */
+  due(machine: Machine): WatchedChange | undefined {
+    const { own, board } = this.#agentOf(machine);
+    const failure = own?.watch.failure;
+    if (!own || failure?.server !== machine.as) return undefined;
+    const { change, watch } = own;
+    if ("waits" in undoOf(watch, change, machine.engine!.view(), [this.#saidBy(machine), ...board.values()])) {
+      return undefined;
+    }
+    const what = `${machine.name} undoes generation ${change.generation}`;
+    if (change.served.has(failure.group)) throw new Violation(`${what}, with which ${failure.group} has served`);
+    if (change.hasStorageStarted) throw new Violation(`${what}, whose storage has started`);
+    return change;
+  }
+
+  #stepped(machine: Machine, events: readonly Event[], { heartbeat, reasons }: Output): void {
+    const agent = this.#agentOf(machine), { own } = agent;
+    if (heartbeat) this.#said.set(keyOf(heartbeat), this.#saidBy(machine));
+    for (const event of events) {
+      const said = event.type === "heartbeat" && this.#said.get(keyOf(event.heartbeat));
+      if (!said) continue;
+      agent.board.set(said.server, said);
+      if (own?.change.generation === said.generation) own.watch = afterNews(own.watch, said.watch);
+    }
+    if (own?.change.spec === machine.spec) own.watch = afterStep(own.watch, machine.as, machine.engine!.state());
+    const change = this.#changes.get(machine.spec);
+    for (const reason of change ? reasons : []) {
+      if (reason.kind === "online" && !this.#fails(machine, change!, reason.group)) change!.served.add(reason.group);
+      const isStorage = reason.kind === "activated" &&
+        change!.watch.storage.some(({ group, index }) =>
+          machine.spec.groups.find(({ name }) => name === group)?.resources[index]?.name === reason.resource
+        );
+      if (isStorage) change!.hasStorageStarted = true;
+    }
+  }
+
+  /** Returns whether a group has left the state online within the step in which it reached it. */
+  #fails({ engine }: Machine, { watch }: WatchedChange, group: string): boolean {
+    return engine!.queries.status(group) !== "online" || !watch.groups.some((one) => one.group === group);
+  }
+
+  #saidBy(machine: Machine): Said {
+    const { own } = this.#agentOf(machine);
+    const running = machine.spec === machine.file ? "committed" : "earlier";
+    return {
+      server: machine.as,
+      generation: machine.applied.generation,
+      digest: "committed",
+      running,
+      watch: own && newsOf(own.watch),
+    };
+  }
+
+  #agentOf(machine: Machine): Agent {
+    if (this.#agents.get(machine)?.life !== machine.life) {
+      this.#agents.set(machine, { life: machine.life, board: new Map() });
+    }
+    return this.#agents.get(machine)!;
+  }
+}
+
+function keyOf({ incarnation, sequence }: Heartbeat): string {
+  return `${incarnation} ${sequence}`;
+}
