@@ -36,7 +36,8 @@ place_of() {
 
     kernel/*/*) echo other ;;
     sim/* | explore/*) echo simulator ;;
-    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | protocols/* | systemd/* | windows/*)
+    bgp/* | console/* | disk/* | environment/* | independent/* | kernel/* | ocf/* | protocols/* | systemd/* | typos/* | \
+      windows/*)
       echo "${file%%/*}"
       ;;
     *) echo other ;;
@@ -56,7 +57,7 @@ labs_for() {
   case $1 in
     tests/*_test.ts) place_of "$1" | grep -v ^gate- || true ;;
     README.md) echo agents independent systemd ;;
-    examples/recipes/*) echo agents independent protocols systemd kernel services services-kernel ;;
+    examples/recipes/*) echo agents independent protocols systemd kernel services services-kernel typos ;;
     package.json | .github/* | .ci/@(release|windows)) echo build ;;
     docs/* | examples/*) echo agents console integration independent ;;
     *.md | LICENSE | .editorconfig | .git@(attributes|ignore) | .ci/run | tests/scenarios/*.txt) ;;
@@ -84,12 +85,12 @@ labs_for() {
     plugins/*) echo mutants integration agents independent protocols bgp systemd kernel namespaces services shapes campaign ;;
     packaging/*) echo environment build systemd windows ;;
 
-    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols|systemd)/*) cut -d / -f 2 <<<"$1" ;;
+    tests/@(bgp|build|disk|environment|flood|independent|ocf|protocols|systemd|typos)/*) cut -d / -f 2 <<<"$1" ;;
     tests/services/scorecard/*) ;;
     tests/services/shapes/*) echo shapes campaign ;;
-    tests/services/*) echo services services-kernel shapes campaign ;;
+    tests/services/*) echo services services-kernel shapes campaign typos ;;
     tests/kernel/*) echo kernel mirror services-kernel ;;
-    tests/guests/*) echo systemd kernel mirror services services-kernel shapes campaign ;;
+    tests/guests/*) echo systemd kernel mirror services services-kernel shapes campaign typos ;;
     tests/mutation/*) echo mutants ;;
     tests/@(conformance|integration|unit)/*) echo integration environment agents independent windows ;;
     *) echo all ;;

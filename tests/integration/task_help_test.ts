@@ -11,6 +11,7 @@ const PROGRAMS = {
   "task lab": "tests/lab/main.ts",
   "task lab:kernel": "tests/kernel/main.ts",
   "task lab:systemd": "tests/systemd/main.ts",
+  "task lab:typos": "tests/typos/main.ts",
   "task lab:services": "tests/services/main.ts",
   "task lab:shapes": "tests/services/shapes/main.ts",
   "task lab:campaign": "tests/services/shapes/campaign_main.ts",
