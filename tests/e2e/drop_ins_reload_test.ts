@@ -52,7 +52,7 @@ const SPINS = "that spins while it is loaded";
 
 const bad: [string, string, RegExp][] = [
   ["that is broken", "export default {{{", /not valid TypeScript or JavaScript/],
-  [SPINS, "for (;;);", /`load`, but the call did not return|was killed/],
+  [SPINS, "for (;;);", /`load`, but the call did not return|was killed|blocked the event loop/],
   [
     "without an option that was there",
     file("'new'").replace("size:", "length:"),
