@@ -114,13 +114,7 @@ export class Engine {
     starts.stepped();
     this.#watchLeases(event, earlier);
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
-    for (const [index, one] of earlier.entries()) {
-      this.#handle(one);
-      // It may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
-      const mayEndLease = this.#file.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
-      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#watchLeases(event, earlier);
-    }
-    this.#handle(event);
+    this.#handleAll(event, earlier);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
     this.#parts.editions.watch();
     this.#parts.retiming.advance();
@@ -261,6 +255,16 @@ export class Engine {
     // A group that is removed needs no sweep, because it was down.
     const swept = again.filter(({ name }) => file.groups.some((group) => group.name === name));
     this.#follow(file, swept.map(({ name }) => name));
+  }
+
+  #handleAll(event: Event, earlier: readonly Event[]): void {
+    for (const [index, one] of earlier.entries()) {
+      this.#handle(one);
+      // It may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
+      const mayEndLease = this.#file.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
+      if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#watchLeases(event, earlier);
+    }
+    this.#handle(event);
   }
 
   #forgetFailures(group: string): void {

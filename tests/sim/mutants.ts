@@ -75,9 +75,8 @@ export const MUTANTS: readonly Mutant[] = [
     within: 3_000,
     file: "engine.ts",
     from: "    this.#watchLeases(event, earlier);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n" +
-      "    for (const one of earlier) this.#handle(one);\n    this.#handle(event);",
-    to:
-      "    for (const one of earlier) this.#handle(one);\n    this.#handle(event);\n    this.#watchLeases(event, earlier);\n" +
+      "    this.#handleAll(event, earlier);",
+    to: "    this.#handleAll(event, earlier);\n    this.#watchLeases(event, earlier);\n" +
       "    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
   },
   {
@@ -190,7 +189,7 @@ export const MUTANTS: readonly Mutant[] = [
     within: 100,
     pauses: true,
     file: "engine.ts",
-    from: "for (const one of earlier) this.#handle(one);",
+    from: "this.#handle(one);",
     to: "",
   },
   {

@@ -1,4 +1,4 @@
-/** What a standby knows about itself reaches the active server, and vetoes no failover. */
+/** The faults of a standby reach the active server, and veto no failover. */
 import { clusterFile, install, installService, withJournal } from "../guests/baton.ts";
 import { startContainers } from "../guests/container.ts";
 
