@@ -14,7 +14,9 @@
  * server that says that it holds it. It can't know by itself that a vote never came. It only knows that the vote is
  * nowhere if it has heard all servers without a break for the detection time, and none of them holds the vote, gives
  * it, or asks for it with its own. If a vote was given to this server together with others, the giver does not take it
- * back, because its owner may already have it.
+ * back, because its owner may already have it. A giver repeats its offer until it ends, so such a server may be offered
+ * votes that it has already passed on to a third server. It therefore takes votes only from a giver whose own vote it
+ * has seen at home since the loss.
  *
  * A server also takes its vote back if a new configuration has removed the holder. So a server must not take a vote from
  * a giver that may already have removed it. An edition would say so. Without one, the taker waits until its own
@@ -231,6 +233,7 @@ export class VoteTransfer {
     const { file, editions } = heartbeat;
     if (file && file.generation > Math.max(this.generation(), editions?.edition.generation ?? 0)) return;
     const state = this.#memory;
+    if (state.unsure.includes(heartbeat.from) && this.local.others.length > 1) return;
     if ((give.votes[heartbeat.from] ?? 0) <= (state.closed[heartbeat.from] ?? 0)) return;
     const taken = Object.entries(give.votes).filter(([server, serial]) =>
       server !== this.local.me && serial > (state.closed[server] ?? 0) && serial > (state.held[server] ?? 0) &&
