@@ -77,6 +77,8 @@ export interface EditionsState {
   /** The digest of the file that runs, as heartbeats name it; null if nobody has said it. */
   digest: string | null;
   proposal: Proposal | null;
+  /** The edition of the latest proposal. Its stamps may outlast it. */
+  proposed?: Pick<Edition, "generation" | "servers">;
   prepared: PreparedFile | null;
   /** True while the agent puts another file in place. */
   commits?: true;
@@ -177,6 +179,14 @@ export class Editions {
     return latest.generation > this.runs && !latest.servers.includes(this.local.me) ? latest.generation : undefined;
   }
 
+  /** Returns whether a configuration that does not run here yet, and may be committed, removes a server. */
+  mayRemove(server: string): boolean {
+    const { proposed, prepared } = this.state;
+    const own = proposed !== undefined && proposed.generation === prepared?.generation ? [proposed] : [];
+    const later = [this.record.edition, ...this.unknown, ...own];
+    return later.some(({ generation, servers }) => generation > this.runs && !servers.includes(server));
+  }
+
   /** Notes the generations of the files here, and the edition that came with the one on the disk. */
   told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
@@ -191,6 +201,7 @@ export class Editions {
   propose(proposal: Proposal | null): void {
     const before = this.state.proposal;
     this.state.proposal = proposal;
+    if (proposal) this.state.proposed = { generation: proposal.edition.generation, servers: proposal.edition.servers };
     if (before?.strict && this.local.spec.witness) this.#void(keyOf({ ...before.edition, asked: before.asked }));
     this.local.urgent = true;
   }

@@ -13,6 +13,7 @@
  * @module
  */
 import type { Dependencies } from "./dependencies.ts";
+import type { Editions } from "../files/editions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";
@@ -80,6 +81,7 @@ export class Leave {
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
     private readonly restarts: Restarts,
+    private readonly editions: Pick<Editions, "mayRemove">,
   ) {}
 
   get leaving(): boolean {
@@ -204,7 +206,10 @@ export class Leave {
     const carrier = stay.find((server) =>
       this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
     );
-    const taker = [carrier, ...stay].find((server) => server !== undefined && this.waits.isKeptBy(server));
+    // A server that is removed ends with the votes that it holds, and this one may need its vote to learn of that.
+    const taker = [carrier, ...stay].find((server) =>
+      server !== undefined && this.waits.isKeptBy(server) && !this.editions.mayRemove(server)
+    );
     // The server that stays says itself whether the third vote counts for it. One that has just started may reach it,
     // but not have it yet.
     const third = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
