@@ -59,8 +59,8 @@ const waits = (me: string): Wording<FileWaits> => ({
     "configuration; if the move gets stuck, run `baton move`, or revert the configuration change",
   "stops": ({ groups }) => `${me} is stopping ${named("group", groups)} before it switches to the new configuration`,
   "stop-elsewhere": ({ groups }) =>
-    "the new configuration changes how quorum is counted, which is safe only while all groups are down; " +
-    `${me} is waiting for the other servers to stop ${list(groups)}`,
+    "the new configuration changes how quorum is counted or which group has a resource, which is safe only while " +
+    `the affected groups are down; ${me} is waiting for the other servers to stop ${list(groups)} (see baton stop)`,
   "leaver-carries": ({ server }) => `a group is still running on ${server}, which the new configuration removes`,
   "newcomers": ({ servers }) =>
     `the new configuration adds ${list(servers)}, which ${me} can't reach yet. Running groups would lose quorum ` +

@@ -6,7 +6,7 @@
 import { adoptable, rebuilt } from "../../core/cluster/files/adopt.ts";
 import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
 import type { Edition, Proposal } from "../../core/cluster/files/edition.ts";
-import { waitsForServers } from "../../core/cluster/files/take_up.ts";
+import { waitsForGivers, waitsForServers } from "../../core/cluster/files/take_up.ts";
 import type { View } from "../../core/cluster/view.ts";
 import { EDITIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
@@ -447,6 +447,18 @@ export class Applies {
       }
       machine.kill();
       return machine.start();
+    }
+    if (machine.applied.edition === undefined) {
+      const { givers } = differenceOf(outlineOf({ spec, place: 0 }), outlineOf({ spec: file, place: 0 }));
+      const behind = this.world.machines.filter((other) => other.spec !== file).map(({ as }) => as);
+      const wait = waitsForGivers(view, givers, behind);
+      // An operator stops the group again, as the status asks.
+      for (const group of wait?.kind === "stop-elsewhere" ? wait.groups : []) {
+        if (this.#random.chance(0.2)) {
+          machine.deliver({ type: "operator", request: { op: "stop", group, by: "operator" } });
+        }
+      }
+      if (wait) return;
     }
     if (!goesOn) {
       machine.deliver({ type: "operator", request: { op: "leave", by: "baton apply" } });

@@ -1,6 +1,5 @@
 /**
- * Decides when a running agent may count the servers of a new file, so that no group stops for it. Safety does not
- * depend on this.
+ * Decides when a running agent may go on with a new configuration.
  *
  * @module
  */
@@ -10,7 +9,26 @@ import type { ClusterSpec } from "../spec.ts";
 import type { View } from "../view.ts";
 import { voterSetOf } from "../votes/voter_set.ts";
 
-/** Returns what the agent waits for; undefined if it need not. `heard`: the new servers whose heartbeats arrive. */
+/**
+ * Waits for groups that give a resource to another one in a change without an edition. They were stopped when it was
+ * prepared, but the stop may outlast a killed agent, and an operator may have started one again.
+ * `behind`: the servers that still run the previous configuration.
+ */
+export function waitsForGivers(view: View, givers: readonly string[], behind: readonly string[]): FileWait | undefined {
+  const groups = view.groups.filter(({ name, servers, intent, carrier }) =>
+    givers.includes(name) && (carrier === null || behind.includes(carrier)) &&
+    servers.some(({ name, status, why }) =>
+      name !== view.me && behind.includes(name) &&
+      (intent.run || why?.kind === "sweeping" || (status !== "unknown" && mayBeActive(status)))
+    )
+  ).map(({ name }) => name);
+  return groups.length === 0 ? undefined : { kind: "stop-elsewhere", groups };
+}
+
+/**
+ * Waits until the servers of the configuration can be counted without stopping a group. Safety does not depend on this.
+ * `heard`: the new servers whose heartbeats arrive.
+ */
 export function waitsForServers(view: View, file: ClusterSpec, heard: readonly string[]): FileWait | undefined {
   // Nobody would confirm the stop of a server that is not in the file.
   for (const { name, status } of view.groups.flatMap(({ servers }) => servers)) {

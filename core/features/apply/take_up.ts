@@ -6,7 +6,7 @@
  * @module
  */
 import { downGroups } from "../../agent/view.ts";
-import { waitsForServers } from "../../cluster/files/take_up.ts";
+import { waitsForGivers, waitsForServers } from "../../cluster/files/take_up.ts";
 import { mayBeActive } from "../../cluster/groups/status.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
@@ -104,6 +104,9 @@ export class TakeUp {
       stopsAll && servers.some(({ name, status }) => name !== me && status !== "unknown" && mayBeActive(status))
     );
     if (elsewhere.length > 0) return { kind: "stop-elsewhere", groups: elsewhere.map(({ name }) => name) };
+    const behind = view.servers.map(({ name }) => name).filter((server) => !runs(this.board.of(server), applied));
+    const giving = applied.edition === undefined ? waitsForGivers(view, change.givers, behind) : undefined;
+    if (giving) return giving;
     if (leave.length > 0 && up.length === 0) {
       const pending = [...this.#moved].find(([name]) => !this.#returned.has(name) && !isSettled(view, name, me));
       if (pending && performance.now() - this.#movedMs < READY_MS) return { kind: "settles", group: pending[0] };
