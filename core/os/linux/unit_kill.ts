@@ -7,15 +7,18 @@
  *
  * @module
  */
+import { pause } from "../../base/deadline.ts";
 import { ENGINE_CLIENTS } from "../engine_clients.ts";
 import * as commands from "./commands.ts";
 import { systemctl, systemctlOutput } from "./systemctl.ts";
-import { coreOf, inStopOrder, isDown, loadedNames, type Unit } from "./unit_family.ts";
+import { coreOf, inStopOrder, invocationLinkOf, isDown, loadedNames, type Unit } from "./unit_family.ts";
 import { killFenced, tryEach } from "./unit_fence.ts";
 import { delegationIn, extraCgroupsOf, onlyGroups, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
 
 /** Stop commands are killed too, and may begin only after a round. */
 const ROUNDS = 8;
+/** Systemd begins a queued stop a little later. The wait for its commands, and the interval of that wait. */
+const [STOP_COMMAND_MS, POLL_MS] = [200, 5];
 
 /** Throws unless that has fenced the service. With `isShutdown`, its stop waits for no other unit. */
 export async function killFamily(family: readonly Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
@@ -31,11 +34,18 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
   }
   const busy = family.filter((unit) => !isDown(unit) || unit.Job !== "");
   if (busy.length > 0) await systemctlOutput(commands.queueStop(loadedNames(inStopOrder(busy)), isShutdown), signal);
+  const untilMs = performance.now() + STOP_COMMAND_MS;
+  const commanded = killable.filter((unit) => busy.includes(unit) && unit.ExecStop !== "");
   // A large service takes seconds to exit, and can't act meanwhile.
-  for (let round = 1, signalled: number[] = [];; round++) {
+  for (let round = 0, signalled: number[] = [];;) {
+    const mayBegin = performance.now() < untilMs && (await Promise.all(commanded.map(isInRun))).includes(true);
     const pids = await processesOfUnits(killable, [...extras, ...extraCgroupsOf(targetsOf(killable))]);
-    if (pids.every((pid) => signalled.includes(pid))) break;
-    if (round === ROUNDS) throw new Error("the service keeps starting new processes");
+    if (pids.every((pid) => signalled.includes(pid))) {
+      if (!mayBegin) break;
+      await pause(POLL_MS, signal);
+      continue;
+    }
+    if (++round === ROUNDS) throw new Error("the service keeps starting new processes");
     // An account that may not send signals may still ask systemd.
     const isSent = tryEach(pids, (pid) => Deno.kill(pid, "SIGKILL")) ||
       (await systemctl(commands.killUnits(loadedNames(killable)), signal)).status === 0;
@@ -43,6 +53,10 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
   }
   const names = coreOf(unreached).map(({ Id }) => Id);
   if (names.length > 0) throw new Error(`killing processes is not enough to stop these units: ${names.join(" ")}`);
+}
+
+function isInRun(unit: Unit): Promise<boolean> {
+  return Deno.lstat(invocationLinkOf(unit)).then(() => true, () => false);
 }
 
 /**
