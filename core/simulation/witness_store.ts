@@ -50,6 +50,8 @@ const MAX_PAST = 8;
 
 /** The store. */
 export class WitnessStore extends Reach {
+  /** The generations whose stamp was in a record that was deleted. */
+  readonly deletedStamps = new Set<number>();
   manners: WitnessManners = { ...PROMPT };
   /** True if the store answers nobody. */
   outage = false;
@@ -78,6 +80,7 @@ export class WitnessStore extends Reach {
 
   /** Deletes the record of a group, as an operator might. */
   delete(group: string): void {
+    if (this.record(group)?.stamp) this.deletedStamps.add(this.record(group)!.stamp!.generation);
     this.#keep(group, null);
   }
 

@@ -353,7 +353,11 @@ export class Applies {
     const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
     const isPromised = world.spec.witness ||
       !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
-    if (twin && version.edition && isPromised && world.machines.some(({ file }) => file === twin.spec)) {
+    // A server that is cut off can't know of a stamp that somebody has deleted.
+    const isForgotten = world.witness.deletedStamps.has(version.generation);
+    if (
+      twin && version.edition && isPromised && !isForgotten && world.machines.some(({ file }) => file === twin.spec)
+    ) {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
     const { undoes } = version;
