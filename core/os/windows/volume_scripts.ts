@@ -178,7 +178,12 @@ export class PowerShell {
   async #open(): Promise<Session> {
     const options = ["-NoLogo", "-NoProfile", "-NonInteractive", "-EncodedCommand"];
     const child = await this.start([...options, Buffer.from(LOOP, "utf16le").toString("base64")]);
-    return { input: child.stdin.getWriter(), lines: linesOf(child.stdout), kill: () => child.kill() };
+    const killed = new AbortController();
+    const kill = (): void => {
+      child.kill();
+      killed.abort();
+    };
+    return { input: child.stdin.getWriter(), lines: linesOf(child.stdout, killed.signal), kill };
   }
 }
 
