@@ -52,6 +52,7 @@ const MAX_PAST = 8;
 export class WitnessStore extends Reach {
   /** The generations whose stamp was in a record that was deleted. */
   readonly deletedStamps = new Set<number>();
+  hasLostRecord = false;
   manners: WitnessManners = { ...PROMPT };
   /** True if the store answers nobody. */
   outage = false;
@@ -80,7 +81,9 @@ export class WitnessStore extends Reach {
 
   /** Deletes the record of a group, as an operator might. */
   delete(group: string): void {
-    if (this.record(group)?.stamp) this.deletedStamps.add(this.record(group)!.stamp!.generation);
+    const record = this.record(group);
+    if (record) this.hasLostRecord = true;
+    if (record?.stamp) this.deletedStamps.add(record.stamp.generation);
     this.#keep(group, null);
   }
 
