@@ -186,6 +186,8 @@ const OBSTACLES: Wording<FileObstacles> = {
     `wait until \`baton status\` no longer reports this`,
   "still-retimes": ({ servers }) =>
     `the previous change of the timing settings has not taken effect on ${list(servers)} yet`,
+  "still-applies": ({ servers }) =>
+    `the previous change has not taken effect on ${list(servers)} yet, so a new resource could run twice`,
   "out-of-reach": ({ server }) =>
     `servers that still have the old configuration would be unable to reach ${server} at its new address: keep ` +
     "one of its current addresses alongside the new one, and remove the old address in a later change; " +

@@ -157,6 +157,7 @@ export class Applies {
       absent,
       gone,
       generation,
+      behind: asked.filter((one) => one.spec !== one.file).map(({ as }) => as),
       presented,
     });
     const keepsAll = presented && before.spec.servers.every((server) => servers.includes(server));
@@ -164,13 +165,15 @@ export class Applies {
       one.running && !one.paused && (one === machine || this.#hears(machine, one)) && !one.poses &&
       !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.keepsPrepared([me, ...gone])) &&
       (keepsAll || this.#isNear(one, file)) &&
-      this.#meetsDemands(one, difference, decision.proposal !== null);
+      this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !manner.without);
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
     if (decision.raisesTo && !presented) this.world.invariants.announcesVersion();
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
+    // A deleted record and a server that is gone may have been all that knew an epoch.
+    if (gone.length > 0 && this.world.witness.hasLostRecord) this.world.invariants.forgetEpochs();
     const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
     version.undoes = manner.undoes;
     if (manner.watched) {
@@ -473,6 +476,11 @@ export class Applies {
     const heard = this.world.machines.filter(({ running }) => running).map(({ as }) => as);
     if (waitsForServers(view, file, heard) === undefined) machine.adopt();
   }
+}
+
+/** Each server compares a new file with the one that it runs. */
+function differenceTo(file: File, { spec, place }: Machine): Difference {
+  return differenceOf(outlineOf({ spec, place }), outlineOf(file));
 }
 
 /** Returns whether a group may outlive the agent, which then commits no file. */

@@ -20,7 +20,8 @@
  *
  * Both sides of a partition may reach the witness, and apply a file without the other. But a server puts its stamp over
  * no other one whose edition it does not know. One that hears of an edition with the generation of its own file gives up. So
- * at most one of them stamps all records, unless somebody deletes stamped records during the partition.
+ * at most one of them stamps all records, unless somebody deletes stamped records during the partition. A stamp is known by
+ * its generation and coordinator, so a coordinator never reuses a generation that it may have stamped.
  *
  * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
  * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
@@ -80,6 +81,8 @@ export interface EditionsState {
   /** The edition of the latest proposal. Its stamps may outlast it. */
   proposed?: Pick<Edition, "generation" | "servers">;
   prepared: PreparedFile | null;
+  /** The generation of a file that this server has proposed and left prepared. A later draft replaces that file. */
+  abandoned?: number;
   /** True while the agent puts another file in place. */
   commits?: true;
   /** Stamps of editions that this server does not know, and when it first read them. */
@@ -139,6 +142,10 @@ export class Editions {
     return this.state.proposal;
   }
 
+  get abandoned(): number {
+    return this.state.abandoned ?? 0;
+  }
+
   /** True if this server has heard of another file with the generation of its proposal. */
   get isOutdone(): boolean {
     return this.record.edition.generation >= (this.state.proposal?.edition.generation ?? Infinity);
@@ -190,6 +197,7 @@ export class Editions {
   /** Notes the generations of the files here, and the edition that came with the one on the disk. */
   told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
+    if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
     if (commits) this.state.commits = true;
     else delete this.state.commits;
     if (edition) this.#learn({ ...NO_EDITION, edition });

@@ -27,6 +27,8 @@ export interface WantedFile {
   gone: readonly string[];
   /** The latest generation that a server is known to have. */
   generation: number;
+  /** The servers that don't run their committed configuration yet. */
+  behind?: readonly string[];
   /** True if a group has a `stopTime`. */
   hasStopTime?: boolean;
   /** True if all servers have started with the file. No operator sees a plan then. */
@@ -77,7 +79,7 @@ export class Proposals {
         !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < EDITIONS_VERSION
       );
     const isUsed = this.version.uses >= EDITIONS_VERSION || (isNeeded && old.length === 0);
-    const latest = Math.max(wanted.generation, record.edition.generation, ...stamped);
+    const latest = Math.max(wanted.generation, record.edition.generation, this.editions.abandoned, ...stamped);
     const generation = latest + 1 + (isUsed && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
     const edition = nextEdition(record, difference, { generation, digest: wanted.digest, servers });
     const proposal = isUsed ? { edition, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
@@ -87,6 +89,11 @@ export class Proposals {
     // Without an edition, nothing keeps a server with the old file from starting what has changed.
     if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented)) {
       obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
+    }
+    // 0.1.0 does not notice that a new resource is one that it still runs in another group.
+    const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < EDITIONS_VERSION);
+    if (!isUsed && difference.gainers.length > 0 && behind.length > 0) {
+      obstacles.push({ kind: "still-applies", servers: behind });
     }
     if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old: [] });
     return { generation, proposal, old, raisesTo: raises ? EDITIONS_VERSION : null, obstacles };

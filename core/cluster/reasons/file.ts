@@ -134,6 +134,8 @@ export interface FileObstacles {
   /** These groups may still run by the votes of an earlier file. */
   "not-seen-down": { groups: readonly string[] };
   "still-retimes": { servers: readonly string[] };
+  /** These servers of 0.1.0 don't run the previous change yet. */
+  "still-applies": { servers: readonly string[] };
   "witness-needed": unknown;
   /** The change is safe only at this cluster version. `old`: the servers whose release does not have it. */
   "needs-version": { version: number; old: readonly string[] };

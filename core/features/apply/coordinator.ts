@@ -80,7 +80,7 @@ const SETTLE_MS = 3_000;
 const LOOK_MS = 25;
 
 /** Obstacles that the cluster clears by itself. */
-const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "file-behind"];
+const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
 
 /** Applies files, one at a time. */
 export class Coordinator {
@@ -288,6 +288,8 @@ export class Coordinator {
       absent,
       gone,
       generation: after,
+      behind: board.all().filter(({ server, digest, running }) => others.includes(server) && running !== digest)
+        .map(({ server }) => server),
       hasStopTime: config.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined),
       presented,
     });
