@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import type { AgentStatus, AllStatuses, Took } from "../agent/operations.ts";
 import { isTimeout } from "../base/deadline.ts";
+import { DEFAULT_STATUS_PORT } from "../base/default_port.ts";
 import { directRequest } from "../base/direct_request.ts";
 import { duration } from "../base/durations.ts";
 import { FAULT_CODES } from "../base/fault.ts";
@@ -350,7 +351,10 @@ interface AgentPlace {
 
 /** Returns the place of the agent of an invalid file, because a typo must not keep anyone from operating it. */
 export function placeIn(text: string, path: string): AgentPlace {
-  return { url: `http://${topLevelValue(text, "status") ?? "127.0.0.1:7711"}`, stateDir: stateDirIn(text, path) };
+  return {
+    url: `http://${topLevelValue(text, "status") ?? `127.0.0.1:${DEFAULT_STATUS_PORT}`}`,
+    stateDir: stateDirIn(text, path),
+  };
 }
 
 function placeOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir">): AgentPlace {

@@ -6,11 +6,11 @@
 import { problemsAbout, problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";
 import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
-import { AgentClient, type Status } from "./agent_client.ts";
+import type { Status } from "./agent_client.ts";
 import type { Command } from "./command.ts";
 import { asksJson, CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
-import { describeFailure, failureOf } from "./failure.ts";
+import { quickStatus } from "./quick_status.ts";
 
 /** The exit statuses of monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
@@ -37,13 +37,15 @@ arguments are invalid).`,
   async run(argv) {
     try {
       const options = readOptions("health", argv, health.options);
-      // Some monitoring systems take what is on standard error for the answer.
-      const client = await AgentClient.find(options, true);
-      const { line, exit, ...rest } = healthOf(await client.status(), options.args[0]);
+      // Some monitoring systems take what is on standard error for the answer, so the client is quiet.
+      const status = await quickStatus(options) ??
+        await (await (await import("./agent_client.ts")).AgentClient.find(options, true)).status();
+      const { line, exit, ...rest } = healthOf(status, options.args[0]);
       printResult(options, { line, ...rest }, () => line);
       return exit;
     } catch (thrown) {
       // Monitoring systems read standard output, and take 2 for critical.
+      const { describeFailure, failureOf } = await import("./failure.ts");
       const failure = failureOf(describeFailure(thrown));
       const line = `BATON UNKNOWN: ${oneLine(failure.error)}`;
       printResult(

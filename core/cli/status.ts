@@ -4,14 +4,12 @@
  * @module
  */
 import { previewStatus } from "../status/compat/status.ts";
-import { AgentClient } from "./agent_client.ts";
+import type { Status } from "./agent_client.ts";
 import { type Command, print, UsageError } from "./command.ts";
-import { orLastWords } from "./last_words.ts";
 import { CONFIG_HELP, readOptions } from "./options.ts";
-import { renderDetails } from "./status/details.ts";
+import { quickStatus } from "./quick_status.ts";
 import { reportOf } from "../status/report.ts";
 import { renderReport } from "../status/text.ts";
-import { watchStatus } from "./status/watch.ts";
 import { type Style, styleFor } from "../base/style.ts";
 
 /** The command. */
@@ -42,9 +40,7 @@ reflects the cluster's health, use baton health.`,
     }
     const json = options.boolean("json");
     const watches = options.boolean("watch");
-    const client = await AgentClient.find(options, json || watches);
-    const look = async (style: Style) => {
-      const seen = await client.status();
+    const show = async (seen: Status, style: Style) => {
       const nowMs = Date.now();
       const report = reportOf(seen, nowMs);
       // Programs that follow the status get one line for each text.
@@ -53,12 +49,21 @@ reflects the cluster's health, use baton health.`,
       if (json) {
         return { report, text: JSON.stringify(watches ? report : { ...report, ...previewStatus(seen) }, null, indent) };
       }
-      const details = output === "wide" ? renderDetails(seen, style, nowMs) : null;
+      const details = output === "wide"
+        ? (await import("./status/details.ts")).renderDetails(seen, style, nowMs)
+        : null;
       return { report, text: renderReport(report, style, details).join("\n") };
     };
     const style = styleFor(Deno.stdout.isTerminal());
-    if (watches) await watchStatus(() => look(style), json);
-    else print((json ? await look(style) : await orLastWords(client, () => look(style))).text);
+    const quick = watches ? undefined : await quickStatus(options);
+    if (quick) {
+      print((await show(quick, style)).text);
+      return 0;
+    }
+    const client = await (await import("./agent_client.ts")).AgentClient.find(options, json || watches);
+    const look = async () => await show(await client.status(), style);
+    if (watches) await (await import("./status/watch.ts")).watchStatus(look, json);
+    else print((json ? await look() : await (await import("./last_words.ts")).orLastWords(client, look)).text);
     return 0;
   },
 };
