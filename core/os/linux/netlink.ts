@@ -1,18 +1,24 @@
 /**
- * Removes and restores addresses through `rtnetlink(7)`, without starting `ip`. The runtime has no such socket, so this
- * calls the C library. The kernel handles a request inside `send`, so `recv` never has to wait.
+ * Removes, restores and watches addresses through `rtnetlink(7)`, without starting `ip`. The runtime has no such socket,
+ * so this calls the C library. The kernel handles a request inside `send`, so `recv` never has to wait.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { getSystemErrorName } from "node:util";
+import { onAbort } from "../../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
+import { sharedEvents } from "../../base/shared_events.ts";
 import type { DroppedAddress } from "../fencing.ts";
 
 const SYMBOLS = {
   socket: { parameters: ["i32", "i32", "i32"], result: "i32" },
   send: { parameters: ["i32", "buffer", "usize", "i32"], result: "isize" },
   recv: { parameters: ["i32", "buffer", "usize", "i32"], result: "isize" },
+  bind: { parameters: ["i32", "buffer", "u32"], result: "i32" },
+  poll: { parameters: ["buffer", "usize", "i32"], result: "i32", nonblocking: true },
+  eventfd: { parameters: ["u32", "i32"], result: "i32" },
+  eventfd_write: { parameters: ["i32", "u64"], result: "i32" },
   close: { parameters: ["i32"], result: "i32" },
   if_indextoname: { parameters: ["u32", "buffer"], result: "pointer" },
   __errno_location: { parameters: [], result: "pointer" },
@@ -23,6 +29,7 @@ const [AF_INET, AF_INET6, AF_NETLINK, SOCK_RAW, SOCK_NONBLOCK, SOCK_CLOEXEC] = [
 const [NLMSG_ERROR, NLMSG_DONE, RTM_NEWADDR, RTM_DELADDR, RTM_GETADDR] = [2, 3, 20, 21, 22];
 const NLM_F = { request: 0x1, ack: 0x4, interrupted: 0x10, dump: 0x300, exclusive: 0x200, create: 0x400 } as const;
 const [IFA_ADDRESS, IFA_LOCAL] = [1, 2];
+const [RTMGRP_IPV4_IFADDR, RTMGRP_IPV6_IFADDR, POLLIN] = [0x10, 0x100, 1];
 /** The sizes of `nlmsghdr`, `ifaddrmsg`, an interface name, and the largest datagram of a dump. */
 const [HEADER_BYTES, IFADDRMSG_BYTES, NAME_BYTES, DATAGRAM_BYTES] = [16, 8, 16, 32_768];
 /** A dump can miss entries if addresses change meanwhile. It is tried this often. */
@@ -51,6 +58,38 @@ export function dropAddress(ip: string): DroppedAddress {
 export function hasHostAddress(ip: string): boolean {
   return entriesOf(ip).length > 0;
 }
+
+/** Yields the interface each time that `ip` is removed from one. */
+export async function* addressRemovals(ip: string, signal: AbortSignal): AsyncGenerator<string> {
+  const wanted = ip.includes(":") ? canonicalIpv6(ip) : ip;
+  for await (const entry of removedEntries(signal)) {
+    const nic = addressIn(entry) === wanted ? interfaceName(entry.readUInt32LE(4)) : undefined;
+    if (nic !== undefined) yield nic;
+  }
+}
+
+/** One thread waits for the socket, and for an `eventfd(2)` that ends the wait. */
+const removedEntries = sharedEvents<Buffer>(async function* (signal) {
+  const { socket, bind, poll, recv, eventfd, eventfd_write, close } = libc();
+  const [fd, wake] = [socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, 0), eventfd(0, SOCK_CLOEXEC)];
+  const off = onAbort("the end of the address watch", signal, () => void eventfd_write(wake, 1n));
+  const address = new Uint32Array([AF_NETLINK, 0, RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR]);
+  const waits = new Int32Array([fd, POLLIN, wake, POLLIN]);
+  try {
+    if (fd < 0 || wake < 0 || bind(fd, address, address.byteLength) < 0) return;
+    while (!signal.aborted) {
+      await poll(waits, 2n, -1);
+      const datagram = Buffer.alloc(DATAGRAM_BYTES);
+      const size = Number(recv(fd, datagram, BigInt(DATAGRAM_BYTES), 0));
+      // The kernel sends each notification in a datagram of its own.
+      if (size > 0 && datagram.readUInt16LE(4) === RTM_DELADDR) yield datagram.subarray(HEADER_BYTES, size);
+    }
+  } finally {
+    off();
+    close(fd);
+    close(wake);
+  }
+});
 
 function entriesOf(ip: string): Buffer[] {
   const [family, prefix] = ip.includes(":") ? [AF_INET6, 128] : [AF_INET, 32];

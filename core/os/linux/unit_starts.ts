@@ -1,12 +1,27 @@
 /**
- * Notices without a question to systemd that a service has started. It may be a new dependent of a family.
+ * Notices without a question to systemd that a service has started or ended. A start may add a dependent to a family.
  *
  * @module
  */
+import { onAbort } from "../../base/callbacks.ts";
+import { type EventSource, sharedEvents } from "../../base/shared_events.ts";
 import { entryNames } from "../machine_files.ts";
 
 /** Systemd keeps a link here for each unit that runs. */
 const RUNS = "/run/systemd/units";
+
+/** Yields the name of each unit whose run ends. */
+export const endedUnits: EventSource<string> = sharedEvents(async function* (signal) {
+  const watcher = Deno.watchFs(RUNS, { recursive: false });
+  const off = onAbort("the end of the unit watch", signal, () => watcher.close());
+  try {
+    for await (const { kind, paths } of watcher) {
+      if (kind === "remove") yield* paths.flatMap((path) => /\/invocation:(.+)$/.exec(path)?.[1] ?? []);
+    }
+  } finally {
+    off();
+  }
+});
 
 export class UnitStarts {
   #modifiedMs: number | undefined;

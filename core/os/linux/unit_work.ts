@@ -38,6 +38,18 @@ export async function packageWorkOf(family: readonly Unit[], evidence: WorkEvide
     "removing packages";
 }
 
+/** Returns whether a part of a family is down without anybody having stopped it. */
+export async function hasCrashed(
+  family: readonly Unit[],
+  evidence: Pick<WorkEvidence, "hadStopJob">,
+): Promise<boolean> {
+  for (const unit of lastingUnits(family).filter((one) => isDown(one) && !endedCleanly(one))) {
+    const isKilled = KILLED.includes(unit.ExecMainCode) && !STOP_SIGNALS.includes(unit.ExecMainStatus);
+    if ((isKilled && unit.Result !== "timeout") || !await evidence.hadStopJob(unit)) return true;
+  }
+  return false;
+}
+
 /** Returns a text that changes with each start of a part of the family. */
 export function runOf(family: readonly Unit[]): string {
   return lastingUnits(family).map(({ InvocationID }) => InvocationID).sort().join(" ");
@@ -49,7 +61,7 @@ export function startedAtUptimeMs(family: readonly Unit[]): number {
 }
 
 /** Leaves out the units that start and end all the time by design. */
-function lastingUnits(family: readonly Unit[]): Unit[] {
+export function lastingUnits(family: readonly Unit[]): Unit[] {
   return vitalUnits(family).filter(({ Type, RemainAfterExit }) => Type !== "oneshot" || RemainAfterExit === "yes");
 }
 
