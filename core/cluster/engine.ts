@@ -379,7 +379,9 @@ export class Engine {
       case "swept":
         return run.swept(event.failure, event.seen === true, event.resources);
       case "activated":
-        return run.activated(event.resource, event.epoch, event.failure, finalActions);
+        return run.activated(event.resource, event.epoch, event.failure, finalActions, event.unfinished);
+      case "start-finished":
+        return run.startFinished(event.resource, event.epoch, event.failure, finalActions);
       case "deactivated":
         return run.deactivated(event.resource, event.epoch, event.failure, finalActions);
       case "self-fenced":

@@ -85,7 +85,14 @@ export function isFencingProgress(event: Event): event is FencingProgress {
   return event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed";
 }
 
-const WAITING: readonly Event["type"][] = ["heartbeat", "witness", "activated", "deactivated", "new-resources"];
+const WAITING: readonly Event["type"][] = [
+  "heartbeat",
+  "witness",
+  "activated",
+  "start-finished",
+  "deactivated",
+  "new-resources",
+];
 
 /** Returns whether an event may wait, and share a step with others. Its sender must not count on an immediate effect. */
 export function canWait(event: Event): boolean {
@@ -131,7 +138,9 @@ export type Event =
   | { type: "inherited"; group: string; extension: LeaseExtension }
   /** The answer to `guard` with `armed`. */
   | { type: "guarded"; group: string; failure?: Failure }
-  | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure }
+  /** `unfinished`: the service listens, and its start job still runs. `start-finished` follows unless a stop is ordered. */
+  | { type: "activated"; group: string; resource: string; epoch: number; failure?: Failure; unfinished?: true }
+  | { type: "start-finished"; group: string; resource: string; epoch: number; failure?: Failure }
   | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure }
   /** Nothing of the group can act any more. For each `emergency-stop` it precedes `paused` or `emergency-stopped`. */
   | { type: "self-fenced"; group: string; epoch: number }
@@ -252,6 +261,10 @@ export type Command =
     lost?: string;
     /** The servers whose writes an operator has given up, so that the group can be activated here. */
     discards?: readonly string[];
+    /** The addresses to preactivate meanwhile, unless that has begun (`groups/overlap.ts`). */
+    preactivates?: readonly string[];
+    /** True for an address that has stayed with this server during a restart. */
+    isKept?: true;
   }
   /** `confirmed`: it takes the place of an emergency stop, because a majority has confirmed this server since. */
   | {
@@ -262,6 +275,7 @@ export type Command =
     cause: Cause;
     attempt: number;
     confirmed?: true;
+    isKept?: true;
   }
   /**
    * Cancels what is in flight and fences the group within `budgetMs`; the clean-up follows. `again`: the

@@ -173,7 +173,18 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   );
   const pinVotes = new PinVotes(local, disk, written);
   const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups, editions);
-  const leave = new Leave(state.leave, local, peers, waits, voteTransfer, dependencies, groups, leases, restarts, editions);
+  const leave = new Leave(
+    state.leave,
+    local,
+    peers,
+    waits,
+    voteTransfer,
+    dependencies,
+    groups,
+    leases,
+    restarts,
+    editions,
+  );
   const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
   const finalActions = new FinalActions(state.finalActions, local, intents, leave, groups, alternatives, blocks);

@@ -119,6 +119,8 @@ export interface ResourceSpec {
   name: string;
   /** True if clients reach the group through this resource. It is then removed first when the lease ends. */
   address: boolean;
+  /** The index of the first resource during whose start this address may be preactivated (`groups/overlap.ts`). */
+  preactivatedFrom?: number;
   /** The number of retries of a failed activation on the same server before the group fails over. */
   activateRetries: number;
   /** Failovers because of failed activations on this server before the final action. Left out: no limit. */

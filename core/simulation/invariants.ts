@@ -48,6 +48,10 @@ export class Invariants {
   readonly #forgotten = new Set<string>();
   /** Group -> the machine that activated something of it last. */
   readonly #activated = new Map<string, Server>();
+  /** Address -> the machine that opened it last. */
+  readonly #opened = new Map<string, Server>();
+  /** The machines and groups whose latest start job has not succeeded. */
+  readonly #unfinished = new Set<string>();
   #broken = false;
   /** Server -> the newest cluster version that any of its agents has spoken. */
   readonly #spoken = new Map<string, number>();
@@ -97,6 +101,19 @@ export class Invariants {
     if (untilMs <= machine.clockMs) this.#break(`${machine.name} activates ${group} without a lease`);
   }
 
+  /** Checks that an address skips its probe and its route only on the machine that has had it last. */
+  opens(machine: Server, address: string, isKept: boolean): void {
+    if (isKept && this.#opened.get(address) !== machine && !machine.spec.tieBreaker) {
+      this.#break(`${machine.name} takes ${address} for its own, but has not had it last`);
+    }
+    this.#opened.set(address, machine);
+  }
+
+  /** Notes whether a start job has yet to succeed before the group may be called online. */
+  unfinished(machine: Server, group: string, isUnfinished: boolean): void {
+    this.#unfinished[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);
+  }
+
   /** Checks that paused processes run again only if no other server has had their group meanwhile. */
   runsAgain(machine: Server, group: string): void {
     const latest = this.#activated.get(group) ?? machine;
@@ -142,6 +159,9 @@ export class Invariants {
   said(machine: Server, reasons: readonly Reason[]): void {
     if (machine.engine?.queries.drained(machine.as)) this.#listen(machine, machine.engine.queries);
     for (const reason of reasons) {
+      if (reason.kind === "online" && this.#unfinished.has(`${machine.name} ${reason.group}`)) {
+        this.#break(`${reason.group} is called online on ${machine.name} before its start job has succeeded`);
+      }
       if (reason.kind === "won") this.#won.set(reason.group, machine.name);
       else if (reason.kind === "version-raised") this.#asked = true;
       else if (reason.kind === "online") this.#online.set(reason.group, machine.name);

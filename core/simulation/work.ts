@@ -44,6 +44,8 @@ export interface WorkScene extends ReleaseScene, TerminationScene {
   readonly cloud: Cloud | null;
   /** Group -> its mirrored data. */
   readonly mirrors: ReadonlyMap<string, Mirror>;
+  /** The share of the starts of checked services that are reported before their job has ended. */
+  readonly unfinishedStarts: number;
 }
 
 /** The duration of a look at a frozen group, and of arming or disarming a dead man's switch. */
@@ -56,12 +58,17 @@ const SWEEP_AGAIN_MS = 1_000;
 const SWITCH_SHARE = [0.05, 0.9] as const;
 /** The failure of a resource with a mistake. */
 const MISTAKE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
+/** The time for which the job of an unfinished start goes on. */
+const JOB_MS: readonly [number, number] = [1, 4_000];
 /** The duration of a thaw. */
 const RESUME_MS: [number, number] = [1, 9];
 /** The time after which a process that has woken up checks again whether it may send. */
 const LOOK_AGAIN_MS = 1;
 
-type Answer = Extract<Event, { type: "activated" | "deactivated" | "emergency-stopped" | "resumed" }>;
+type Answer = Extract<
+  Event,
+  { type: "activated" | "start-finished" | "deactivated" | "emergency-stopped" | "resumed" }
+>;
 
 /** A group since its latest start or sweep. */
 interface Hosted {
@@ -97,6 +104,10 @@ export class Work {
   readonly #armed = new Set<string>();
   /** Group -> its switch that waits for the next agent. The times are on the clock of the machine. */
   readonly #waiting = new Map<string, { spec: unknown; fencedMs: number; isNoted: boolean }>();
+  /** Address -> its preactivation. */
+  readonly #preactivations = new Map<string, { group: string; isDone: boolean }>();
+  /** Group -> when the job of its unfinished start ends, on the clock of the machine. */
+  readonly #jobs = new Map<string, { endsMs: number }>();
   readonly #releases: SwitchReleases;
   #orderCount = 0;
 
@@ -111,6 +122,8 @@ export class Work {
     this.#runs.clear();
     this.#guarding.clear();
     this.#armed.clear();
+    this.#preactivations.clear();
+    this.#jobs.clear();
   }
 
   /** Turns everything off at once. */
@@ -394,27 +407,36 @@ export class Work {
       this.#arm(group);
       if (command.attempt === 1) this.world.invariants.begins(this.machine, group, command.cause);
     }
+    if (this.machine.spec.monitors.some(({ checks }) => checks?.resource === resource)) {
+      this.world.invariants.unfinished(this.machine, group, false);
+    }
     // The resource may be active from the moment at which it is ordered.
     host.start(resource);
     this.world.invariants.check();
     const failure = this.#failure(this.trouble.activate, resource, this.machine.manners.activateFails);
+    for (const name of command.preactivates ?? []) this.#preactivate(group, name);
     const answer = (problem?: Failure) => {
-      if (!problem && !this.#missing(group)) this.#releases.settle(group);
+      if (!problem && !this.#missing(group) && !this.#jobs.has(group)) this.#releases.settle(group);
       if (!problem && !address && !host.isVouchedFor) this.machine.deliver({ type: "unseen", group });
       this.#answer({ type: "activated", group, resource, epoch }, problem);
     };
     const { cloud } = this.world;
     const address = this.machine.spec.groups.find(({ name }) => name === group)?.resources
       .some(({ name, address }) => name === resource && address);
+    if (address) this.world.invariants.opens(this.machine, resource, command.isKept ?? false);
     const mirror = this.world.mirrors.get(group);
     this.#later(group, this.machine.manners.activateMs, (current) => {
+      if (this.#staysUnfinished(resource)) return this.#runJob(command, failure);
       if (!failure && mirror?.resource === resource) {
         const refusal = mirror.promote(this.machine, command.discards ?? [], (problem) => {
           if (current()) answer(problem === undefined ? undefined : { code: 5, message: problem });
         });
         return refusal === undefined ? undefined : answer({ code: 5, message: refusal });
       }
-      if (failure || !cloud || !address) return answer(failure);
+      const isPreactivated = this.#preactivations.get(resource)?.isDone;
+      this.#preactivations.delete(resource);
+      if (failure || !cloud || !address || command.isKept) return answer(failure);
+      if (isPreactivated && cloud.route(resource) === this.machine.name) return answer();
       this.#whenPermitted(group, current, () => {
         const succeeded = this.#releases.sent(group);
         cloud.point(this.machine, resource, (problem) => {
@@ -423,6 +445,51 @@ export class Work {
         });
       }, () => answer({ code: 5, message: "the lease has ended" }));
     });
+  }
+
+  #preactivate(group: string, address: string): void {
+    const { machine, world: { cloud } } = this;
+    if (!cloud || this.#preactivations.has(address)) return;
+    const own = { group, isDone: false };
+    this.#preactivations.set(address, own);
+    this.#whenPermitted(group, () => this.#preactivations.get(address) === own, () => {
+      const succeeded = this.#releases.sent(group);
+      cloud.point(machine, address, (problem) => {
+        own.isDone = problem === undefined;
+        if (own.isDone) succeeded();
+      });
+    }, () => {});
+  }
+
+  #staysUnfinished(resource: string): boolean {
+    const { unfinishedStarts: share } = this.world;
+    return share > 0 && !this.machine.isPrevious &&
+      this.machine.spec.monitors.some(({ checks }) => checks?.resource === resource) && this.random.chance(share);
+  }
+
+  /** Reports a start before its job has ended. The job ends with `failure`. */
+  #runJob({ group, resource, epoch }: Extract<Command, { do: "activate" }>, failure: Failure | undefined): void {
+    const { machine, world: { invariants } } = this;
+    const inMs = this.random.between(...JOB_MS);
+    const job = { endsMs: machine.clockMs + inMs * machine.rate };
+    this.#jobs.set(group, job);
+    invariants.unfinished(machine, group, true);
+    machine.after(inMs, () => {
+      if (this.#jobs.get(group) !== job) return;
+      this.#jobs.delete(group);
+      if (!failure) invariants.unfinished(machine, group, false);
+      if (!failure && !this.#of(group).host.isVouchedFor) machine.deliver({ type: "unseen", group });
+      this.#answer({ type: "start-finished", group, resource, epoch }, failure);
+    });
+    machine.deliver({ type: "activated", group, resource, epoch, unfinished: true });
+  }
+
+  /** Forgets the overlapping work of a group that stops. Returns how long its job still runs. */
+  #endOverlaps(group: string): number {
+    const leftMs = Math.max(0, (this.#jobs.get(group)?.endsMs ?? -Infinity) - this.machine.clockMs);
+    this.#jobs.delete(group);
+    for (const [address, own] of this.#preactivations) if (own.group === group) this.#preactivations.delete(address);
+    return leftMs;
   }
 
   /** Checks the lease right before the request is sent. A process that does not run sends nothing. */
@@ -450,7 +517,7 @@ export class Work {
     this.#run(group, {
       mode: "planned",
       only: resource,
-      workMs: this.random.between(...this.machine.manners.deactivateMs),
+      workMs: this.#endOverlaps(group) + this.random.between(...this.machine.manners.deactivateMs),
       failure: () => failure,
       done: (left) => {
         if (left.length === 0 && !this.machine.active(group)) guard.disarm();
@@ -462,6 +529,7 @@ export class Work {
   emergencyStop({ group, epoch, budgetMs, pause }: Extract<Command, { do: "emergency-stop" }>): void {
     const { machine } = this;
     this.world.invariants.stops(machine, group);
+    this.#endOverlaps(group);
     const { host, guard } = this.#of(group);
     const timing = machine.engine?.timing(group) ?? guard.timing;
     const share = this.random.between(...machine.manners.emergencyStopShare);

@@ -54,6 +54,7 @@ export class World implements Surroundings {
   tearing = 0;
   /** The share of the losses of power that EC2 reports as terminations. */
   terminated = 0;
+  unfinishedStarts = 0;
   /** Null: no dead man's switch releases its group. */
   releases: ReleaseFaults | null = null;
   /** The time for which a machine that went down stays down. Null: until somebody starts it. */

@@ -68,18 +68,20 @@ export interface Wish {
   pauses?: boolean | undefined;
   /** Only stories about the recovery policy. */
   recovery?: boolean | undefined;
+  /** Only histories with slow services and routes, whose starts overlap. */
+  overlap?: boolean | undefined;
 }
 
 /** Draws the plan of a seed. */
 export function planOf(seed: number, wish: Wish = {}): Plan {
   if (wish.recovery) return recoveryPlanOf(seed, wish.kind, wish.mirrored);
-  const plan = faultsOf(seed, wish);
+  const plan = wish.overlap ? { ...faultsOf(seed, { ...wish, services: true }), overlap: true } : faultsOf(seed, wish);
   return hasMistakes(plan) ? withMistakes(plan) : plan;
 }
 
 function faultsOf(
   seed: number,
-  { kind: only, mirrored, services: wished = false, combined = false, changes: wishesChanges, pauses }: Wish,
+  { kind: only, mirrored, services: wished = false, combined = false, changes: wishesChanges, pauses, overlap }: Wish,
 ): Plan {
   const changes = wishesChanges || combined;
   const random = new Random(seed ^ 0x9e3779b9);
@@ -88,7 +90,7 @@ function faultsOf(
   const overload = new Overload(seed);
   const few = 1 + Math.floor(random.next() * 2);
   const groups = changes ? 2 : overload.groups ?? few;
-  const cloud = random.chance(WITH_CLOUD);
+  const cloud = random.chance(WITH_CLOUD) || overlap === true;
   const draft = new Draft(random);
   const faults = new Faults(kind, groups, random, draft);
   faults.draw(cloud, changes);

@@ -62,13 +62,18 @@ export function play(
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
   const cluster = clusterOf(kind, groups, { cloud, mirrored, timed });
   const spec = plan.pauses ? withPauses(cluster) : cluster;
-  const file = plan.services ? withSlowServices(spec, plan.seed) : plan.recovery ? withRecovery(spec, plan.seed) : spec;
+  const file = plan.services
+    ? withSlowServices(spec, plan.seed, plan.overlap)
+    : plan.recovery
+    ? withRecovery(spec, plan.seed)
+    : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const applies = plan.changes ? new Applies(world) : undefined;
   if (plan.services) world.openServices();
   if (previousEngine) world.previousEngine = previousEngine;
   world.keepTrace = keepTrace;
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
+  if (plan.overlap) world.unfinishedStarts = 0.7;
   if (plan.surprises) world.terminated = 0.3;
   if (look) world.observer = () => look(world);
   if (cloud) world.openCloud();

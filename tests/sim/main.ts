@@ -20,7 +20,7 @@ const ENOUGH = 20;
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
               [--services] [--changes] [--combined] [--pauses] [--recovery]
-              [--jobs J] [--json]
+              [--overlap] [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -37,6 +37,8 @@ Runs many random histories of the real engine in virtual time.
                  its real engine, which needs the history of git
   --recovery     only short histories with broken services and broken checks;
                  they also use the real engine of 0.2.0
+  --overlap      only histories with slow services, whose routes change and
+                 whose checks begin while they start
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -63,6 +65,7 @@ const args = taskOptions(USAGE, {
   combined: { type: "boolean", default: false },
   pauses: { type: "boolean", default: false },
   recovery: { type: "boolean", default: false },
+  overlap: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   all: { type: "boolean", default: false },
 });
@@ -92,6 +95,7 @@ const wish = {
   combined: args.combined,
   pauses: args.pauses,
   recovery: args.recovery,
+  overlap: args.overlap,
 };
 const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine() : undefined;
 

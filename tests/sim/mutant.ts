@@ -28,6 +28,8 @@ export interface Mutant extends Fault {
   pauses?: true;
   /** True to play only stories about the recovery policy. */
   recovery?: true;
+  /** True to draw only histories whose starts overlap. */
+  overlap?: true;
   /**
    * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
    */

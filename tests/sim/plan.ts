@@ -57,6 +57,8 @@ export interface Plan {
   outage?: boolean;
   /** True if the history consists of stories about the recovery policy, which follow from the seed. Left out: no. */
   recovery?: boolean;
+  /** True if routes change while services start, and start jobs outlast them. It needs `services`. Left out: no. */
+  overlap?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -77,6 +79,7 @@ const FLAGS = [
   "pauses",
   "outage",
   "recovery",
+  "overlap",
 ] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */

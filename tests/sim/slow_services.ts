@@ -48,10 +48,13 @@ export function drawSlowServices(
 
 /**
  * Returns the cluster with a monitor that asks each service. For every other seed and group it is a `check`, and it needs
- * one to three passes. For every fifth seed the first group goes back by itself.
+ * one to three passes. For every fifth seed the first group goes back by itself. With `overlap`, each address is
+ * preactivated while its service starts.
  */
-export function withSlowServices(spec: ClusterSpec, seed: number): ClusterSpec {
-  const addressLast = ({ resources }: GroupSpec) => resources.toSorted((a, b) => Number(a.address) - Number(b.address));
+export function withSlowServices(spec: ClusterSpec, seed: number, overlap = false): ClusterSpec {
+  const addressLast = ({ resources }: GroupSpec) =>
+    resources.toSorted((a, b) => Number(a.address) - Number(b.address))
+      .map((one, index) => overlap && one.address ? { ...one, preactivatedFrom: index - 1 } : one);
   const goesBack = seed % 5 === 0;
   const back = { failback: "auto", healthy: { monitors: [SERVER_MONITOR], otherwise: "any" } } as const;
   return {

@@ -21,6 +21,7 @@ import type { Why } from "../reasons/why.ts";
 import { EmergencyStop } from "../stopping/emergency_stop.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
+import { toPreactivate } from "./overlap.ts";
 import type { GroupStatus } from "./status.ts";
 import { type GroupTiming, groupTiming } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
@@ -170,13 +171,34 @@ export class GroupRun extends GroupFacts {
     this.activate("start");
   }
 
-  activated(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
-    if (this.phase !== "activating" || epoch !== this.epoch || this.awaited) return;
-    const spec = this.spec.resources[this.raised - 1];
-    if (spec?.name !== resource) return;
+  activated(
+    resource: string,
+    epoch: number,
+    failure: Failure | undefined,
+    hooks: GroupHooks,
+    unfinished = false,
+  ): void {
+    if (resource !== this.starting || epoch !== this.epoch || this.awaited) return;
+    const spec = this.spec.resources[this.raised - 1]!;
+    this.state.kept = this.state.kept.filter((name) => name !== resource);
+    if (unfinished) this.state.unfinished = [...this.state.unfinished, { resource, failure: null }];
     const check = failure ? undefined : checkOf(this.local.spec, this.name, resource);
     if (!check) return this.#started(spec, failure, hooks, spec.activateRetries + 1);
     this.state.awaited = { resource, monitors: [check.name], told: false, beganMs: this.sinceMs };
+  }
+
+  /** Notes that the job of an unfinished start has ended. */
+  startFinished(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
+    if (epoch !== this.epoch || !this.isUnfinished(resource)) return;
+    this.state.unfinished = this.state.unfinished.filter((one) => one.resource !== resource);
+    if (failure && this.awaited?.resource === resource) {
+      // Nothing has been started on top of it, so it can be tried again.
+      this.state.awaited = null;
+      const spec = this.spec.resources[this.raised - 1]!;
+      return this.#started(spec, failure, hooks, spec.activateRetries + 1);
+    }
+    if (failure) this.state.unfinished = [...this.state.unfinished, { resource, failure }];
+    if (this.state.finishing) this.#goOn(hooks);
   }
 
   /** Notes the monitors that the start still waits for. Without any it goes on, or fails with `failure`. */
@@ -197,9 +219,7 @@ export class GroupRun extends GroupFacts {
     this.failures.started(resource, failure);
     if (!failure) {
       this.local.say(info({ kind: "activated", group: this.name, resource, epoch }));
-      this.state.attempt = 0;
-      this.#up();
-      return;
+      return this.#goOn(hooks);
     }
     const why: Why = { kind: "start-failed", resource, failure };
     if (
@@ -216,6 +236,15 @@ export class GroupRun extends GroupFacts {
     this.#failedForGood(spec, why, hooks);
   }
 
+  /** Starts the next resource, unless the job of an earlier one has failed meanwhile. */
+  #goOn(hooks: GroupHooks): void {
+    const failed = this.state.unfinished.find(({ failure }) => failure !== null);
+    this.state.attempt = failed ? 1 : 0;
+    if (!failed) return this.#up();
+    this.state.unfinished = this.state.unfinished.filter((one) => one !== failed);
+    this.#started(this.spec.resources.find(({ name }) => name === failed.resource)!, failed.failure!, hooks, 1);
+  }
+
   /** Handles an activation whose retries are used up: failover, as often as allowed, and then the final action. */
   #failedForGood(spec: ResourceSpec, why: Why, hooks: GroupHooks): void {
     const { activateFailovers = Infinity, activateFinalAction: action = "none" } = spec;
@@ -227,11 +256,11 @@ export class GroupRun extends GroupFacts {
     this.state.errors += 1;
     if (action === "continue") {
       this.local.say(warning({ kind: "left-out", group: this.name, resource: spec.name, epoch: this.epoch }));
-      this.state.attempt = 0;
-      return this.#up();
+      return this.#goOn(hooks);
     }
     if (hooks.resourceFailed(this.name, action, "activation", why)) return;
-    if (this.raised > 1) return this.#without(this.raised - 1, why);
+    const index = this.spec.resources.indexOf(spec);
+    if (index > 0) return this.#without(index, why);
     hooks.giveUp(this.name, { kind: "start-failed", resource: spec.name, server: this.local.me });
     this.#down(0, "stop", false, why);
   }
@@ -272,7 +301,10 @@ export class GroupRun extends GroupFacts {
   reactivate(resource: string | undefined, why: Why): void {
     if (this.phase !== "online") return;
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
-    this.#down(Math.max(0, index), "recover", true, why);
+    // The restart of a whole group may be meant to repair its addresses.
+    const later = index < 0 ? [] : this.spec.resources.slice(index + 1);
+    const kept = later.filter(({ name, address }) => address && this.carries(name)).map(({ name }) => name);
+    this.#down(Math.max(0, index), "recover", true, why, kept);
   }
 
   /** Deactivates the resource and all that depend on it; the rest stays up. Returns false if nothing would be left. */
@@ -524,6 +556,9 @@ export class GroupRun extends GroupFacts {
   #enter(phase: Phase, why: Why): void {
     this.state.phase = phase;
     this.state.awaited = null;
+    this.state.unfinished = [];
+    this.state.finishing = false;
+    if (phase !== "activating" && phase !== "deactivating") this.state.kept = [];
     this.#emergency.unfence();
     if (phase !== "online") this.state.frozen = false;
     this.state.leftover = null;
@@ -538,6 +573,8 @@ export class GroupRun extends GroupFacts {
   #up(): void {
     const next = this.raised < this.state.ceiling ? this.spec.resources[this.raised] : undefined;
     if (!next) {
+      this.state.finishing = this.state.unfinished.length > 0;
+      if (this.state.finishing) return;
       if (this.raised === this.spec.resources.length) this.state.failovers = 0;
       return this.#comeUp();
     }
@@ -580,6 +617,7 @@ export class GroupRun extends GroupFacts {
     assert(this.lease?.epoch === this.epoch, "a resource must start in the same epoch as its group's lease");
     assert(isWon(this.lease), "a resource must start only after a majority has granted its group's lease");
     this.state.attempt += 1;
+    const preactivates = toPreactivate(this.spec.resources, this.state);
     this.local.order({
       do: "activate",
       group: this.name,
@@ -589,10 +627,13 @@ export class GroupRun extends GroupFacts {
       attempt: this.state.attempt,
       ...(this.state.lostServer === undefined ? {} : { lost: this.state.lostServer }),
       ...(this.state.discards.length === 0 ? {} : { discards: this.state.discards }),
+      ...(preactivates.length === 0 ? {} : { preactivates }),
+      ...(this.state.kept.includes(resource.name) ? { isKept: true } : {}),
     });
   }
 
-  #down(floor: number, cause: Cause, again: boolean, why: Why): void {
+  #down(floor: number, cause: Cause, again: boolean, why: Why, kept: readonly string[] = []): void {
+    this.state.kept = kept;
     this.state.floor = floor;
     this.state.again = again;
     this.state.cause = cause;
@@ -621,6 +662,7 @@ export class GroupRun extends GroupFacts {
       cause: this.state.cause,
       attempt: this.state.attempt,
       ...(this.relaxedMs === Infinity ? {} : { confirmed: true }),
+      ...(this.state.kept.includes(resource.name) ? { isKept: true } : {}),
     });
   }
 

@@ -29,6 +29,12 @@ export interface Awaited {
   beganMs: number;
 }
 
+/** A start whose job still runs, or has failed since (`overlap.ts`). */
+export interface Unfinished {
+  resource: string;
+  failure: Failure | null;
+}
+
 /** One group on one server. */
 export interface GroupState {
   readonly name: string;
@@ -44,6 +50,11 @@ export interface GroupState {
   startedFrom: number;
   /** Null if no start waits for monitors. */
   awaited: Awaited | null;
+  unfinished: readonly Unfinished[];
+  /** True while the start of the group waits only for those. */
+  finishing: boolean;
+  /** The addresses that stay with this server during the present restart (`overlap.ts`). */
+  kept: readonly string[];
   cause: Cause;
   /** Why the group is where it is. */
   why: Why;
@@ -96,6 +107,9 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     raised: 0,
     startedFrom: Infinity,
     awaited: null,
+    unfinished: [],
+    finishing: false,
+    kept: [],
     cause: "start",
     why: { kind: "agent-started" },
     sinceMs: nowMs,
@@ -156,6 +170,16 @@ export class GroupFacts {
 
   get awaited(): Readonly<Awaited> | null {
     return this.state.awaited;
+  }
+
+  /** The resource whose start is the latest order; undefined if none is. */
+  get starting(): string | undefined {
+    const isOrdered = this.phase === "activating" && !this.state.finishing;
+    return isOrdered ? this.spec.resources[this.raised - 1]?.name : undefined;
+  }
+
+  isUnfinished(resource: string | null | undefined): boolean {
+    return this.state.unfinished.some((one) => one.resource === resource);
   }
 
   get why(): Why {
@@ -266,12 +290,13 @@ export class GroupFacts {
   /** Returns the state of the resource at `index`. */
   resourceStatus(index: number): GroupStatus {
     if (this.phase === "resuming") return "offline-pending";
-    if (this.phase === "activating" && index === this.raised - 1) return "online-pending";
+    const { name = "" } = this.spec.resources[index] ?? {};
+    if (name === this.starting || this.isUnfinished(name)) return "online-pending";
     if ((this.phase === "deactivating" || this.phase === "emergency-stop") && index < this.raised) {
       return this.phase === "emergency-stop" || index === this.raised - 1 ? "offline-pending" : "online";
     }
     if (this.phase === "stuck" && index === this.raised - 1) return "offline-failure";
-    if (this.errors > 0 && this.failures.forGood(this.spec.resources[index]?.name ?? "")) return "online-failure";
+    if (this.errors > 0 && this.failures.forGood(name)) return "online-failure";
     return index < this.raised ? "online" : "offline";
   }
 

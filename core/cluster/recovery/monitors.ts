@@ -178,6 +178,9 @@ export class Monitors implements RecoveryHands {
     let failure: Failure | undefined;
     for (const monitor of monitors) {
       monitor.follow();
+      // A start job has its own timeout, and uses up no budget.
+      const { grace } = monitor.state;
+      if (grace && run.isUnfinished(awaited.resource)) grace.progressMs = this.local.nowMs;
       failure ??= monitor.watchGrace(this.starts.isLate);
       // A recovery has ended the start.
       if (run.awaited !== awaited) return;
@@ -189,7 +192,7 @@ export class Monitors implements RecoveryHands {
     const run = this.#byName.get(group);
     if (!run?.carries(resource)) return false;
     if (run.phase !== "activating") return isOnline(run);
-    return run.awaited !== null || run.spec.resources[run.raised - 1]?.name !== resource;
+    return run.awaited !== null || run.starting !== resource;
   }
 
   targetActive(target: RecoveryTarget): boolean {
