@@ -8,7 +8,8 @@ import { bounded, elapsed } from "../base/deadline.ts";
 import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { MonitorState } from "../cluster/recovery/monitor_run.ts";
-import type { ClusterConfig, GroupConfig, MonitorConfig } from "../config/config.ts";
+import type { ClusterConfig, GroupConfig } from "../config/config.ts";
+import { loopbackPort } from "../config/checked_ports.ts";
 import type { Os } from "../os/os.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 
@@ -17,7 +18,6 @@ const ROUND_MS = 5_000;
 /** The number of rounds until the next examination, while there is a problem and while there is none. */
 const ROUNDS = { problem: 2, healthy: 12 } as const;
 const TIMEOUT_MS = 10_000;
-const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/;
 
 /** The parts of the agent that the watch uses. */
 export interface ListenWatchParts {
@@ -96,16 +96,4 @@ export class ListenWatch {
     const state = this.parts.state().groups.find(({ name }) => name === group);
     return state?.phase === "online" && state.awaited === null ? state.sinceMs : undefined;
   }
-}
-
-/** Returns the TCP port that a monitor checks on loopback, if it does. */
-export function loopbackPort(monitor: Pick<MonitorConfig, "type" | "options">, server: string): number | undefined {
-  const { url, host, port } = monitor.options.get(server) ?? {};
-  if (monitor.type === "http") {
-    const parsed = URL.parse(String(url));
-    if (!parsed || !LOOPBACK.test(parsed.hostname)) return undefined;
-    return Number(parsed.port || (parsed.protocol === "https:" ? 443 : 80));
-  }
-  const connects = ["tcp", "postgresql", "mysql"].includes(monitor.type);
-  return connects && LOOPBACK.test(String(host)) && typeof port === "number" ? port : undefined;
 }

@@ -5,11 +5,13 @@
  */
 import { FAULT_CODES } from "../base/fault.ts";
 import { defined } from "../base/defined.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
+import { loopbackPort } from "./checked_ports.ts";
 import type { MonitorConfig, ResourceConfig } from "./config.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { COMMON_MONITOR_KEYS, monitorTimes } from "./monitors.ts";
-import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
+import { INDIVIDUALLY_SHAPE, optionPlace, readPerServer, rulesOf } from "./per_server.ts";
 import { readRecovery, type TargetGroup } from "./recovery.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
@@ -99,4 +101,23 @@ export async function readCheck(
     recovery: { ...recovery, onTimeout: recovery.onTimeout ?? "recover" },
     ...scripts,
   };
+}
+
+/** Reports `readyOn: check` without a check that shows whose processes answer. `at` is the resource's section. */
+export function checkReadyOn(
+  at: Cursor,
+  resource: ResourceConfig,
+  check: MonitorConfig | undefined,
+  context: FileContext,
+): void {
+  const server = resource.options.keys().find((one) =>
+    traitsOf(resource, one).readyOnCheck && (check === undefined || loopbackPort(check, one) === undefined)
+  );
+  if (server === undefined) return;
+  context.problems.add(
+    optionPlace(at, "readyOn", server),
+    "needs a `check` of the type tcp, http, postgresql or mysql that connects to a loopback address, so that Baton " +
+      "can verify that the service itself answers; add such a check, or remove this option",
+    FAULT_CODES.fileSense,
+  );
 }

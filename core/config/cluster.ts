@@ -10,7 +10,7 @@ import { FAULT_CODES } from "../base/fault.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import { oldKeyWarnings } from "../compat/keys.ts";
 import { AGENT_KEYS } from "./agent_keys.ts";
-import { readCheck } from "./checks.ts";
+import { checkReadyOn, readCheck } from "./checks.ts";
 import { checkClaims } from "./claims.ts";
 import { readCompanions } from "./companions.ts";
 import type { AwsConfig, ClusterConfig, GroupConfig, MonitorConfig, PreflightConfig, ServerConfig } from "./config.ts";
@@ -222,9 +222,10 @@ export async function readCluster(file: ClusterFile, plugins: PluginLoader): Pro
   }));
   const monitors: MonitorConfig[] = await readMonitors(written.get("monitors"), targets, context);
   const resources = groups.flatMap((group) => group.resources);
-  for (const { checkAt, config } of resources) {
+  for (const { at, checkAt, config } of resources) {
     const check = checkAt && await readCheck(checkAt, config, targets, context);
     if (check !== undefined) monitors.push(check);
+    if (check !== undefined || checkAt === undefined) checkReadyOn(at, config, check, context);
   }
   const exclusions = readExclusions(written.get("exclusions"), targets.map(({ name }) => name), context);
   monitors.push(...await readCompanions(resources, monitors, targets, context));

@@ -145,6 +145,7 @@ async function readCompanion(
     ...defined({ successes: section?.values.successes, graceless: graceless || undefined }),
     ...asksProgram(config) ? { trustsStart: true } : {},
     ...isWatched ? { watches: { group: config.group, resource: config.name } } : {},
+    ...(plugin as MonitorPlugin).events && !hasOwnPace && !hasOwnSteps ? { followsEvents: true } : {},
     ...symptoms && { repairs: { group: config.group, resource: config.name, symptoms, tolerated } },
     timing: asked.everywhere ? "always" : "active",
     servers: [...config.options.keys()],

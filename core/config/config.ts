@@ -188,6 +188,8 @@ export interface MonitorConfig extends MonitorSpec {
   explicitReactivations?: true;
   /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */
   watches?: { group: string; resource: string };
+  /** True if the events of its type bring the checks of this companion forward. */
+  followsEvents?: true;
   /** The resource that this companion repairs in place, after more than `tolerated` errors in a row. */
   repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   intervalMs: number;

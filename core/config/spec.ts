@@ -1,7 +1,8 @@
 import { declaredIn, defined, without } from "../base/defined.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
 import type { ClusterSpec, GroupSpec } from "../cluster/spec.ts";
-import type { ClusterConfig, GroupConfig } from "./config.ts";
+import { traitsOf } from "../plugin/stop_plan.ts";
+import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
 import { coverageOf } from "./coverage.ts";
 import { unseenIn } from "./lookers.ts";
 
@@ -55,12 +56,23 @@ const OF_MONITOR = [
   "graceless",
   "explicitReactivations",
   "watches",
+  "followsEvents",
   "intervalMs",
   "timeoutMs",
   "scripts",
 ] as const;
 
 function groupSpec(group: GroupConfig, { monitors }: ClusterConfig): GroupSpec {
-  const resources = group.resources.map((resource) => without(resource, OF_RESOURCE));
+  const resources = group.resources.map((resource, index) => ({
+    ...without(resource, OF_RESOURCE),
+    ...resource.plugin.preactivate &&
+      { preactivatedFrom: group.resources.slice(0, index).findLastIndex(isBarrier) + 1 },
+  }));
   return { ...group, resources, ...defined({ unseen: unseenIn(group, monitors) }) };
+}
+
+/** Returns whether nothing may be preactivated before a resource is up. A user's program may rely on the order. */
+function isBarrier(resource: ResourceConfig): boolean {
+  return resource.options.keys().map((server) => traitsOf(resource, server))
+    .some(({ programs, storage }) => programs || storage);
 }

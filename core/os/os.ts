@@ -63,6 +63,13 @@ export interface Os extends ServiceControl {
   closeAddress?(ip: string, signal: AbortSignal): Promise<void>;
   /** Resets the inbound TCP connections of an IPv4 address that stays, except those from the CIDR blocks in `spared`. */
   resetClients?(ip: string, spared: readonly string[], signal: AbortSignal): Promise<void>;
+  /** Yields the interface each time that `ip` is removed, until `signal` aborts. Absent: it has to be polled. */
+  addressRemovals?(ip: string, signal: AbortSignal): AsyncIterable<string>;
+  /**
+   * Returns whether packets that arrive on `nic` for `ip`, which this machine does not have, are certainly neither
+   * forwarded nor redirected. Absent: that is not known.
+   */
+  discardsTraffic?(nic: string, ip: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the command line that removes `ip` from `nic` without the agent, for the dead man's switch. */
   removeAddressCommand(nic: string, ip: string): readonly [string, ...string[]];
   /**

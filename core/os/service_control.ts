@@ -12,6 +12,13 @@ export interface StopOptions {
   keepsLeftovers?: boolean;
 }
 
+/** A request to be told early that a starting service listens. */
+export interface ListenerWatch {
+  port: number;
+  /** Is called at most once, when only the service's own processes listen on the TCP port, and they can be fenced. */
+  notify(): void;
+}
+
 /** The services of a machine. */
 export interface ServiceControl extends Fencing {
   serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
@@ -37,8 +44,10 @@ export interface ServiceControl extends Fencing {
   dependentServices?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Keeps a shutdown of the machine from stopping a service before the agent. Absent: the agent is first anyway. */
   holdAtShutdown?(service: string, signal: AbortSignal): Promise<void>;
-  /** Resolves once the service runs. */
-  startService(service: string, signal: AbortSignal): Promise<void>;
+  /** Yields when a running service has crashed, until `signal` aborts. It may miss a crash. Absent: it has to be polled. */
+  serviceCrashes?(service: string, signal: AbortSignal): AsyncIterable<void>;
+  /** Resolves once the service runs. Only Linux heeds `listening`. */
+  startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void>;
   /** Resolves once the service is stopped and its processes are gone. Succeeds when it is stopped already. */
   stopService(service: string, signal: AbortSignal, options?: StopOptions): Promise<void>;
   /** Returns the command line that does the same without the agent. */

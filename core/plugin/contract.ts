@@ -21,6 +21,7 @@ import type { AwsWay } from "../aws/proxy_settings.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
 import type { StopTraits } from "../cluster/stopping/stop_plan.ts";
 import type { Os } from "../os/os.ts";
+import type { ListenerWatch } from "../os/service_control.ts";
 import type { Finding } from "./finding.ts";
 import type { MirroredData, MirrorHome } from "./mirrored.ts";
 import type { DnsHelper, FilesHelper, HttpHelper, PluginMemory, PluginState } from "./helpers.ts";
@@ -161,6 +162,14 @@ export interface ActivateContext<Options = Record<string, unknown>> extends Plug
    * there are none.
    */
   readonly discards?: readonly string[];
+  /** Only for built-in address types. True if the address has stayed with this server during a restart. */
+  readonly isKept?: true;
+  /** Only for built-in address types. Resolves with whether a recent `preactivate` has done its work. */
+  readonly preactivated?: Promise<boolean>;
+  /** Only for built-in types. Runs work that the start does not wait for. A stop aborts it, and its failure is ignored. */
+  readonly afterwards?: (work: (signal: AbortSignal) => Promise<void>) => void;
+  /** Only for built-in types with the trait `readyOnCheck`. */
+  readonly listening?: ListenerWatch;
 }
 
 /** The context of `deactivate`. */
@@ -168,6 +177,8 @@ export interface DeactivateContext<Options = Record<string, unknown>> extends Pl
   readonly reason: DeactivationReason;
   /** Only for built-in address types. True if client connections won't survive this stop and should be closed. */
   readonly disconnects?: boolean;
+  /** Only for built-in address types. True if the address stays with this server, which is about to start it again. */
+  readonly isKept?: true;
 }
 
 /**
@@ -185,6 +196,8 @@ export interface ResourceTraits extends StopTraits {
   monitorsItself?: true;
   /** True if the service manager may start the resource's service on a standby. */
   startsOnStandby?: true;
+  /** True if the next resources may start as soon as the resource's check passes, before its start has ended. */
+  readyOnCheck?: true;
 }
 
 /** The commands that stop a resource of a built-in type without the agent. */
@@ -294,6 +307,11 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
    * Called once when the agent starts. Do slow initialization here, so that a failover does not have to wait for it.
    */
   prepare?(context: PluginContext<Options>): Promise<void>;
+  /**
+   * Only for built-in address types. Does the part of `activate` that clients can't see, while the resources ahead of
+   * the address start. Must leave nothing that a stop would have to undo. Returns whether it has done that part.
+   */
+  preactivate?(context: PluginContext<Options>): Promise<boolean>;
   /** Starts the resource on this server. Must be idempotent, even if a crash interrupted an earlier call. */
   activate(context: ActivateContext<Options>): Promise<void>;
   /** Stops the resource on this server. Must be idempotent, and must succeed if the resource is not running. */
@@ -359,6 +377,8 @@ export interface MonitorPlugin<Options = Record<string, unknown>> extends Prefli
    * longer. Only an `error` result has an effect; it counts like an `error` from `check`.
    */
   look?(context: PluginContext<Options>): Promise<Verdict>;
+  /** Only for built-in types. Yields when the operating system reports a failure that the next check would find. */
+  events?(context: PluginContext<Options>): AsyncIterable<void>;
 }
 
 /** A tie-breaker: a probe target that gives an additional quorum vote to any server that can reach it. */

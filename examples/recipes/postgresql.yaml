@@ -24,6 +24,7 @@ groups:
       app:
         type: service
         service: postgresql
+        readyOn: check # Debian's unit reports its start up to 2 s after the database is ready
         check:
           type: postgresql # checks the handshake; add user and password to run a query
           interval: 1s

@@ -6,7 +6,7 @@
 import type { MonitorPlugin, PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
-import { localAddress } from "../lib/local_address.ts";
+import { addressLosses, localAddress } from "../lib/local_address.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { together } from "../../core/base/deadline.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
@@ -24,6 +24,8 @@ const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
   permissions: () => SECONDARY_IP_READS,
 
   look: localAddress,
+
+  events: addressLosses,
 
   async check(context) {
     // In parallel. The local result comes first in the verdict, because it is certain even when EC2 does not answer.

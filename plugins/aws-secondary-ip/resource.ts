@@ -48,13 +48,14 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     });
     // The address is added before the assignment, so that packets that arrive because of the assignment find it.
     await os.addAddress(nic, options.ip, signal);
-    await assign(ec2, eni, context);
+    if (!context.isKept) await assign(ec2, eni, context);
     log.info(`${options.ip} is on ${nic} and assigned to ${eni.id}`);
   },
 
   async deactivate(context) {
     const { options } = context;
     await removeLocalAddress(context);
+    if (context.isKept) return;
     // Nothing answers for the address here any more, so an assignment that is left misleads nobody.
     await releaseInCloud(options.ip, options.eni, context, (within) => unassign(context, within), true);
   },

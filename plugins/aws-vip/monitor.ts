@@ -9,6 +9,7 @@ import type { Symptom } from "../../core/base/symptom.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { together } from "../../core/base/deadline.ts";
 import { VIP_READS, vipPreflight } from "./preflight.ts";
+import { addressLosses } from "../lib/local_address.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { type AwsVipOptions, VIP_OPTIONS } from "../lib/aws_options.ts";
 import { noTableFault, readVipTables, skippedTables, strayTables, targetOf, type VipTable } from "./tables.ts";
@@ -30,6 +31,8 @@ const awsVip: MonitorPlugin<AwsVipOptions> = {
   permissions: () => VIP_READS,
 
   look: checkAddress,
+
+  events: addressLosses,
 
   async check(context) {
     const { signal } = context;

@@ -6,7 +6,7 @@
  */
 import type { Ec2 } from "../../core/aws/ec2.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
-import type { ActivateContext, ResourcePlugin } from "../../core/plugin/contract.ts";
+import type { ActivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
 import { candidateNics, localNic, vpcCidrs } from "../lib/eni_waiting.ts";
@@ -54,9 +54,24 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     if (eni.sourceDestCheck && options.sourceDestCheck !== "disable") warnOfCheck(context);
   },
 
+  async preactivate(context) {
+    const { options, os, signal, memory } = context;
+    const ec2 = await context.ec2();
+    const isKnown = rememberedTables(options, memory).length > 0;
+    const [nic] = await together([
+      findNic(context, ec2),
+      isKnown ? Promise.resolve() : readVipTables(ec2, options, context),
+    ]);
+    // Until the address is added, clients must get what the old server gives them: no answer.
+    if (!await os.discardsTraffic?.(nic, options.ip, signal)) return false;
+    await pointAhead(ec2, options, context);
+    return true;
+  },
+
   async activate(context) {
     const { options, signal, log, memory } = context;
     const ec2 = await context.ec2();
+    if (context.isKept) return await takeAddress(context, await findNic(context, ec2));
     const { tables, ahead } = await persist(
       `the activation of the VIP ${options.ip}`,
       context,
@@ -109,8 +124,11 @@ async function begin(
   if (ahead) {
     const [tables] = await together([
       readVipTables(ec2, options, context),
-      // The address is added before the routes change, so that packets that arrive because of the routes find it.
-      findNic(context, ec2).then((nic) => takeAddress(context, nic)).then(() => pointAhead(ec2, options, context)),
+      // The address comes first, so that packets that arrive because of the routes find it.
+      findNic(context, ec2).then(async (nic) => {
+        await takeAddress(context, nic);
+        if (!await context.preactivated) await pointAhead(ec2, options, context);
+      }),
       checked,
     ]);
     if (tables.length === 0) throw noTableFault(options);
@@ -119,11 +137,11 @@ async function begin(
   const [tables, nic] = await together([readVipTables(ec2, options, context), findNic(context, ec2), checked]);
   if (tables.length === 0) throw noTableFault(options);
   await takeAddress(context, nic);
-  return { tables, ahead };
+  return { tables, ahead: await context.preactivated ?? false };
 }
 
 /** Returns the NIC of the ENI; from memory after `prepare`. */
-async function findNic(context: ActivateContext<AwsVipOptions>, ec2: Ec2): Promise<string> {
+async function findNic(context: PluginContext<AwsVipOptions>, ec2: Ec2): Promise<string> {
   const { options, os, signal } = context;
   const listed = os.nics(signal);
   const [eni, cidrs, nics] = await together([

@@ -4,7 +4,7 @@
  * @module
  */
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
-import { localAddress } from "../lib/local_address.ts";
+import { addressLosses, localAddress } from "../lib/local_address.ts";
 import { FLOATING_IP_OPTIONS } from "./resource.ts";
 
 /** Options of `floating-ip`. */
@@ -27,6 +27,7 @@ const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
   },
   // Only this machine is asked, so the check can run often and finds an unplugged cable within seconds.
   defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
+  events: addressLosses,
   check: (context) => localAddress(context, { link: context.options.link }),
 };
 

@@ -86,18 +86,34 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     chosenNic(await os.nics(signal), options);
   },
 
+  async preactivate({ options, os, signal }) {
+    const nic = chosenNic(await os.nics(signal), options);
+    // Without a link the probe would prove nothing. If a machine answers, `activate` probes again and reports it.
+    return nic.link !== false && await os.whoHas(nic.name, options.ip, options.probe, signal) === null;
+  },
+
   async activate(context) {
-    const { options, os, signal, log } = context;
+    const { options, os, signal, log, isKept, preactivated, afterwards } = context;
     const nics = await os.nics(signal);
     const nic = chosenNic(nics, options);
     refuseStatic(nics, options.ip);
     const here = nic.addresses.some(({ ip }) => ip === options.ip);
     if (!here) {
-      await probe(context, nic.name);
-      await os.addAddress(nic.name, options.ip, signal, { detect: !options.force });
+      if (!isKept && !await preactivated) await probe(context, nic.name);
+      await os.addAddress(nic.name, options.ip, signal, { detect: !options.force && !isKept });
     }
     log.info(`${options.ip} is on ${nic.name}`);
-    await announce(context, nic.name);
+    if (!await announce(context, nic.name)) return;
+    const repeat = async (own: AbortSignal): Promise<void> => {
+      for (let count = 1; count < options.announcements; count++) {
+        await pause(ANNOUNCE_PAUSE_MS, own);
+        // After a stall, another server may have the address.
+        if ((context.leaseRemainingMs?.() ?? Infinity) <= 0) return;
+        await announce({ ...context, signal: own }, nic.name);
+      }
+    };
+    if (afterwards) afterwards(repeat);
+    else await repeat(signal);
   },
 
   deactivate: removeLocalAddress,
@@ -214,21 +230,19 @@ async function probe(context: ActivateContext<FloatingIpOptions>, nic: string): 
 }
 
 /**
- * The address is active even if not all neighbours know it yet: a failed announcement is logged, and the monitor
- * reports lasting problems.
+ * Returns false if the system has no announcement to send. The address is active even if not all neighbours know it
+ * yet: a failed announcement is logged, and the monitor reports lasting problems.
  */
-async function announce(context: ActivateContext<FloatingIpOptions>, nic: string): Promise<void> {
+async function announce(context: ActivateContext<FloatingIpOptions>, nic: string): Promise<boolean> {
   const { options, os, signal, log } = context;
-  for (let time = 0; time < options.announcements; time++) {
-    if (time > 0) await pause(ANNOUNCE_PAUSE_MS, signal);
-    try {
-      if (!await os.announceAddress(nic, options.ip, signal)) return;
-    } catch (error) {
-      signal.throwIfAborted();
-      log.warn(
-        `${options.ip} could not be announced on the local network: ${error instanceof Error ? error.message : error}`,
-      );
-    }
+  try {
+    return await os.announceAddress(nic, options.ip, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    log.warn(
+      `${options.ip} could not be announced on the local network: ${error instanceof Error ? error.message : error}`,
+    );
+    return true;
   }
 }
 

@@ -3,6 +3,10 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
+import { elapsed } from "../../core/base/deadline.ts";
+
+/** After the loss of an address, its interface is examined this often and this far apart, until it is configured. */
+const [SETTLE_ATTEMPTS, SETTLE_MS] = [20, 250];
 
 /** The address to look for. */
 interface Wanted {
@@ -43,6 +47,24 @@ export async function localAddress(
     };
   }
   return normal(`${options.ip} is on ${holder.name}`);
+}
+
+/**
+ * Yields when the address has been removed and could be added again. A network manager that reconfigures the interface
+ * gets time to finish, because a restart of the address would fail until then.
+ */
+export async function* addressLosses(
+  { options: { ip }, os, signal }: Pick<PluginContext<Wanted>, "options" | "os" | "signal">,
+): AsyncGenerator<void> {
+  const isOwn = (other: string): boolean => other.includes(":") === ip.includes(":") && !/^fe80:/i.test(other);
+  for await (const name of os.addressRemovals?.(ip, signal) ?? []) {
+    for (let attempt = 0; attempt < SETTLE_ATTEMPTS && await elapsed(SETTLE_MS, signal); attempt++) {
+      const nic = (await os.nics(signal).catch(() => [])).find((one) => one.name === name);
+      if (nic?.link === false || !nic?.addresses.some((address) => isOwn(address.ip))) continue;
+      yield;
+      break;
+    }
+  }
 }
 
 /** Returns the NIC in whose subnet the address is, judged by the NIC's own addresses. Undefined when there is none. */

@@ -39,6 +39,10 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
   // The manager knows for certain whether a process has ended, so one answer is enough.
   defaults: { intervalMs: 1_000, timeoutMs: 30_000, retries: 0, startDelayMs: 0, timing: "active" },
 
+  async *events({ options, os, signal }) {
+    yield* os.serviceCrashes?.(options.service, signal) ?? [];
+  },
+
   async check(context) {
     const { options, os, signal } = context;
     const health = await serviceHealth(context);

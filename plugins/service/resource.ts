@@ -28,6 +28,13 @@ const service: ResourcePlugin<ServiceOptions> = {
       description: "how long Baton delays recovery while the service is being restarted or upgraded from outside " +
         "Baton; 0s disables the wait",
     },
+    readyOn: {
+      type: "string",
+      oneOf: ["start", "check"],
+      description: "when the next resources may start. start (the default): once the unit has started and the " +
+        "resource's check passes. check: on Linux, as soon as the check passes, even if systemd is still starting " +
+        "the unit; don't use it if clients must wait for ExecStartPost=",
+    },
     startOnStandby: {
       type: "boolean",
       description: "let systemd start the unit on a server where the group is not active; by default, such a start " +
@@ -43,13 +50,13 @@ const service: ResourcePlugin<ServiceOptions> = {
     await os.prepareFence?.(options.service, signal);
   },
 
-  async activate({ options, signal, os, log }) {
+  async activate({ options, signal, os, log, listening }) {
     if (os.name === "windows" && (await os.selfStarts?.(options.service, signal))?.afterFailure) {
       log.warn(
         `removing the Windows recovery actions of the service ${options.service}, because Baton handles its restarts`,
       );
     }
-    await os.startService(options.service, signal);
+    await os.startService(options.service, signal, listening);
     log.info(`the service ${options.service} is running`);
   },
 
@@ -75,10 +82,11 @@ const service: ResourcePlugin<ServiceOptions> = {
   standbyFault: async ({ options: { service }, os }) =>
     await os.isServiceMasked?.(service) ? maskedText(service) : undefined,
 
-  stopTraits: ({ service, startOnStandby }) => ({
+  stopTraits: ({ service, startOnStandby, readyOn }) => ({
     fencedBy: "processes",
     occupies: { kind: "service", name: service },
     ...startOnStandby && { startsOnStandby: true },
+    ...readyOn === "check" && { readyOnCheck: true },
   }),
 
   stopPlan: ({ options: { service }, os, deactivation }) =>

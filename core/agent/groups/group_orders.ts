@@ -5,7 +5,8 @@
  * @module
  */
 import { soon } from "../../base/callbacks.ts";
-import { atMost, bounded, elapsed, isTimeout } from "../../base/deadline.ts";
+import { atMost, bounded, elapsed, isTimeout, until } from "../../base/deadline.ts";
+import { defined } from "../../base/defined.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { Cause, Command, Event, Failure } from "../../cluster/events.ts";
 import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
@@ -17,8 +18,9 @@ import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { startingFor } from "../../os/programs.ts";
+import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
-import type { PluginContext } from "../../plugin/contract.ts";
+import type { ActivateContext, PluginContext } from "../../plugin/contract.ts";
 import type { Contexts } from "../contexts.ts";
 import { messageOf, saidOf } from "../fault_text.ts";
 import type { Watchdog } from "../power/watchdog.ts";
@@ -30,12 +32,14 @@ import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupMembers } from "./members.ts";
+import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
 import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */
 export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "emergency-stop" | "resume" }>;
+type Activation = Extract<GroupOrder, { do: "activate" }>;
 type Deactivation = Extract<GroupOrder, { do: "deactivate" }>;
 
 /** The time for a look at the members of a resource that has started, in milliseconds. */
@@ -61,6 +65,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   hasStandby?(): boolean;
   /** Returns how many resources stay up during the present restart. */
   staysUp?(): number;
+  /** Returns the port of a resource's check, if that check may pass before the start has ended. */
+  readyPort?(resource: ResourceConfig): number | undefined;
   /** The sweeps of all groups. */
   sweeps?: Gathering;
 }
@@ -69,6 +75,7 @@ export interface GroupOrdersExtras extends SwitchExtras {
 export class GroupOrders {
   readonly #guard: GroupSwitch;
   readonly #inFlight = new InFlight();
+  readonly #overlaps = new Overlaps(() => this.contexts.cloudCalls.isQuiet(this.group.name));
   readonly #members: GroupMembers;
   readonly #running = new RunningStops();
   readonly #fences: GroupFences;
@@ -85,6 +92,10 @@ export class GroupOrders {
   #ticket = 0;
   /** True while all resources are up, and no order has been given since. */
   #up = false;
+  /** The same, but a start may be unfinished. */
+  #isRaised = false;
+  /** Aborts at the next order that is no start. */
+  #rising = new AbortController();
   /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
   #upInTime = false;
   #current = new AbortController();
@@ -159,7 +170,7 @@ export class GroupOrders {
 
   /** Takes the right to be the latest order. Called when the order is given, before anything is awaited. */
   ticket(): number {
-    this.#up = false;
+    this.#up = this.#isRaised = false;
     return ++this.#ticket;
   }
 
@@ -174,7 +185,14 @@ export class GroupOrders {
       this.extras.watchdog?.confirmed(order.group);
     }
     this.#current.abort(later);
-    if (order.do === "emergency-stop") this.#repairs.forEach((repair) => repair.abort(later));
+    if (order.do !== "activate") {
+      this.#rising.abort();
+      this.#rising = new AbortController();
+    }
+    if (order.do === "emergency-stop") {
+      this.#repairs.forEach((repair) => repair.abort(later));
+      this.#overlaps.abort(later);
+    }
     const current = this.#current = new AbortController();
     const before = this.#idle;
     let done = () => {};
@@ -185,15 +203,28 @@ export class GroupOrders {
       // Self-fencing waits neither for the aborted order nor for the switch: in the cloud it only gives things back.
       if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
       if (ticket !== this.#ticket) return;
-      const event = await this.#run(order, current.signal);
+      const rising = this.#rising.signal;
+      const { event, finished } = await this.#run(order, current.signal);
       if (ticket !== this.#ticket) return;
       const isLast = event.type === "activated" && event.resource === this.group.resources.at(-1)?.name;
-      this.#up = (isLast || event.type === "resumed") && !event.failure;
-      if (this.#up) this.#cameUp();
+      this.#isRaised = (isLast || event.type === "resumed") && !event.failure;
+      this.#noteUp();
       this.answer(event);
+      if (!finished || order.do !== "activate") return;
+      done();
+      const failure = await finished;
+      if (rising.aborted) return;
+      if (!failure) this.#noteUp();
+      const { group, resource, epoch } = order;
+      this.answer({ type: "start-finished", group, resource, epoch, ...defined({ failure }) });
     } finally {
       done();
     }
+  }
+
+  #noteUp(): void {
+    this.#up = this.#isRaised && !this.#overlaps.hasUnfinishedStart;
+    if (this.#up) this.#cameUp();
   }
 
   /**
@@ -284,8 +315,11 @@ export class GroupOrders {
     const reason = new DOMException("the agent is stopping", "AbortError");
     this.#running.clear(reason);
     this.#current.abort(reason);
+    this.#rising.abort();
     this.#repairs.forEach((repair) => repair.abort(reason));
+    this.#overlaps.abort(reason);
     await this.#idle;
+    await this.#overlaps.ended();
     this.#letGo();
     await this.#afterwards;
     await this.#looking;
@@ -401,31 +435,32 @@ export class GroupOrders {
     return this.#guard.disarm();
   }
 
-  async #run(order: GroupOrder, signal: AbortSignal): Promise<Event> {
+  async #run(order: GroupOrder, signal: AbortSignal): Promise<{ event: Event } & Partial<UnfinishedStart>> {
     const { group, epoch } = order;
     if (order.do === "emergency-stop") {
       const failure = await this.#selfFence(order, signal);
-      return { type: "emergency-stopped", group, epoch, ...(failure ? { failure } : {}) };
+      return { event: { type: "emergency-stopped", group, epoch, ...defined({ failure }) } };
     }
     if (order.do === "resume") {
       const failure = await this.#resume(signal).then(() => undefined, failureOf);
-      return { type: "resumed", group, epoch, ...(failure ? { failure } : {}) };
+      return { event: { type: "resumed", group, epoch, ...defined({ failure }) } };
     }
     this.#letGo();
     const { resource } = order;
-    const config = this.group.resources.find(({ name }) => name === resource)!;
+    const config = this.#resource(resource);
     if (order.do === "deactivate" && order.confirmed) await this.#confirm(signal);
     await elapsed(tryPauseMs(order.attempt), signal);
-    const failure = order.do === "activate"
+    if (order.do === "deactivate") {
+      const failure = await this.#takeDown(config, order, signal);
+      return { event: { type: "deactivated", group, resource, epoch, ...defined({ failure }) } };
+    }
+    const port = this.extras.readyPort?.(config);
+    const outcome = port === undefined
       ? await this.#activate(config, order, signal)
-      : await this.#takeDown(config, order, signal);
-    return {
-      type: order.do === "activate" ? "activated" : "deactivated",
-      group,
-      resource,
-      epoch,
-      ...(failure ? { failure } : {}),
-    };
+      : await this.#overlaps.start(signal, (own, notify) => this.#activate(config, order, own, { port, notify }));
+    return outcome && "finished" in outcome
+      ? { event: { type: "activated", group, resource, epoch, unfinished: true }, ...outcome }
+      : { event: { type: "activated", group, resource, epoch, ...defined({ failure: outcome }) } };
   }
 
   /** Lets the switch go by the lease again. The stop goes on without one: it only takes things down. */
@@ -489,11 +524,16 @@ export class GroupOrders {
 
   async #activate(
     resource: ResourceConfig,
-    { cause, epoch, lost, discards }: Extract<GroupOrder, { do: "activate" }>,
+    { cause, epoch, lost, discards, preactivates = [], isKept }: Activation,
     signal: AbortSignal,
+    listening?: ListenerWatch,
   ): Promise<Failure | undefined> {
     const took = this.contexts.times.measure(resource.name, "startMs");
     try {
+      signal.throwIfAborted();
+      for (const address of preactivates.map((name) => this.#resource(name))) {
+        this.#overlaps.preactivate(address.name, (own) => address.plugin.preactivate!(this.#context(address, own)));
+      }
       const look = await bounded(signal, resource.activateTimeoutMs, async (within) => {
         await this.#inFlight.ended(resource.name, within);
         await this.#guard.arm(within);
@@ -504,10 +544,13 @@ export class GroupOrders {
         within.throwIfAborted();
         const context = this.contexts.starts.watching(resource.name, this.#context(resource, within));
         const reason = cause === "stop" || cause === "emergency-stop" ? "start" : cause;
-        const work = startingFor(
-          this.extras.mark,
-          async () => await resource.plugin.activate(activateContext(context, reason, epoch, lost, discards)),
-        );
+        const own: ActivateContext = {
+          ...activateContext(context, reason, epoch, lost, discards),
+          ...defined({ isKept, listening }),
+          preactivated: this.#overlaps.take(resource.name, within),
+          afterwards: (work) => within.aborted || this.#overlaps.afterwards(work),
+        };
+        const work = startingFor(this.extras.mark, async () => await resource.plugin.activate(own));
         this.#inFlight.track(resource.name, work);
         await work;
         return look;
@@ -521,22 +564,27 @@ export class GroupOrders {
   }
 
   async #takeDown(resource: ResourceConfig, order: Deactivation, signal: AbortSignal): Promise<Failure | undefined> {
-    const { cause } = order;
+    const { cause, isKept } = order;
     try {
+      await this.#overlaps.stop(signal);
       const planned = this.#stops.planned(resource);
       // The lease is back, so storage has no reason to use force.
       const reason = cause === "start" ? "stop" : cause === "emergency-stop" && planned.storage ? "failover" : cause;
       const took = this.contexts.times.measure(resource.name, "stopMs");
       const disconnects = this.#disconnects(cause);
-      const stop = () => this.#stops.run({ mode: "planned", reason, disconnects, resources: [planned] }, signal);
+      const stop = () =>
+        this.#stops.run({ mode: "planned", reason, disconnects, ...defined({ isKept }), resources: [planned] }, signal);
       let [failure] = await stop();
       if (!failure) took();
       else if (isTimeout(failure.cause) && !signal.aborted && this.#killHung(resource, order)) [failure] = await stop();
       if (failure) return failureOf(failure.cause);
       await this.#note(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
+      // The release follows, and the next active server must not be overtaken by a change from this one.
+      await until(this.#overlaps.ended(), signal);
       this.#running.clear(new DOMException("the group is down", "AbortError"));
-      await this.disarm();
+      // The start of a restart follows at once, and need not wait for a new switch.
+      if (cause !== "recover") await this.disarm();
       this.#lookForLeftovers(signal);
       return undefined;
     } catch (error) {
@@ -665,6 +713,10 @@ export class GroupOrders {
    */
   get #mayCarry(): boolean {
     return this.group.servers.includes(this.contexts.server);
+  }
+
+  #resource(name: string): ResourceConfig {
+    return this.group.resources.find((resource) => resource.name === name)!;
   }
 
   #plan(): PlannedResource[] {

@@ -59,6 +59,8 @@ export interface StopOrder extends StopRequest {
   reason: DeactivationReason;
   /** True if an address closes its clients' connections first. */
   disconnects?: boolean;
+  /** True if an address stays with this server. */
+  isKept?: true;
   report?(progress: StopProgress): void;
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
@@ -172,13 +174,14 @@ export class GroupStops {
     }
   }
 
-  async #deactivate(resource: ResourceConfig, { reason, disconnects }: StopOrder, signal: AbortSignal): Promise<void> {
+  async #deactivate(resource: ResourceConfig, order: StopOrder, signal: AbortSignal): Promise<void> {
+    const { reason, disconnects, isKept } = order;
     const { contexts, context, mark, members, policies, starts } = this.parts;
     policies.skip(resource);
     members.wake(resource);
     const down = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
-      const own = { ...deactivateContext(context(resource, signal), reason), disconnects };
+      const own = { ...deactivateContext(context(resource, signal), reason), disconnects, isKept };
       await startingFor(mark, () => resource.plugin.deactivate(own));
     };
     const again = starts.has(resource.name);

@@ -12,6 +12,7 @@ import { powerMs } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupTiming } from "../../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { Background } from "../background.ts";
+import { readyPort } from "../../config/checked_ports.ts";
 import type { Contexts } from "../contexts.ts";
 import { hasBooted, inspect, startUpGroup } from "./group_startup.ts";
 import { FrozenDefinitions } from "./frozen_definitions.ts";
@@ -118,6 +119,7 @@ export class Groups {
         mark: markOf(config.stateDir, server, group.name),
         emergencyStop: config.emergencyStop,
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
+        readyPort: (resource) => readyPort(resource, this.parts.config.monitors, server),
         staysUp: () => this.parts.staysUp(group.name),
         hasStandby: () => this.parts.hasStandby(group.name),
         sweeps: this.#sweeps,

@@ -82,6 +82,7 @@ export class MonitorRunner {
   #graceSinceMs: number | null = null;
   readonly #subject: Subject;
   #activity: ActivityWatch | undefined;
+  #isFailing = false;
   /** Makes the next check begin at once. */
   #soon = new AbortController();
   /** The loops so far. A check of the former loop may still be ending when the next one starts. */
@@ -115,7 +116,10 @@ export class MonitorRunner {
     }
     const { signal } = this.#running = new AbortController();
     // The loops run one after the other, so that two checks of one monitor never run at once.
-    this.#ended = this.#ended.then(async () => void await Promise.all([this.#loop(signal), this.#looks(signal)]));
+    this.#ended = this.#ended.then(async () => {
+      this.#isFailing = false;
+      await Promise.all([this.#loop(signal), this.#looks(signal), this.#followEvents(signal)]);
+    });
   }
 
   /** Resolves when the check that is in flight has ended. */
@@ -159,23 +163,42 @@ export class MonitorRunner {
    * reported. A bad one counts as a check.
    */
   async #looks(signal: AbortSignal): Promise<void> {
-    const { intervalMs, startDelayMs, timeoutMs, plugin } = this.config;
+    const { intervalMs, startDelayMs, plugin } = this.config;
     if (plugin.look === undefined || intervalMs <= this.lookMs) return;
     if (!await elapsed(startDelayMs, signal)) return;
     let bad = false;
     while (await elapsed(this.lookMs, signal)) {
-      const startedMs = performance.now();
-      const verdict = await bounded(
-        signal,
-        Math.min(timeoutMs, this.lookMs),
-        (within) => startingFor(this.groupMark, () => plugin.look!(this.contexts.of(this.#subject, within))),
-      ).then((said) => soundVerdict(this.config.type, said)).catch(unknownVerdict);
-      if (signal.aborted) return;
-      if (verdict.status === "error") this.#report(verdict, false, performance.now() - startedMs);
+      const fails = await this.#look(signal);
       // The check that follows reports the whole state, not only that of this machine.
-      else if (bad) this.#soon.abort();
-      bad = verdict.status === "error";
+      if (bad && !fails && !signal.aborted) this.#soon.abort();
+      bad = fails;
     }
+  }
+
+  /** Brings the checks up to the first error forward, when the operating system reports a failure. */
+  async #followEvents(signal: AbortSignal): Promise<void> {
+    const { followsEvents, startDelayMs, retries, plugin } = this.config;
+    if (!followsEvents || !plugin.events || !await elapsed(startDelayMs, signal)) return;
+    for await (const _ of plugin.events(this.contexts.of(this.#subject, signal))) {
+      // The later steps of a recovery keep their pace.
+      if (this.#isFailing) continue;
+      for (let count = 0; count <= retries && await this.#look(signal); count++);
+    }
+  }
+
+  /** Checks only this machine, and reports nothing but an error. Resolves with whether it has. */
+  async #look(signal: AbortSignal): Promise<boolean> {
+    const { type, timeoutMs, plugin } = this.config;
+    const startedMs = performance.now();
+    const ask = (context: PluginContext): Promise<Verdict> => plugin.look?.(context) ?? plugin.check(context);
+    const verdict = await bounded(
+      signal,
+      Math.min(timeoutMs, this.lookMs),
+      (within) => startingFor(this.groupMark, () => ask(this.contexts.of(this.#subject, within))),
+    ).then((said) => soundVerdict(type, said)).catch(unknownVerdict);
+    if (signal.aborted || verdict.status !== "error") return false;
+    this.#report(verdict, false, performance.now() - startedMs);
+    return true;
   }
 
   /** Resolves with whether the result was reported. */
@@ -209,6 +232,7 @@ export class MonitorRunner {
 
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {
     const ms = Math.round(tookMs);
+    this.#isFailing = verdict.status === "error";
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
     const { stopped: _, ...shown } = verdict;
     this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict: shown };

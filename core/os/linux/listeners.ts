@@ -5,6 +5,7 @@
  * @module
  */
 import { Fault } from "../../base/fault.ts";
+import { entryNames } from "../machine_files.ts";
 import type { Os } from "../os.ts";
 
 /** A listening TCP socket, or an unconnected UDP socket. */
@@ -17,6 +18,29 @@ export interface Listener {
 
 /** The socket states LISTEN and CLOSE, as `/proc/net` prints them. */
 const LISTENING = { tcp: "0A", udp: "07" } as const;
+
+/** A server opens its listeners early, and may have very many connections after them. */
+const FILES_READ = 256;
+
+/** Returns the names of the first files that a process has open; none if it has ended. */
+export async function firstOpenFiles(pid: number | string): Promise<string[]> {
+  const files: string[] = [];
+  for (const fd of (await entryNames(`/proc/${pid}/fd`).catch(() => [])).slice(0, FILES_READ)) {
+    files.push(await Deno.readLink(`/proc/${pid}/fd/${fd}`).catch(() => ""));
+  }
+  return files;
+}
+
+/** Returns whether a TCP port has listeners, and all of them belong to these processes. */
+export async function ownsPort(pids: readonly number[], port: number, signal: AbortSignal): Promise<boolean> {
+  const sockets = pids.length === 0 ? [] : await Array.fromAsync(listeningSockets(["tcp", "tcp6"], signal));
+  const others = new Set(sockets.filter((one) => one.port === port).map(({ file }) => file));
+  for (const pid of others.size === 0 ? [] : pids) {
+    for (const file of await firstOpenFiles(pid)) others.delete(file);
+    if (others.size === 0) return true;
+  }
+  return false;
+}
 
 /** Returns the listeners of all other processes in this network namespace. */
 export async function readListeners(signal: AbortSignal): Promise<Listener[]> {

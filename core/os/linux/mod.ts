@@ -5,10 +5,12 @@ import { checked, commandFault, type CommandLine, exec, type ExecOptions } from 
 import { unitOf } from "./leave_cgroup.ts";
 import * as commands from "./commands.ts";
 import { announce, awaitDetection, notifyNeighbours, readNics, whoHas } from "./neighbours.ts";
-import { dropAddress } from "./netlink.ts";
+import { addressRemovals, dropAddress } from "./netlink.ts";
+import { canonicalIp, mayRedirect } from "./listeners.ts";
 import { parsePing } from "./ip_output.ts";
 import { KERNEL_DOOR, knockCommand, linuxPower, linuxPowerLines } from "./power.ts";
 import { machineFacts } from "../machine_facts.ts";
+import { readIfThere } from "../machine_files.ts";
 import { CGROUPS, killMarked, marked } from "../marked_processes.ts";
 import type { Nic, NicAddress } from "../machine_state.ts";
 import type { DeadMansSwitch, MachineFacts, Os, SwitchPlan } from "../os.ts";
@@ -32,6 +34,7 @@ export class LinuxOs extends Systemd implements Os {
   readonly volumes = new LinuxVolumes();
   readonly cgroups = CGROUPS;
   readonly dropAddress = dropAddress;
+  readonly addressRemovals = addressRemovals;
   readonly closeAddress = closeAddress;
   readonly resetClients = resetClients;
   readonly #supervisor = new Supervisor();
@@ -109,6 +112,15 @@ export class LinuxOs extends Systemd implements Os {
       const left = (await this.nics(signal)).some((one) => one.name === nic.name && one.addresses.some(isHost(ip)));
       if (left) throw commandFault(command, result);
     }
+  }
+
+  async discardsTraffic(nic: string, ip: string, signal: AbortSignal): Promise<boolean> {
+    // IPv6 forwards by the setting for all interfaces. Linux 6.17 adds one for each.
+    const settings = ip.includes(":")
+      ? ["ipv6/conf/all/forwarding", `ipv6/conf/${nic}/force_forwarding`]
+      : [`ipv4/conf/${nic}/forwarding`];
+    const [forwards, isForced = "0"] = await Promise.all(settings.map((path) => readIfThere(`/proc/sys/net/${path}`)));
+    return Number(forwards) === 0 && Number(isForced) === 0 && !await mayRedirect(this, [canonicalIp(ip)], signal);
   }
 
   removeAddressCommand(nic: string, ip: string): CommandLine {

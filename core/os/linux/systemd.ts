@@ -5,7 +5,7 @@
  * @module
  */
 import { every } from "../../base/callbacks.ts";
-import { pause, remainingMs, until } from "../../base/deadline.ts";
+import { elapsed, pause, remainingMs, until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { withLogQuote } from "../../base/log_quote.ts";
 import { endProcesses } from "../end_processes.ts";
@@ -13,7 +13,7 @@ import type { ServiceFence, StartPolicy } from "../fencing.ts";
 import { commandFault, type CommandLine } from "../exec.ts";
 import type { ExecResult } from "../exec_result.ts";
 import type { SelfStarts, ServiceHealth, ServiceState } from "../machine_state.ts";
-import type { ServiceControl, StopOptions } from "../service_control.ts";
+import type { ListenerWatch, ServiceControl, StopOptions } from "../service_control.ts";
 import type { ServiceManager } from "../service_manager.ts";
 import * as commands from "./commands.ts";
 import { parseServiceState } from "./ip_output.ts";
@@ -34,6 +34,7 @@ import {
   vitalUnits,
   workingUnits,
 } from "./unit_family.ts";
+import { ownsPort } from "./listeners.ts";
 import { runningPackageManager } from "./package_manager.ts";
 import { shower, systemctl, systemctlOutput } from "./systemctl.ts";
 import { liftPackageBars, missingDropIns, setPackageBars, withPackageBar, writeDropIns } from "./unit_bar.ts";
@@ -45,9 +46,9 @@ import { publishedState } from "./fence_file.ts";
 import { parseServiceCommand, serviceCommand } from "./service_command.ts";
 import { killFamily } from "./unit_kill.ts";
 import { liftStandbyBars, StandbyBars } from "./unit_standby.ts";
-import { UnitStarts } from "./unit_starts.ts";
+import { endedUnits, UnitStarts } from "./unit_starts.ts";
 import { ExternalProcesses } from "./unit_external.ts";
-import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
+import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
 const [LOOK_MS, ASK_MS] = [20, 200];
@@ -66,6 +67,10 @@ const RECENT_MS = 1_000;
 const DURING_JOB = { times: 10, mostMs: 5_000 };
 /** Older log lines say nothing about a failure, in milliseconds. */
 const LOG_MS = 60_000;
+/** The pause between two searches for a starting service's listener is this share of the wait so far, within bounds. */
+const LISTENER_POLL = { share: 0.05, leastMs: 10, mostMs: 500 };
+/** The timeout for finding out whether the end of a unit was a crash, in milliseconds. */
+const CRASH_QUERY_MS = 5_000;
 /** A stop that other jobs keep canceling fails after this many attempts. */
 const STOP_ATTEMPTS = 3;
 
@@ -83,7 +88,7 @@ export class Systemd implements ServiceControl {
   /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
   readonly #recent = new Map<string, { family: Unit[]; untilMs: number }>();
   /** The latest answer if it showed work or a failure. A fresh look reuses it: no recovery waits for it twice. */
-  readonly #unwell = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number }>();
+  readonly #unwell = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number; isCrash?: true }>();
   /** The question about a service that is in flight. Its monitors all fail at once, and share the answer. */
   readonly #asking = new Map<string, Promise<unknown>>();
   /** For each unit, the latest run that a stop job is known to have ended. The journal may be too slow next time. */
@@ -152,7 +157,8 @@ export class Systemd implements ServiceControl {
   async #health(service: string, signal: AbortSignal, fresh: boolean): Promise<ServiceHealth> {
     const askedMs = performance.now();
     const unwell = this.#unwell.get(service);
-    if (unwell && (fresh || unwell.health.work !== undefined) && askedMs < unwell.untilMs) return unwell.health;
+    const isReusable = fresh || unwell?.isCrash || unwell?.health.work !== undefined;
+    if (unwell && isReusable && askedMs < unwell.untilMs) return unwell.health;
     const known = fresh ? undefined : this.#well.get(service);
     const starts = await this.#starts.count((name) => this.#isManaged(name));
     if (
@@ -192,6 +198,24 @@ export class Systemd implements ServiceControl {
       this.#well.set(service, { health, vital: vitalUnits(family), starts, untilMs: performance.now() + KNOWN_MS });
     }
     return health;
+  }
+
+  async *serviceCrashes(service: string, signal: AbortSignal): AsyncGenerator<void> {
+    for await (const name of endedUnits(signal)) {
+      if (!lastingUnits(this.#families.get(service) ?? []).some(({ Id }) => Id === name)) continue;
+      if (await withDeadline(signal, CRASH_QUERY_MS, (within) => this.#isCrash(service, within)).catch(() => false)) {
+        yield;
+      }
+    }
+  }
+
+  /** An orderly stop is left to the regular check: an administrator may be about to start the service again. */
+  async #isCrash(service: string, signal: AbortSignal): Promise<boolean> {
+    const { state, work } = await this.serviceHealth(service, signal);
+    const unwell = this.#unwell.get(service);
+    if (state !== "down" || work !== undefined || !unwell) return false;
+    if (!await hasCrashed(unwell.family, { hadStopJob: (unit) => hadStopJob(unit, signal) })) return false;
+    return unwell.isCrash = true;
   }
 
   serviceLog(unit: string, signal: AbortSignal): Promise<string> {
@@ -239,7 +263,7 @@ export class Systemd implements ServiceControl {
     if (command !== undefined) await systemctlOutput(command, signal);
   }
 
-  async startService(service: string, signal: AbortSignal): Promise<void> {
+  async startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void> {
     this.#well.delete(service);
     signal.throwIfAborted();
     for (const fence of this.#fencesOf(service)) fence.reset();
@@ -254,7 +278,7 @@ export class Systemd implements ServiceControl {
     }
     if (killFenced(before).length > 0) {
       await this.stopService(service, signal);
-      return await this.startService(service, signal);
+      return await this.startService(service, signal, listening);
     }
     // A stop has ended the triggers, and the service may count on the socket that the boot has opened.
     const triggers = coreOf(before).filter((unit) =>
@@ -264,10 +288,14 @@ export class Systemd implements ServiceControl {
     await liftPackageBars(before);
     const beganMs = performance.now();
     const command = commands.startUnits([...triggers.map(({ Id }) => Id), service]);
-    const result = await systemctl(command, signal, async () => {
+    const jobEnded = new AbortController();
+    const job = systemctl(command, signal, async () => {
       const [unit] = await shower(signal)([service]);
       return unit?.Job === "" && unit.InvocationID !== before[0]?.InvocationID;
-    });
+    }).finally(() => jobEnded.abort());
+    // If the search fails, the start only takes as long as its job.
+    const search = listening && this.#awaitListener(service, before, listening, jobEnded.signal).catch(() => {});
+    const [result] = await Promise.all([job, search]);
     if (result.status !== 0) {
       const unit = before[0]?.Id ?? service;
       const log = await lastLog(unit, performance.now() - beganMs, signal);
@@ -289,6 +317,17 @@ export class Systemd implements ServiceControl {
       await this.#updateFences(service, family, signal, "running");
       this.#remember(service, family);
       this.#unwell.delete(service);
+      return;
+    }
+  }
+
+  async #awaitListener(service: string, family: Unit[], watch: ListenerWatch, signal: AbortSignal): Promise<void> {
+    const [units, beganMs] = [targetsOf(coreOf(family)), performance.now()];
+    const { share, leastMs, mostMs } = LISTENER_POLL;
+    while (await elapsed(Math.min(mostMs, Math.max(leastMs, share * (performance.now() - beganMs))), signal)) {
+      if (!await ownsPort(units.flatMap(({ cgroup }) => processesOf(cgroup)), watch.port, signal)) continue;
+      const fences = this.#fencesOf(service);
+      if (fences.length > 0 && fences.every(({ unpausable }) => unpausable === undefined)) watch.notify();
       return;
     }
   }

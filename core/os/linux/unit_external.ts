@@ -13,13 +13,11 @@ import { join } from "node:path";
 import { entryNames } from "../machine_files.ts";
 import { TOP } from "./cgroups.ts";
 import { ignoreGone } from "./freezer.ts";
-import { listeningSockets } from "./listeners.ts";
+import { firstOpenFiles, listeningSockets } from "./listeners.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { isDown } from "./unit_family.ts";
 import { externalCgroupOf, extraCgroupsOf, processesWith, type Target } from "./unit_reach.ts";
 
-/** A server opens its listeners early, and may have very many connections after them. */
-const FILES_READ = 256;
 /** The longest pause between two attempts to find the listeners of a unit that has none yet. */
 const MAX_RETRY_MS = 300_000;
 /** The error of a start time that is computed from the uptime. */
@@ -100,13 +98,7 @@ async function listeners(signal: AbortSignal): Promise<Map<string, string>> {
 }
 
 async function addressesOf(pid: string, sockets: ReadonlyMap<string, string>): Promise<string[]> {
-  const addresses: string[] = [];
-  const files = (await entryNames(`/proc/${pid}/fd`).catch(() => [])).slice(0, FILES_READ);
-  for (const fd of files) {
-    const address = sockets.get(await Deno.readLink(`/proc/${pid}/fd/${fd}`).catch(() => ""));
-    if (address !== undefined) addresses.push(address);
-  }
-  return addresses;
+  return (await firstOpenFiles(pid)).flatMap((file) => sockets.get(file) ?? []);
 }
 
 /** An upgrade may have replaced the file. */

@@ -126,6 +126,10 @@ export class SimulatedOs implements Os {
     return dropAddress(join(this.#machine, "nics"), fileName(ip));
   }
 
+  discardsTraffic(): Promise<boolean> {
+    return Promise.resolve(true);
+  }
+
   removeAddressCommand(nic: string, ip: string): CommandLine {
     const file = join(this.#machine, "nics", fileName(nic), "addresses", fileName(ip));
     return removeCommand(file);

@@ -2,7 +2,7 @@
  * Calls the service manager of a guest. Each argument is a call, "VERB NAME", and gets one line of output. One runtime
  * makes many calls, because it starts slowly in user-mode Linux.
  */
-import { pause, until, withDeadline } from "../../../core/base/deadline.ts";
+import { atMost, pause, until, withDeadline } from "../../../core/base/deadline.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { Systemd } from "../../../core/os/linux/systemd.ts";
 import { removeBars } from "../../../core/os/linux/unit_bar.ts";
@@ -39,6 +39,17 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   log: (name, signal) => systemd.serviceLog(name, signal),
   async untilDown(name, signal) {
     while ((await systemd.serviceHealth(name, signal)).state !== "down") await pause(100, signal);
+  },
+  /** Runs a command while the service is watched, and answers with whether a crash was reported. */
+  async crashes(words, signal) {
+    const [name, ...script] = words.split(" ");
+    await systemd.prepareFence(name!, signal);
+    const ended = new AbortController();
+    const crash = systemd.serviceCrashes(name!, ended.signal).next();
+    await run(["sh", "-c", `sleep 0.2; ${script.join(" ")}`], signal);
+    await atMost(4_000, crash);
+    ended.abort();
+    return !(await crash).done;
   },
   starting: (name, signal) => fenceOf(name).refresh("starting", signal),
   async activate(name, signal) {

@@ -262,3 +262,27 @@ timerTest("while a start waits for a monitor its checks come quickly, and then i
   const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
   assert.deepEqual([pauses[0], pauses[38], ...pauses.slice(39)], [100, 1_000, 60_000]);
 });
+
+timerTest("an event brings the checks up to the first error forward, and no later one", async () => {
+  const [contexts, statuses] = [contextsOn(new FakeOs()), []];
+  let isWell = true;
+  const config = monitor(() => Promise.resolve(isWell ? normal("well") : { status: "error", message: "gone" }), {
+    intervalMs: 60_000,
+    retries: 1,
+    followsEvents: true,
+  });
+  const ended = Promise.withResolvers();
+  config.plugin.events = async function* () {
+    for (isWell of [true, false, false]) {
+      await sleep(10);
+      yield;
+    }
+    ended.resolve();
+  };
+  const runner = new MonitorRunner(config, contexts, (_, { status }) => statuses.push(status));
+  runner.run(true);
+  await ended.promise;
+  await runner.close();
+  contexts.close();
+  assert.deepEqual(statuses, ["normal", "error", "error"]);
+});

@@ -40,6 +40,7 @@ Deno.test({
       monitor: "normal",
       unplugged: FAULT_CODES.noLink,
       gone: FAULT_CODES.address,
+      lossReported: true,
     };
     assert.deepEqual(JSON.parse(result.stdout), {
       four: saw,
@@ -47,6 +48,8 @@ Deno.test({
       toldAtOnce: true,
       toldByForce: true,
       source: true,
+      discards: [true, true],
+      routerDiscards: [false, false],
       oldTools: true,
       warnings: [],
     });

@@ -110,10 +110,16 @@ for (const [family, ip] of [["four", "192.0.2.20"], ["six", "fd00:2::20"]] as co
   await run("ip", "-n", "switch", "link", "set", "port-a", "down");
   saw.unplugged = (await check()).code;
   await run("ip", "-n", "switch", "link", "set", "port-a", "up");
+  const watch = new AbortController();
+  const losses = monitor.events!({ ...context({ ip }), signal: watch.signal })[Symbol.asyncIterator]();
+  const loss = losses.next();
   const [guard] = (await resource.stopPlan!(context(options))).stop!;
   if (family === "four") await run(...guard as [string, ...string[]]);
   else await resource.deactivate(deactivateContext(context(options), "stop"));
   saw.gone = (await check()).code;
+  saw.lossReported = !(await loss).done;
+  watch.abort();
+  await losses.next();
 }
 // Linux keeps a hardware address that it has learnt within the last second, unless a gratuitous ARP names another.
 const fresh = "192.0.2.30";
@@ -128,6 +134,11 @@ await run("ip", "-n", "c", "neigh", "add", forced, "lladdr", other, "dev", "nic-
 await resource.activate(activateContext(context({ ...once, ip: forced, force: true }), "move", 4));
 seen.toldByForce = await clientKnows(forced) === own;
 seen.source = JSON.parse(await run("ip", "-j", "route", "get", "fd00:2::31"))[0].prefsrc !== forced;
+const discards = () => Promise.all([fresh, forced].map((ip) => os.discardsTraffic("nic-a", ip, signal)));
+await run("sh", "-c", "cd /proc/sys/net && echo 0 >ipv4/ip_forward && echo 0 >ipv6/conf/all/forwarding");
+seen.discards = await discards();
+await run("sh", "-c", "cd /proc/sys/net && echo 1 >ipv4/ip_forward && echo 1 >ipv6/conf/all/forwarding");
+seen.routerDiscards = await discards();
 // iproute2 before 5.16 does not know `use`.
 const real = await Deno.realPath((await run("sh", "-c", "command -v ip")).trim());
 await Deno.copyFile(real, "/run/ip");

@@ -185,3 +185,41 @@ Deno.test("the dead man's switch of a prepared aws-vip needs one command: for th
   await awsVip.prepare?.(context);
   assert.deepEqual((await awsVip.stopPlan!(context)).stop!, [bench.os.removeAddressCommand("eth0", VIP)]);
 });
+
+Deno.test("aws-vip changes its routes early, without the address, and does not write them again", async () => {
+  await using bench = await createBench();
+  const context = bench.context(OPTIONS);
+  const hasAddress = async () => JSON.stringify(await context.os.nics(context.signal)).includes(VIP);
+  const preactivated = awsVip.preactivate(context);
+  assert.deepEqual([await preactivated, targets(bench), await hasAddress()], [true, [ENI, ENI], false]);
+  bench.ec2.calls.length = 0;
+  await awsVip.activate({ ...activateContext(context, "move", 7), preactivated });
+  assert.deepEqual([bench.ec2.calls, await hasAddress()], [["routeTables"], true]);
+});
+
+Deno.test("aws-vip changes no route early on a server that would forward the clients", async () => {
+  await using bench = await createBench();
+  const context = bench.context(OPTIONS);
+  context.os.discardsTraffic = () => Promise.resolve(false);
+  assert.deepEqual([await awsVip.preactivate(context), targets(bench)], [false, [PEER_ENI, PEER_ENI]]);
+});
+
+Deno.test("aws-vip corrects a route that was changed after its early change", async () => {
+  await using bench = await createBench();
+  const context = bench.context(OPTIONS);
+  await awsVip.preactivate(context);
+  bench.ec2.tables[1].routes[0].eniId = PEER_ENI;
+  await awsVip.activate({ ...activateContext(context, "move", 7), preactivated: Promise.resolve(true) });
+  assert.deepEqual(targets(bench), [ENI, ENI]);
+});
+
+Deno.test("aws-vip does not call EC2 in a local restart", async () => {
+  await using bench = await createBench();
+  await activate(bench);
+  bench.ec2.calls.length = 0;
+  const context = { ...bench.context(OPTIONS), isKept: true };
+  await awsVip.deactivate(deactivateContext(context, "recover"));
+  await awsVip.activate(activateContext(context, "recover", 7));
+  assert.deepEqual(bench.ec2.calls, []);
+  assert.ok(JSON.stringify(await context.os.nics(context.signal)).includes(VIP));
+});

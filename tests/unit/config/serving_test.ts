@@ -164,3 +164,34 @@ Deno.test("check prints the time within which a broken service fails over", asyn
   assert.match(lines(await checked("", "timeout: 40s")), /within 48 s .*commands$/);
   assert.equal(lines(await checked("failovers: 0")), "");
 });
+
+Deno.test("preactivation: an address waits for the user's programs and for storage, but not for a service", async () => {
+  const from = async (resources) => {
+    const config = await fromText(
+      yaml({ quorum: "", groups: `groups: { g: { resources: { ${resources}, ${VIP} } } }` }),
+      load,
+    );
+    return toSpec(config).groups[0].resources.at(-1).preactivatedFrom;
+  };
+  const unit = "db: { type: service, service: db }";
+  assert.equal(await from(unit), 0);
+  assert.equal(await from(`app: { ${APP} }, ${unit}`), 1);
+  assert.equal(await from(`${unit}, app: { ${APP} }`), 2);
+  assert.equal(await from(`data: { type: filesystem, device: /dev/sdf, path: /data }, ${unit}`), 1);
+});
+
+Deno.test("readyOn: check needs a check of a port on this machine", async () => {
+  const app = "type: service, service: db, readyOn: check";
+  await read(`${app}, check: { type: tcp, port: 80 }`);
+  for (const check of ["", ", check: { type: tcp, host: 10.0.0.7, port: 80 }"]) {
+    await assert.rejects(read(app + check), /app\.readyOn.*needs a `check`/s);
+  }
+});
+
+Deno.test("events: they bring a companion forward unless the configuration sets its pace or its steps", async () => {
+  const follows = async (monitor) => named(await read(`type: service, service: db${monitor}`), "appw").followsEvents;
+  assert.equal(await follows(""), true);
+  for (const keys of ["retries: 3", "interval: 10s", "recovery: { reactivations: 1 }"]) {
+    assert.equal(await follows(`, monitor: { ${keys} }`), undefined);
+  }
+});

@@ -32,7 +32,16 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
       checkShape(
         type,
         kind,
-        without(plugin, ["mirrored", "stopTraits", "stopPlan", "obstruction", "standbyFault", "repair"]),
+        without(plugin, [
+          "mirrored",
+          "stopTraits",
+          "stopPlan",
+          "obstruction",
+          "standbyFault",
+          "repair",
+          "preactivate",
+          "events",
+        ]),
         type,
       );
       assert.match(plugin.description, /^[A-Z].*\.$/, type);

@@ -1,0 +1,112 @@
+/**
+ * The work of a group that runs beside its orders: preactivations, unfinished starts, and what follows a start.
+ * `core/cluster/groups/overlap.ts` has the rules and their proof.
+ *
+ * @module
+ */
+import { onAbort } from "../../base/callbacks.ts";
+import { bounded, until } from "../../base/deadline.ts";
+import type { Failure } from "../../cluster/events.ts";
+
+/**
+ * The timeout of this work unless it is a start, and how long a preactivation stays valid. A slower start gains little
+ * from it, and another machine may have taken the address meanwhile.
+ */
+const OVERLAP_MS = 15_000;
+
+type Work<Result> = (signal: AbortSignal) => Promise<Result>;
+
+/** A start that has become usable before its end. */
+export interface UnfinishedStart {
+  finished: Promise<Failure | undefined>;
+}
+
+/** The overlapping work of one group. */
+export class Overlaps {
+  #endsStarts = new AbortController();
+  #endsPreactivations = new AbortController();
+  #endsAfterwards = new AbortController();
+  /** Each resolves with the time until which it is valid. */
+  readonly #preactivations = new Map<string, Promise<number>>();
+  readonly #starts = new Set<Promise<unknown>>();
+  #ended: Promise<unknown> = Promise.resolve();
+
+  /** `isCloudQuiet` returns whether all changes that were sent for the group have succeeded. */
+  constructor(private readonly isCloudQuiet: () => boolean) {}
+
+  get hasUnfinishedStart(): boolean {
+    return this.#starts.size > 0;
+  }
+
+  /** Begins to preactivate a resource, unless that has begun. After a failure, its start does everything itself. */
+  preactivate(resource: string, work: Work<boolean>): void {
+    if (this.#preactivations.has(resource)) return;
+    const done = this.#run(this.#endsPreactivations.signal, work);
+    this.#preactivations.set(resource, done.then((isDone) => isDone ? performance.now() + OVERLAP_MS : -Infinity));
+  }
+
+  /** Resolves with whether a resource is preactivated, or with false when `signal` aborts. The result serves once. */
+  async take(resource: string, signal: AbortSignal): Promise<boolean> {
+    const validUntil = this.#preactivations.get(resource) ?? Promise.resolve(-Infinity);
+    this.#preactivations.delete(resource);
+    return await until(validUntil, signal).catch(() => -Infinity) > performance.now();
+  }
+
+  /** Runs work that no start waits for. */
+  afterwards(work: Work<void>): void {
+    void this.#run(this.#endsAfterwards.signal, work);
+  }
+
+  /** Runs a start until it ends, or until it calls `notify`. From then on, `signal` no longer aborts it. */
+  async start(
+    signal: AbortSignal,
+    work: (signal: AbortSignal, notify: () => void) => Promise<Failure | undefined>,
+  ): Promise<Failure | UnfinishedStart | undefined> {
+    const [own, usable] = [new AbortController(), Promise.withResolvers<UnfinishedStart>()];
+    const off = onAbort("the end of a start", signal, () => own.abort(signal.reason));
+    if (signal.aborted) own.abort(signal.reason);
+    const finished: Promise<Failure | undefined> = work(
+      AbortSignal.any([own.signal, this.#endsStarts.signal]),
+      () => usable.resolve({ finished }),
+    ).finally(() => this.#starts.delete(finished));
+    this.#starts.add(finished);
+    return await Promise.race([finished, usable.promise]).finally(off);
+  }
+
+  /**
+   * Begins a graceful stop. It waits for unfinished starts, because systemd would cancel their jobs without running the
+   * stop commands. A change in the cloud that is on its way is not aborted, so that {@linkcode ended} can wait for it.
+   */
+  async stop(signal: AbortSignal): Promise<void> {
+    this.#preactivations.clear();
+    const reason = new DOMException("the group is stopping", "AbortError");
+    this.#endsAfterwards = renewed(this.#endsAfterwards, reason);
+    if (this.isCloudQuiet()) this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
+    await until(Promise.all(this.#starts), signal);
+  }
+
+  /** Ends all work at once. */
+  abort(reason: unknown): void {
+    this.#preactivations.clear();
+    this.#endsStarts = renewed(this.#endsStarts, reason);
+    this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
+    this.#endsAfterwards = renewed(this.#endsAfterwards, reason);
+  }
+
+  /** Resolves when no work runs. */
+  async ended(): Promise<void> {
+    await Promise.all([this.#ended, ...this.#starts]);
+  }
+
+  #run<Result>(signal: AbortSignal, work: Work<Result>): Promise<Result | undefined> {
+    const done = bounded(signal, OVERLAP_MS, work).catch(() => undefined);
+    this.#ended = Promise.all([this.#ended, done]).then(() => {});
+    return done;
+  }
+}
+
+/** Aborts a controller, and returns its successor. */
+function renewed(controller: AbortController, reason: unknown): AbortController {
+  controller.abort(reason);
+  return new AbortController();
+}

@@ -1,0 +1,141 @@
+/** The work that runs beside the orders of a group. */
+import assert from "node:assert/strict";
+import { pause, until } from "../../../core/base/deadline.ts";
+import { down, emergencyStop, up, withOrders } from "./group_orders_bench.ts";
+import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
+
+const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
+const told = (answers) =>
+  answers.map(({ type, resource, unfinished, failure }) => [type, resource, unfinished ?? failure?.message]);
+const forEver = (said, name) => (signal) => pause(240_000, signal).finally(() => said.push(`${name} aborted`));
+
+Deno.test("preactivation: it runs once beside the start, and its result serves one start", async () => {
+  const said = [];
+  const resources = [
+    resource("app", { activate: () => eventually("it has begun", () => said.length > 0) }, LONG),
+    resource("ip", {
+      preactivate: () => Promise.resolve(said.push("preactivate") > 0),
+      activate: async ({ preactivated }) => void said.push(await preactivated),
+    }, LONG),
+  ];
+  await withOrders(resources, async ({ order }) => {
+    for (const one of [{ ...up("app"), preactivates: ["ip"] }, { ...up("app"), preactivates: ["ip"] }]) {
+      await order(one);
+    }
+    await order(up("ip"));
+    await order(up("ip"));
+    assert.deepEqual(said, ["preactivate", true, false]);
+  });
+});
+
+Deno.test("preactivation: one that fails, or that a stop has followed, leaves all to the start", async () => {
+  const [said, results] = [[], [() => Promise.reject(new Error("no interface")), () => Promise.resolve(true)]];
+  const resources = [
+    resource("app", {}, LONG),
+    resource("ip", {
+      preactivate: () => results.shift()(),
+      activate: async ({ preactivated }) => void said.push(await preactivated),
+    }, LONG),
+  ];
+  await withOrders(resources, async ({ order, answers }) => {
+    const first = { ...up("app"), preactivates: ["ip"] };
+    for (const one of [first, up("ip"), first, down("app"), up("app"), up("ip")]) await order(one);
+    assert.deepEqual([said, answers.filter(({ failure }) => failure)], [[false, false], []]);
+  });
+});
+
+Deno.test("preactivation: after a failed start, the release waits for a change in the cloud", async () => {
+  const [said, answer] = [[], Promise.withResolvers()];
+  let calls;
+  const preactivate = async ({ signal }) => {
+    const succeeded = calls.sent("g");
+    await until(answer.promise, signal);
+    succeeded();
+    said.push("the route is changed");
+    return true;
+  };
+  const app = {
+    activate: () => Promise.reject(new Error("no")),
+    deactivate: () => Promise.resolve(void said.push("down")),
+  };
+  await withOrders([resource("app", app, LONG), resource("ip", { preactivate }, LONG)], async (bench) => {
+    calls = bench.cloudCalls;
+    await bench.order({ ...up("app"), preactivates: ["ip"] });
+    const stop = bench.order(down("app"));
+    await eventually("the service is down", () => said.length > 0);
+    await sleep(50);
+    assert.deepEqual(told(bench.answers), [["activated", "app", "no"]]);
+    answer.resolve();
+    await stop;
+    assert.deepEqual([said, bench.answers.length], [["down", "the route is changed"], 2]);
+  });
+});
+
+for (const [name, stop] of [["a stop", down("app")], ["self-fencing", emergencyStop(200_000)]]) {
+  Deno.test(`${name} aborts a probe and the announcements`, async () => {
+    const said = [];
+    const resources = [
+      resource("app", { activate: ({ afterwards }) => Promise.resolve(afterwards(forEver(said, "announcing"))) }, LONG),
+      resource("ip", { preactivate: ({ signal }) => forEver(said, "probe")(signal) }, LONG),
+    ];
+    await withOrders(resources, async ({ order }) => {
+      await order({ ...up("app"), preactivates: ["ip"] });
+      assert.deepEqual(said, []);
+      await order(stop);
+      assert.deepEqual(said.toSorted(), ["announcing aborted", "probe aborted"]);
+    });
+  });
+}
+
+/** Runs `work` once the service listens and the address is up, while the job of the service still runs. */
+function whileUnfinished(work) {
+  const [said, job] = [[], Promise.withResolvers()];
+  const resources = [
+    resource("app", {
+      activate({ listening, signal }) {
+        listening.notify();
+        return until(job.promise, signal).finally(() => said.push("the job ends"));
+      },
+    }, LONG),
+    resource("ip", { deactivate: () => Promise.resolve(void said.push("down ip")) }, LONG),
+  ];
+  return withOrders(
+    resources,
+    async (bench) => {
+      const start = bench.order(up("app"));
+      await eventually("the service listens", () => bench.answers.length > 0);
+      await bench.order(up("ip"));
+      assert.deepEqual(told(bench.answers.splice(0)), [["activated", "app", true], ["activated", "ip", undefined]]);
+      await work({ ...bench, said, job, start });
+    },
+    new FakeOs(),
+    { readyPort: ({ name }) => name === "app" ? 80 : undefined },
+  );
+}
+
+Deno.test("unfinished start: the end of its job is reported, also a failure", async () => {
+  for (const failure of [undefined, "ExecStartPost has failed"]) {
+    await whileUnfinished(async ({ job, start, answers }) => {
+      if (failure) job.reject(new Error(failure));
+      else job.resolve();
+      await start;
+      assert.deepEqual(told(answers), [["start-finished", "app", failure]]);
+    });
+  }
+});
+
+Deno.test("unfinished start: a graceful stop waits for the job, and serves the clients meanwhile", () =>
+  whileUnfinished(async ({ order, job, start, said, answers }) => {
+    const stop = order(down("ip"));
+    await sleep(50);
+    job.resolve();
+    await Promise.all([start, stop]);
+    assert.deepEqual([said, told(answers)], [["the job ends", "down ip"], [["deactivated", "ip", undefined]]]);
+  }));
+
+Deno.test("unfinished start: self-fencing does not wait for the job", () =>
+  whileUnfinished(async ({ order, start, answers }) => {
+    await Promise.all([start, order(emergencyStop(200_000))]);
+    assert.deepEqual(told(answers).at(-1), ["emergency-stopped", undefined, undefined]);
+    assert.ok(!answers.some(({ type }) => type === "start-finished"));
+  }));
