@@ -58,6 +58,8 @@ $SIG{USR1} = sub { $replays = time + $option{replay} };
 open my $acts, '>>', '/host/acts' or die "no record of acts: $!";
 my $run = sprintf '%d-%04x', $$, rand 0x10000;
 my ($listener, $is_open, $logged) = (undef, 0, 0);
+# The listener, and the clients whose request has yet to come.
+my $sockets = IO::Select->new;
 while ((my $now = time) < $ends) {
   syswrite $acts, sprintf "%s %s %s %s %.0f\n", $group, $role, $server, $run, 1000 * $now;
   if ($now > $logged + 1) {
@@ -67,11 +69,15 @@ while ((my $now = time) < $ends) {
   if (!$is_open && $now >= $opens) {
     $is_open = 1;
     $listener = listener();
+    $sockets->add($listener) if $listener;
     IO::Socket::UNIX->new(Type => SOCK_DGRAM, Peer => $ENV{NOTIFY_SOCKET})->send('READY=1') if $option{notify};
   }
   replay() if $now < $replays;
-  if (!$listener) { sleep 0.05 }
-  elsif (IO::Select->new($listener)->can_read(0.05)) { answer($now >= $replays) }
+  sleep 0.05 unless $listener;
+  for my $socket ($listener ? $sockets->can_read(0.05) : ()) {
+    if ($socket == $listener) { $sockets->add($listener->accept // ()) }
+    else { answer($socket, $now >= $replays) }
+  }
 }
 
 sub listener {
@@ -87,10 +93,10 @@ sub replay {
 }
 
 sub answer {
-  my ($is_ready) = @_;
+  my ($client, $is_ready) = @_;
   local $SIG{PIPE} = 'IGNORE';
-  my $client = $listener->accept or return;
-  return unless IO::Select->new($client)->can_read(0.2) && sysread $client, my $request, 4096;
+  $sockets->remove($client);
+  return unless sysread $client, my $request, 4096;
   my $status = $is_ready ? '200 OK' : '503 Recovering';
   syswrite $client, "HTTP/1.0 $status\r\nContent-Length: 3\r\n\r\n$server\n";
 }
