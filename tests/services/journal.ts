@@ -6,8 +6,9 @@ import type { Guests } from "../guests/guests.ts";
 /** Returns the unit `journal-copy`, which copies the system journal to `NAME.journal`. */
 export function journalCopy({ name }: Guest): Record<string, string> {
   return {
-    "/etc/systemd/system/journal-copy.service": `[Unit]\nDefaultDependencies=no\nAfter=lab-prepare.service
-[Service]\nExecStart=journalctl -f -o short-precise\nStandardOutput=append:/host/${name}.journal\n`,
+    "/etc/systemd/system/journal-copy.service":
+      `[Unit]\nDefaultDependencies=no\nAfter=lab-prepare.service systemd-journald.service
+[Service]\nRestart=always\nExecStart=journalctl -f -o short-precise\nStandardOutput=append:/host/${name}.journal\n`,
   };
 }
 
