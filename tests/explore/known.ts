@@ -317,6 +317,17 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  abandoned_stamp_beside_a_later_prepared_file: "no file changes there",
+  commit_without_an_edition_beside_one_with: "no file changes there",
+  coordinator_returns_to_its_own_stamp: "no file changes there",
+  crash_after_a_change_has_served: "no file changes there",
+  giver_started_during_a_change: "no file changes there",
+  giver_stops_beside_a_new_agent: "no file changes there",
+  no_vote_for_a_removed_server: "no file changes there",
+  two_changes_beside_a_slow_old_server: "no file changes there",
+  votes_for_a_server_that_has_missed_its_removal: "no file changes there",
+  lease_that_ends_within_a_step: "a step takes no time there",
+  lost_disk_is_offered_a_passed_vote: "no agent is restarted under its groups there",
   block_on_a_server_that_is_cut_off: "no resource is new there",
   block_that_nobody_hears_of: "no resource is new there",
   discarded_copy_is_promoted: "its fix is in the simulated mirror",
