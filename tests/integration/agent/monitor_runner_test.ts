@@ -254,13 +254,13 @@ timerTest("while a start waits for a monitor its checks come quickly, and then i
   const config = monitor(() => (starts.push(performance.now()), Promise.resolve(normal("well"))), {
     intervalMs: 60_000,
   });
-  const runner = new MonitorRunner(config, contexts, () => starts.length === 40 && runner.run(true));
+  const runner = new MonitorRunner(config, contexts, () => starts.length === 60 && runner.run(true));
   runner.run(true, true);
   await sleep(100_000);
   await runner.close();
   contexts.close();
   const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
-  assert.deepEqual([pauses[0], pauses[38], ...pauses.slice(39)], [100, 1_000, 60_000]);
+  assert.deepEqual([pauses[0], pauses[58], ...pauses.slice(59)], [25, 1_000, 60_000]);
 });
 
 timerTest("an event brings the checks up to the first error forward, and no later one", async () => {
