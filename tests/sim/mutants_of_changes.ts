@@ -127,6 +127,14 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     history: "two_files_while_a_partition_heals.txt",
   },
   {
+    name: "a coordinator gives up its configuration when another server has committed it first",
+    within: 1,
+    file: "files/proposals.ts",
+    from: 'if (this.editions.isCommittedElsewhere) return "done";',
+    to: "",
+    history: "removed_server_commits_first.txt",
+  },
+  {
     name: "a server forgets a prepared file that its silent coordinator may have committed",
     within: 1,
     file: "files/editions.ts",

@@ -146,6 +146,13 @@ export class Editions {
     return this.state.abandoned ?? 0;
   }
 
+  /** True if another server has read a stamp of this server's proposal, and has committed that configuration first. */
+  get isCommittedElsewhere(): boolean {
+    const { proposal } = this.state, { generation, digest } = this.record.edition;
+    return proposal?.strict === false && proposal.edition.generation === generation &&
+      proposal.edition.digest === digest;
+  }
+
   /** True if this server has heard of another file with the generation of its proposal. */
   get isOutdone(): boolean {
     return this.record.edition.generation >= (this.state.proposal?.edition.generation ?? Infinity);

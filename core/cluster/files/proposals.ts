@@ -112,6 +112,7 @@ export class Proposals {
   }
 
   get stamping(): Stamping {
+    if (this.editions.isCommittedElsewhere) return "done";
     if (this.editions.isOutdone) return "overtaken";
     return this.editions.proposal === null ? "waits" : this.witness.stamping();
   }
