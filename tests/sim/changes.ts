@@ -19,7 +19,7 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
   const edits = [...OF_GROUPS, "timing", "timing", "stop-time", "stop-time", "nothing"];
   if (spec.witness) edits.push("witness");
   // A server without memory has to hear all others, and one of them may be gone for good.
-  const grows = !mirrored && !spec.tieBreaker && !draft.has("lose-disk") && random.chance(0.6) && !draft.has("wipe");
+  const grows = !mirrored && !spec.tieBreaker && !draft.has("lose-disk") && random.chance(0.6);
   if (grows) edits.push("add-server", "add-server", "remove-server", "remove-server", "remove-server");
   draft.wait(FIRST_MS);
   const times = Array.from({ length: 3 + Math.floor(random.next() * 8) }, () => random.between(FIRST_MS, draft.nowMs));

@@ -89,25 +89,12 @@ export function play(
     }
     world.runUntil(plan.quietMs);
     if (plan.recovery) new RecoveryStories(world, plan.seed).play();
-    else {
-      quiet(world, applies);
-      settle(world);
-    }
-    if (plan.grey) {
-      grey(world);
-      settle(world);
-    }
-    if (plan.maintained) {
-      maintain(world);
-      settle(world);
-    }
-    if (plan.trial) {
-      tryPromise(world);
-      settle(world);
-    }
-    if (plan.outage) {
-      tryPause(world);
-      settle(world);
+    if (plan.recovery || quiet(world, applies)) {
+      if (!plan.recovery) settle(world);
+      for (const epilogue of epiloguesOf(plan)) {
+        epilogue(world);
+        settle(world);
+      }
     }
   } catch (thrown) {
     // Also what the engine itself asserts.
@@ -125,6 +112,12 @@ export function play(
     undone: applies?.undone ?? 0,
   };
   return violation === undefined ? result : { ...result, violation };
+}
+
+/** Returns what happens to a cluster that has settled. */
+function epiloguesOf(plan: Plan): ((world: World) => void)[] {
+  return [plan.grey && grey, plan.maintained && maintain, plan.trial && tryPromise, plan.outage && tryPause]
+    .filter((epilogue) => typeof epilogue === "function");
 }
 
 /** The common part of violations of the same kind: no names, no numbers. */

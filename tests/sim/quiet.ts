@@ -28,8 +28,8 @@ const DISCARD_MS = 10_000;
 /** When one upgrades a server that is too old for the cluster. */
 const UPGRADE_MS = 20_000;
 
-/** All faults stop. */
-export function quiet(world: World, applies?: Applies): void {
+/** All faults stop. Returns false if the cluster is known to be beyond recovery. */
+export function quiet(world: World, applies?: Applies): boolean {
   world.heal();
   world.weather = { ...CLEAR };
   world.network.hurry();
@@ -58,17 +58,30 @@ export function quiet(world: World, applies?: Applies): void {
     machine.start();
   }
   if (applies) return finish(world, applies);
-  if (settled(world)) return;
+  if (settled(world)) return true;
   // A change of the servers that was begun is brought to its end.
   for (const machine of world.machines) {
     takeFile(world, machine);
     world.run(ROLL_MS);
     machine.start();
   }
+  return true;
+}
+
+/**
+ * Returns whether every server that is left has lost its state, and waits to learn it from a removed server. Such a
+ * cluster stays safe, but has to be set up again.
+ */
+function isStranded({ machines }: World): boolean {
+  return machines.every(({ name, spec, engine }) => {
+    const { durable, voter } = engine?.state() ?? {};
+    const isLost = (server: string) => !machines.some((one) => one.as === server) && !voter!.listened.has(server);
+    return durable !== undefined && durable.voteTransfer.closed[name] === undefined && spec.servers.some(isLost);
+  });
 }
 
 /** Lets time pass until all servers use the latest file in full. A file may still be on its way at first. */
-function finish(world: World, applies: Applies): void {
+function finish(world: World, applies: Applies): boolean {
   const boundMs = settleMs(world);
   for (let passedMs = 0, wellMs = 0; wellMs < ROLL_MS; passedMs += STEP_MS) {
     applies.quiet();
@@ -81,9 +94,11 @@ function finish(world: World, applies: Applies): void {
     const problem = applies.unfinished();
     wellMs = problem === undefined ? wellMs + STEP_MS : 0;
     if (problem && passedMs > boundMs) {
+      if (isStranded(world)) return false;
       throw new Violation(`${problem}, after ${boundMs} ms of quiet: ${excuses(world)}`);
     }
   }
+  return true;
 }
 
 /**
