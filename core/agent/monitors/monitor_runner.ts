@@ -135,7 +135,7 @@ export class MonitorRunner {
     const watch = this.newWatch?.();
     for (let nextMs = performance.now(); !signal.aborted;) {
       await this.#check(signal, watch);
-      await this.leftovers?.look(signal);
+      if (this.#graceSinceMs === null) await this.leftovers?.look(signal);
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
       nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
       while (watch && await watch.due(nextMs, signal)) {

@@ -30,6 +30,7 @@ import {
   loadedNames,
   mainProcessOf,
   named,
+  showerWith,
   type Unit,
   vitalUnits,
   workingUnits,
@@ -406,10 +407,10 @@ export class Systemd implements ServiceControl {
   /** During a shutdown, an ordinary stop would wait for the agent. */
   async #familyToStop(service: string, signal: AbortSignal): Promise<{ family: Unit[]; isShutdown: boolean }> {
     const others = [holdOf(service), SHUTDOWN];
-    const first = await shower(signal)([service, ...others]);
+    const shown = await shower(signal)([service, ...this.#relativesOf(service), ...others]);
     return {
-      isShutdown: first.some(({ Id, Job }) => others.includes(Id) && Job !== ""),
-      family: await this.#familyFrom(service, first.filter(({ Id }) => !others.includes(Id)), signal),
+      isShutdown: shown.some(({ Id, Job }) => others.includes(Id) && Job !== ""),
+      family: await this.#familyFrom(service, shown.filter(({ Id }) => !others.includes(Id)), signal),
     };
   }
 
@@ -428,11 +429,18 @@ export class Systemd implements ServiceControl {
   }
 
   async #familyOf(service: string, signal: AbortSignal): Promise<Unit[]> {
-    return await this.#familyFrom(service, await shower(signal)([service]), signal);
+    return await this.#familyFrom(service, await shower(signal)([service, ...this.#relativesOf(service)]), signal);
   }
 
-  async #familyFrom(service: string, first: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
-    const family = await familyFrom(first, shower(signal), (name) => this.#isManaged(name, service));
+  /** Returns the other units of the latest family. Asking for them at once saves a round of `systemctl`. */
+  #relativesOf(service: string): string[] {
+    return (this.#families.get(service) ?? []).slice(1).map(({ Id }) => Id);
+  }
+
+  /** `shown` begins with the service's own unit. The others need not belong to its family any more. */
+  async #familyFrom(service: string, shown: readonly Unit[], signal: AbortSignal): Promise<Unit[]> {
+    const show = showerWith(shown, shower(signal));
+    const family = await familyFrom(shown.slice(0, 1), show, (name) => this.#isManaged(name, service));
     if (this.#families.has(service)) {
       this.#families.set(service, family);
       this.#standbyBars.update();

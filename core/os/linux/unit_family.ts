@@ -67,6 +67,14 @@ export function parseUnits(output: string): Unit[] {
   });
 }
 
+/** Returns a function that asks systemd only if a unit is not among those that it has just shown. */
+export function showerWith(shown: readonly Unit[], show: ShowUnits): ShowUnits {
+  return (names) => {
+    const found = names.flatMap((name) => shown.find(({ Id }) => Id === name) ?? []);
+    return found.length === names.length ? Promise.resolve(found) : show(names);
+  };
+}
+
 /** Returns `units`, and behind them all that `next` leads to from there. Asks once for each step. */
 export async function reached(
   units: readonly Unit[],

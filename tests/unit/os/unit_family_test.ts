@@ -6,6 +6,7 @@ import {
   kinOf,
   parseUnits,
   reached,
+  showerWith,
   type Unit,
 } from "../../../core/os/linux/unit_family.ts";
 import { bootStarters, holdCommand } from "../../../core/os/linux/unit_order.ts";
@@ -29,6 +30,14 @@ Deno.test("units: names with a backslash are unquoted, and a family is followed 
     ids(await reached([top], kinOf, showing(...all))),
     String.raw`top.target p@a\x2db.service q.service q.socket`,
   );
+});
+
+Deno.test("units: systemd is not asked again for known relatives, and one that has left is dropped", async () => {
+  const [asked, gone] = [[], unit("gone.service", RUNS)];
+  const show = (names) => (asked.push(...names), showing()(names));
+  const family = async (...shown) => ids(await familyFrom([EMPTY], showerWith(shown, show), () => false));
+  assert.deepEqual([await family(unit("a", RUNS), unit("b", RUNS), gone), asked], ["pg.service a b", []]);
+  assert.deepEqual([await family(unit("a", RUNS)), asked], ["pg.service a b", ["a", "b"]]);
 });
 
 for (
