@@ -151,7 +151,7 @@ export class Agent {
         return recorder();
       },
       stepped: () => {
-        this.#groups.orders.forEach((orders) => orders.live());
+        this.#groups.stepped(engine.queries.expected());
         watchdog?.step();
         this.#followTiming(cloudCalls);
         this.#services.stepped();

@@ -248,6 +248,7 @@ export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
     status: z.enum(["online", "offline", "online-pending", "offline-pending", "online-failure", "offline-failure"]),
     paused: z.exactOptional(z.literal(true)),
     waives: z.exactOptional(z.literal(true)),
+    handsOver: z.exactOptional(z.literal(true)),
     preexisting: z.exactOptional(z.enum(["running", "unknown"])),
     ready: z.boolean(),
     why: z.exactOptional(condition),

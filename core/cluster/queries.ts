@@ -89,6 +89,11 @@ export class Queries {
       this.candidates.of(run).some(({ server, alive, ready }) => server !== me && alive && ready);
   }
 
+  /** Returns the groups that another server is handing over to this one. */
+  expected(): string[] {
+    return this.groups.filter((run) => this.candidates.isExpected(run)).map(({ name }) => name);
+  }
+
   /** Returns whether the server is drained, as far as is known here. */
   drained(server: string): boolean {
     return this.standing.drain(server) !== undefined;

@@ -71,6 +71,11 @@ function groupSpec(group: GroupConfig, { monitors }: ClusterConfig): GroupSpec {
   return { ...group, resources, ...defined({ unseen: unseenIn(group, monitors) }) };
 }
 
+/** Returns the addresses whose preactivation waits for no other resource. */
+export function firstPreactivated({ resources }: GroupConfig): ResourceConfig[] {
+  return resources.filter(({ plugin }, index) => plugin.preactivate && !resources.slice(0, index).some(isBarrier));
+}
+
 /** Returns whether nothing may be preactivated before a resource is up. A user's program may rely on the order. */
 function isBarrier(resource: ResourceConfig): boolean {
   return resource.options.keys().map((server) => traitsOf(resource, server))

@@ -109,6 +109,15 @@ export class Invariants {
     this.#opened.set(address, machine);
   }
 
+  /** Checks that a server invites the probe for an address only after it has removed that address. */
+  handsOver(machine: Server, { heartbeat }: Output): void {
+    for (const { name: group, resources } of machine.spec.groups) {
+      if (!heartbeat?.groups[group]?.handsOver) continue;
+      const left = resources.find(({ name, preactivatedFrom }) => preactivatedFrom === 0 && machine.carries(group, name));
+      if (left) this.#break(`${machine.name} hands ${group} over, but still has ${left.name}`);
+    }
+  }
+
   /** Notes whether a start job has yet to succeed before the group may be called online. */
   unfinished(machine: Server, group: string, isUnfinished: boolean): void {
     this.#unfinished[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);

@@ -239,6 +239,7 @@ export class World implements Surroundings {
     this.invariants.said(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
+    this.invariants.handsOver(machine, output);
     this.#patience.stepped(machine, event, output);
     this.fenceInvariants.stepped(machine, event, output);
     this.services?.stepped(machine, event, output);

@@ -220,6 +220,14 @@ export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "overlap: the next server probes before the address is removed",
+    within: 100,
+    overlap: true,
+    file: "groups/overlap.ts",
+    from: "preactivatedFrom === 0) >= raised",
+    to: "preactivatedFrom === 0) >= raised - 1",
+  },
+  {
     name: "overlap: an address is kept in a failover",
     within: 100,
     overlap: true,

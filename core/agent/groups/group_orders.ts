@@ -17,6 +17,7 @@ import { type Blindness, blindnessAfter } from "../../cluster/stopping/sight.ts"
 import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
+import { firstPreactivated } from "../../config/spec.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
@@ -154,6 +155,14 @@ export class GroupOrders {
     const late = this.#fences.lateObstacle();
     // The engine may be in the middle of a step.
     if (late) soon("a shorter lease", () => this.#keepStopTime(late.resource, { kind: "unpausable", why: late.why }));
+  }
+
+  /** Probes for the addresses, which the old server has just removed. Routes have to wait for the lease. */
+  probeEarly(): void {
+    for (const address of firstPreactivated(this.group)) {
+      if (this.#stops.planned(address).fencedBy !== "address") continue;
+      this.#overlaps.probeEarly(address.name, (own) => address.plugin.preactivate!(this.#context(address, own)));
+    }
   }
 
   /** Tells the dead man's switch how the agent is about to end the machine. */

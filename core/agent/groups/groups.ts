@@ -88,6 +88,7 @@ export class Groups {
   readonly #deferred: Set<string>;
   readonly #sweeps = new Gathering();
   #booted: Promise<boolean> | undefined;
+  #expected: readonly string[] = [];
 
   constructor(private readonly parts: GroupsParts) {
     this.#deferred = new Set(parts.preexisting);
@@ -129,6 +130,13 @@ export class Groups {
       }),
     );
     this.#copies?.add(group);
+  }
+
+  /** Follows a step of the engine. `expected`: the groups that another server is handing over to this one. */
+  stepped(expected: readonly string[]): void {
+    this.orders.forEach((orders) => orders.live());
+    for (const name of expected) if (!this.#expected.includes(name)) this.orders.get(name)?.probeEarly();
+    this.#expected = expected;
   }
 
   /** Returns the time that each group that is not `down` leaves for a final action, in milliseconds. */

@@ -13,6 +13,8 @@ import type { Failure } from "../../cluster/events.ts";
  * from it, and another machine may have taken the address meanwhile.
  */
 const OVERLAP_MS = 15_000;
+/** How long a start may rely on an early probe. The handover may have been called off since. */
+const EARLY_PROBE_MS = 2_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 
@@ -28,6 +30,8 @@ export class Overlaps {
   #endsAfterwards = new AbortController();
   /** Each resolves with the time until which it is valid. */
   readonly #preactivations = new Map<string, Promise<number>>();
+  /** The same for early probes. */
+  readonly #probes = new Map<string, Promise<number>>();
   readonly #starts = new Set<Promise<unknown>>();
   #ended: Promise<unknown> = Promise.resolve();
 
@@ -41,8 +45,19 @@ export class Overlaps {
   /** Begins to preactivate a resource, unless that has begun. After a failure, its start does everything itself. */
   preactivate(resource: string, work: Work<boolean>): void {
     if (this.#preactivations.has(resource)) return;
-    const done = this.#run(this.#endsPreactivations.signal, work);
-    this.#preactivations.set(resource, done.then((isDone) => isDone ? performance.now() + OVERLAP_MS : -Infinity));
+    const probe = this.#probes.get(resource);
+    this.#probes.delete(resource);
+    const unlessProbed: Work<boolean> = async (signal) => await probe! > performance.now() || await work(signal);
+    this.#preactivations.set(resource, this.#validity(OVERLAP_MS, probe ? unlessProbed : work));
+  }
+
+  /** Preactivates an address before this server has the group. */
+  probeEarly(resource: string, work: Work<boolean>): void {
+    this.#probes.set(resource, this.#validity(EARLY_PROBE_MS, work));
+  }
+
+  async #validity(forMs: number, work: Work<boolean>): Promise<number> {
+    return await this.#run(this.#endsPreactivations.signal, work) ? performance.now() + forMs : -Infinity;
   }
 
   /** Resolves with whether a resource is preactivated, or with false when `signal` aborts. The result serves once. */
@@ -79,6 +94,7 @@ export class Overlaps {
    */
   async stop(signal: AbortSignal): Promise<void> {
     this.#preactivations.clear();
+    this.#probes.clear();
     const reason = new DOMException("the group is stopping", "AbortError");
     this.#endsAfterwards = renewed(this.#endsAfterwards, reason);
     if (this.isCloudQuiet()) this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
@@ -88,6 +104,7 @@ export class Overlaps {
   /** Ends all work at once. */
   abort(reason: unknown): void {
     this.#preactivations.clear();
+    this.#probes.clear();
     this.#endsStarts = renewed(this.#endsStarts, reason);
     this.#endsPreactivations = renewed(this.#endsPreactivations, reason);
     this.#endsAfterwards = renewed(this.#endsAfterwards, reason);

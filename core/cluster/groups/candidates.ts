@@ -83,6 +83,14 @@ export class Candidates {
     return this.others.carrier(name, null) !== undefined;
   }
 
+  /** Returns whether another server is handing the group over, and this one is next. */
+  isExpected(run: GroupRun): boolean {
+    const { holder } = this.voter.voteRecord(run.name);
+    if (holder === null || !this.others.handsOver(holder, run.name) || !this.intents.of(run.name).run) return false;
+    const others = this.of(run).filter(({ server }) => server !== holder);
+    return place(others, { policy: run.spec.policy, wanted: this.intents.wanted(run.name) }).server === this.local.me;
+  }
+
   /** Returns whether only an operator may bring the group to this server. */
   needsOperator(run: GroupRun): boolean {
     return run.spec.failover === "manual" && this.#isOthers(run.name);

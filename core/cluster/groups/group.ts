@@ -21,7 +21,7 @@ import type { Why } from "../reasons/why.ts";
 import { EmergencyStop } from "../stopping/emergency_stop.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
-import { toPreactivate } from "./overlap.ts";
+import { handsOver, toPreactivate } from "./overlap.ts";
 import type { GroupStatus } from "./status.ts";
 import { type GroupTiming, groupTiming } from "../timing.ts";
 import type { Voter } from "../votes/voter.ts";
@@ -75,6 +75,11 @@ export class GroupRun extends GroupFacts {
       : STATUS[this.phase];
     const failed = this.errors > 0 && this.local.nowMs < this.coolUntilMs;
     return status === "offline" && failed ? "online-failure" : status;
+  }
+
+  /** True if the next server may already probe for the addresses (`overlap.ts`). */
+  get handsOver(): boolean {
+    return handsOver(this.spec.resources, this.state);
   }
 
   /** Begins to ask for votes. Others need not hear of this phase at once. */
@@ -274,6 +279,7 @@ export class GroupRun extends GroupFacts {
       this.local.say(info({ kind: "deactivated", group: this.name, resource, epoch }));
       this.state.raised -= 1;
       this.state.attempt = 0;
+      if (this.handsOver) this.local.urgent = true;
       this.#downFurther();
       return;
     }

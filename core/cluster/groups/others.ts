@@ -43,6 +43,11 @@ export class Others {
     return undefined;
   }
 
+  /** Returns whether a server has removed the addresses of a group, and is about to release it. */
+  handsOver(server: string, group: string): boolean {
+    return this.peers.news(server, group)?.handsOver === true && this.peers.fresh(server);
+  }
+
   /** Returns whether the agent of a server is stopping. Its monitors say nothing any more. */
   isLeaving(server: string): boolean {
     return this.peers.heartbeat(server)?.leaving === true;

@@ -72,6 +72,7 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   };
   if (run.paused) news.paused = true;
   if (run.waives) news.waives = true;
+  if (run.handsOver) news.handsOver = true;
   const preexisting = parts.adoption.news(run);
   if (preexisting !== undefined) news.preexisting = preexisting;
   if (!alike(voteRecord, memory)) news.promise = memory;

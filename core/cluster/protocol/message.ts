@@ -210,6 +210,8 @@ export interface GroupNews {
    * (`votes/waivers.ts`). Left out: it may count them.
    */
   waives?: true;
+  /** True if the next server may already probe for the addresses (`groups/overlap.ts`). Left out: it waits. */
+  handsOver?: true;
   /**
    * Something of the group that Baton has not started runs at the sender, or may run there (`groups/adoption.ts`).
    * Left out: nothing of that kind.

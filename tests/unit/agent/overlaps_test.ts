@@ -139,3 +139,37 @@ Deno.test("unfinished start: self-fencing does not wait for the job", () =>
     assert.deepEqual(told(answers).at(-1), ["emergency-stopped", undefined, undefined]);
     assert.ok(!answers.some(({ type }) => type === "start-finished"));
   }));
+
+Deno.test("early probe: the start relies on it, but a route waits for the lease", async () => {
+  const said = [];
+  const address = (name, fencedBy) =>
+    resource(name, {
+      stopTraits: () => ({ fencedBy }),
+      preactivate: () => Promise.resolve(said.push(`preactivate ${name}`) > 0),
+      activate: async ({ preactivated }) => void said.push(`${name} ${await preactivated}`),
+    }, LONG);
+  const resources = [resource("app", {}, LONG), address("ip", "address"), address("vip", "routed-address")];
+  await withOrders(resources, async ({ order, orders }) => {
+    orders.probeEarly();
+    await sleep(0);
+    assert.deepEqual(said, ["preactivate ip"]);
+    for (const one of [{ ...up("app"), preactivates: ["ip", "vip"] }, up("ip"), up("vip")]) await order(one);
+    assert.deepEqual(said, ["preactivate ip", "preactivate vip", "ip true", "vip true"]);
+  });
+});
+
+Deno.test("early probe: one that was answered is repeated, and none runs ahead of a user's program", async () => {
+  for (const [app, expected] of [[{}, [false, true]], [{ stopTraits: () => ({ programs: true }) }, [false]]]) {
+    const results = [];
+    const ip = {
+      stopTraits: () => ({ fencedBy: "address" }),
+      preactivate: () => Promise.resolve(results[results.push(results.length > 0) - 1]),
+      activate: async ({ preactivated }) => void await preactivated,
+    };
+    await withOrders([resource("app", app, LONG), resource("ip", ip, LONG)], async ({ order, orders }) => {
+      orders.probeEarly();
+      for (const one of [{ ...up("app"), preactivates: ["ip"] }, up("ip")]) await order(one);
+      assert.deepEqual(results, expected);
+    });
+  }
+});
