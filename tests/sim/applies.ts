@@ -237,6 +237,11 @@ export class Applies {
         machine.deliver({ type: "operator", request: { op: "thaw", group, by: "operator" } });
       }
     }
+    // After deleted stamps, a removed server may have gone on with files of its own. The operator keeps the later side.
+    for (const { name, file, applied: { generation } } of world.machines) {
+      const isRival = (other: Machine) => !file.servers.includes(other.as) && other.applied.generation > generation;
+      if (world.witness.deletedStamps.has(generation) && world.machines.some(isRival)) world.retire(name);
+    }
     // The latest file may have gone with its instance.
     world.spec = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a).file;
     for (const { name } of world.machines) if (!world.spec.servers.includes(name)) world.retire(name);
