@@ -135,6 +135,14 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     history: "removed_server_commits_first.txt",
   },
   {
+    name: "a leaving server gives its vote to one that was left out of its prepared change",
+    within: 1,
+    file: "files/editions.ts",
+    from: " && !(isUndecided && !prepared.asked.includes(server))",
+    to: "",
+    history: "vote_for_a_server_left_out_of_a_change.txt",
+  },
+  {
     name: "a server forgets a prepared file that its silent coordinator may have committed",
     within: 1,
     file: "files/editions.ts",

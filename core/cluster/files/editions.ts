@@ -27,6 +27,7 @@
  * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
  * the coordinator, and prepare no other file unless an operator says that it never returns. Every majority has one of
  * them. While they hear it, they hold the file for longer than an apply takes, also after a restart (`hold.ts`).
+ * One that leaves gives its vote only to another of them, and a leaving server prepares no file that leaves a server out.
  *
  * A server that still uses the first cluster version commits a harmless change without an edition, and so without a
  * stamp. If such a server is left out of the first edition, that edition skips a thousand generations. Whatever the server
@@ -193,8 +194,19 @@ export class Editions {
     return latest.generation > this.runs && !latest.servers.includes(this.local.me) ? latest.generation : undefined;
   }
 
+  /**
+   * Returns whether a server may get this one's vote. One that is removed would end with it. One that was left out of an
+   * undecided change could use it to commit another.
+   */
+  mayGetVote(server: string): boolean {
+    const { prepared } = this.state;
+    const isUndecided = prepared !== null && prepared.generation > this.record.edition.generation &&
+      !this.local.spec.witness;
+    return !this.#mayRemove(server) && !(isUndecided && !prepared.asked.includes(server));
+  }
+
   /** Returns whether a configuration that does not run here yet, and may be committed, removes a server. */
-  mayRemove(server: string): boolean {
+  #mayRemove(server: string): boolean {
     const { proposed, prepared } = this.state;
     const own = proposed !== undefined && proposed.generation === prepared?.generation ? [proposed] : [];
     const later = [this.record.edition, ...this.unknown, ...own];

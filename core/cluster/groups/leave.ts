@@ -81,7 +81,7 @@ export class Leave {
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
     private readonly restarts: Restarts,
-    private readonly editions: Pick<Editions, "mayRemove">,
+    private readonly editions: Pick<Editions, "mayGetVote">,
   ) {}
 
   get leaving(): boolean {
@@ -206,9 +206,8 @@ export class Leave {
     const carrier = stay.find((server) =>
       this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
     );
-    // A server that is removed ends with the votes that it holds, and this one may need its vote to learn of that.
     const taker = [carrier, ...stay].find((server) =>
-      server !== undefined && this.waits.isKeptBy(server) && !this.editions.mayRemove(server)
+      server !== undefined && this.waits.isKeptBy(server) && this.editions.mayGetVote(server)
     );
     // The server that stays says itself whether the third vote counts for it. One that has just started may reach it,
     // but not have it yet.

@@ -277,6 +277,8 @@ export class Applying {
       await this.versions.prepare(version, config);
       this.#change = prepared.change;
       this.#tell();
+      // Its vote may already be with a server that is left out (`core/cluster/files/editions.ts`).
+      if (applied.plan?.strict) this.#assertStays();
       return prepared;
     } catch (thrown) {
       if (this.#hold.release(held)) await this.#dropPrepared();
@@ -397,11 +399,14 @@ export class Applying {
     this.#renewing = this.host.renewDropIns().catch(() => {});
   }
 
+  #assertStays(): void {
+    if (this.host.view().leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
+  }
+
   /** Throws if a group may outlive this agent. The next one could not find it with another file. */
   #assertMayCommit(): void {
-    const { groups, leaving } = this.host.view();
-    if (leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
-    const group = groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
+    this.#assertStays();
+    const group = this.host.view().groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
     if (group !== undefined) {
       throw new Error(
         `group ${group} is in maintenance mode (frozen) on ${this.host.server}; to end maintenance mode, ` +
