@@ -61,6 +61,8 @@ export class Invariants {
   readonly #oldWrites = new WeakSet<object>();
   #risen = false;
   #asked = false;
+  /** The servers whose removal an operator has begun. Its stamps raise the version, even if it then fails. */
+  readonly #unwanted = new Set<string>();
 
   constructor(private readonly world: Scene) {}
 
@@ -113,7 +115,9 @@ export class Invariants {
   handsOver(machine: Server, { heartbeat }: Output): void {
     for (const { name: group, resources } of machine.spec.groups) {
       if (!heartbeat?.groups[group]?.handsOver) continue;
-      const left = resources.find(({ name, preactivatedFrom }) => preactivatedFrom === 0 && machine.carries(group, name));
+      const left = resources.find(({ name, preactivatedFrom }) =>
+        preactivatedFrom === 0 && machine.carries(group, name)
+      );
       if (left) this.#break(`${machine.name} hands ${group} over, but still has ${left.name}`);
     }
   }
@@ -185,9 +189,10 @@ export class Invariants {
     }
   }
 
-  /** Notes that the plan of an apply has told the operator of a higher cluster version. */
-  announcesVersion(): void {
+  /** Notes that the plan of an apply has told the operator of a higher cluster version, and whom it removes. */
+  announcesVersion(removed: readonly string[]): void {
     this.#asked = true;
+    for (const server of removed) this.#unwanted.add(server);
   }
 
   /** Checks that the way back stays open until an operator closes it, and all servers have had the later release. */
@@ -206,7 +211,7 @@ export class Invariants {
     }
     this.#risen = true;
     // A server that the committed configuration removes holds nothing back.
-    const staying = servers.filter((server) => machine.file.servers.includes(server));
+    const staying = servers.filter((server) => machine.file.servers.includes(server) && !this.#unwanted.has(server));
     const behind = staying.find((server) => (this.#spoken.get(server) ?? version) < version);
     if (behind !== undefined) this.#break(`${name} uses version ${version}, which ${behind} has never spoken`);
     const isNeeded = machine.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined);

@@ -325,6 +325,8 @@ export const BEYOND: Readonly<Record<string, string>> = {
   giver_stops_beside_a_new_agent: "no file changes there",
   no_vote_for_a_removed_server: "no file changes there",
   removed_server_commits_first: "no file changes there",
+  vote_for_a_server_left_out_of_a_change: "no file changes there",
+  abandoned_removal_of_an_old_server: "no file changes there",
   two_changes_beside_a_slow_old_server: "no file changes there",
   votes_for_a_server_that_has_missed_its_removal: "no file changes there",
   lease_that_ends_within_a_step: "a step takes no time there",

@@ -164,13 +164,16 @@ export class Applies {
     const isReady = (one: Machine) =>
       one.running && !one.paused && (one === machine || this.#hears(machine, one)) && !one.poses &&
       !this.#isHeld(one) && (one.isPrevious || !one.engine!.proposals.keepsPrepared([me, ...gone])) &&
+      (one.isPrevious || !decision.proposal?.strict || !one.engine!.view().leaving) &&
       (keepsAll || this.#isNear(one, file)) &&
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !manner.without);
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
-    if (decision.raisesTo && !presented) this.world.invariants.announcesVersion();
+    if (decision.raisesTo && !presented) {
+      this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
+    }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
     // A deleted record and a server that is gone may have been all that knew an epoch.
     if (gone.length > 0 && this.world.witness.hasLostRecord) this.world.invariants.forgetEpochs();
