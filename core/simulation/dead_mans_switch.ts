@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { deadlineMs, powerMs, switchBudget } from "../cluster/stopping/stop_budget.ts";
+import { deadlineMs, inheritedDeadlineMs, powerMs, switchBudget } from "../cluster/stopping/stop_budget.ts";
 import { fireSwitch, firingDeadlineMs, type SwitchFiring, type SwitchPort } from "../cluster/stopping/switch_rules.ts";
 import type { GroupTiming } from "../cluster/timing.ts";
 import type { GroupHost } from "./group_host.ts";
@@ -43,12 +43,15 @@ export class DeadMansSwitch {
     private readonly world: Scene,
   ) {}
 
-  /** Lets the agent tell it the deadline that follows from the lease. */
-  tell(timing: GroupTiming): void {
-    const { engine, clockMs, rate } = this.machine;
+  /** Lets the agent tell it the deadline that follows from the lease. `isOwn`: that agent has armed it. */
+  tell(isOwn: boolean): void {
+    const { engine, clockMs, rate, spec } = this.machine;
     const leftMs = (engine?.leaseUntilMs(this.group) ?? -Infinity) - clockMs;
     if (leftMs <= 0) return;
-    this.#deadlineMs = Math.max(this.#deadlineMs, this.world.nowMs + deadlineMs(leftMs, timing) / rate);
+    const inMs = isOwn
+      ? deadlineMs(leftMs, this.timing)
+      : inheritedDeadlineMs(leftMs, engine!.timing(this.group), spec.timing.stopMs);
+    this.#deadlineMs = Math.max(this.#deadlineMs, this.world.nowMs + inMs / rate);
     this.#firing?.rules?.postpone(this.#deadlineMs);
   }
 

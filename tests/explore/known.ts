@@ -327,6 +327,7 @@ export const BEYOND: Readonly<Record<string, string>> = {
   removed_server_commits_first: "no file changes there",
   vote_for_a_server_left_out_of_a_change: "no file changes there",
   abandoned_removal_of_an_old_server: "no file changes there",
+  switch_deadline_after_a_thaw: "no switch takes a last resort there",
   two_changes_beside_a_slow_old_server: "no file changes there",
   votes_for_a_server_that_has_missed_its_removal: "no file changes there",
   lease_that_ends_within_a_step: "a step takes no time there",

@@ -11,7 +11,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
 import type { Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
-import { deadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
+import { deadlineMs, inheritedDeadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { lookersOf } from "../../config/lookers.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
@@ -39,6 +39,8 @@ export interface GroupStartupParts {
   excused?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
+  /** The stop time of a group without a long lease. */
+  usualStopMs?: number;
   /** The `stopTime` of the file. */
   stopTimeMs?: number | undefined;
   resources: readonly Pick<ResourceConfig, "deactivateTimeoutMs">[];
@@ -86,7 +88,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
   let [deadlineAtMs, failsAtMs] = [startedMs, startedMs + Math.max(ownMs, usualMs)];
   for (let pid; !signal.aborted && (pid = await switches.working(group)) !== undefined;) {
     const [nowMs, leftMs] = [performance.now(), parts.leaseLeftMs()];
-    const ms = deadlineMs(leftMs, parts.timing());
+    const ms = inheritedDeadlineMs(leftMs, parts.timing(), parts.usualStopMs ?? 0);
     if (leftMs > 0 && leftMs < Infinity && nowMs + ms > deadlineAtMs + POSTPONE_MS) {
       deadlineAtMs = nowMs + ms;
       await switches.postpone(group, pid, ms);

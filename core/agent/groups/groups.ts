@@ -230,6 +230,7 @@ export class Groups {
         holds: () => this.parts.holds(name),
         excused: () => !this.parts.sweeps(name),
         booted: this.#blocked.has(name) ? Promise.resolve(false) : this.#booted,
+        usualStopMs: config.timing.stopMs,
         stopTimeMs: file?.stopTimeMs,
         resources: file?.resources ?? [],
         signal,

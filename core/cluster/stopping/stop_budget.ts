@@ -151,6 +151,15 @@ export function deadlineMs(leaseLeftMs: number, { pauseMs, stopMs, stopTimeMs }:
 }
 
 /**
+ * Returns the same for the switch of an earlier agent. That one may have been armed under a short lease, whose
+ * `usualStopMs` gives its last resort more time.
+ */
+export function inheritedDeadlineMs(leaseLeftMs: number, timing: StopTiming, usualStopMs: number): number {
+  const longerMs = powerMs(usualStopMs) - powerMs(timing.stopMs, timing.stopTimeMs);
+  return deadlineMs(leaseLeftMs, timing) - Math.max(0, longerMs);
+}
+
+/**
  * The agent tells the dead man's switch of a new end of the lease only if it is later by this share of the pause. So
  * the switch may act by so much earlier.
  */
