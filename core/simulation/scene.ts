@@ -36,8 +36,6 @@ export interface Server {
   readonly pausedForMs: number;
   readonly pausedUntilMs: number;
   readonly retired: boolean;
-  /** Returns whether a resource of a group is up here. */
-  carries(group: string, resource: string): boolean;
   readonly powered: boolean;
   readonly clockMs: number;
   /** The file that it runs with. */

@@ -242,8 +242,8 @@ export class Applies {
     }
     // After deleted stamps, a removed server may have gone on with files of its own. The operator keeps the later side.
     for (const { name, file, applied: { generation } } of world.machines) {
-      const isRival = (other: Machine) => !file.servers.includes(other.as) && other.applied.generation > generation;
-      if (world.witness.deletedStamps.has(generation) && world.machines.some(isRival)) world.retire(name);
+      const isAhead = (other: Machine) => !file.servers.includes(other.as) && other.applied.generation > generation;
+      if (world.witness.deletedStamps.has(generation) && world.machines.some(isAhead)) world.retire(name);
     }
     // The latest file may have gone with its instance.
     world.spec = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a).file;
