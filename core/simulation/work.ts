@@ -197,14 +197,16 @@ export class Work {
   /** Looks whether a frozen group still runs that an earlier process has left. If it does not, removes what is left. */
   adopt(group: string): void {
     const { life } = this.machine;
-    this.machine.after(this.random.between(...LOOK_MS), () => {
+    const inspect = (): void => {
       if (life !== this.machine.life || !this.machine.engine?.queries.adopts(group)) return;
       const missing = this.#missing(group);
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
       this.machine.deliver({ type: "adopted", group, failure });
       this.sweep(group);
-    });
+    };
+    // An agent that died before the freeze took effect has left an armed switch.
+    this.#of(group).guard.outlive(() => this.machine.after(this.random.between(...LOOK_MS), inspect));
   }
 
   #missing(group: string): string | undefined {
