@@ -54,6 +54,7 @@ import {
   deadlineMs,
   type EmergencyStopAction,
   emergencyStopBudget,
+  inheritedDeadlineMs,
   powerMs,
   type StopTiming,
   SWITCH_NEWS,
@@ -97,6 +98,8 @@ export interface SwitchExtras {
   emergencyStop?: EmergencyStopAction;
   /** True if the switch may give that answer too. */
   mayEndMachine?: boolean;
+  /** Returns the stop time of a group without a long lease. */
+  usualStopMs?(): number;
   /** Reports something that an operator should know. */
   report?(happening: Happening): void;
   /** Is called when the switch has fired although this agent runs. */
@@ -210,7 +213,7 @@ export class GroupSwitch {
     this.#armed = null;
     const [nowMs, leftMs, timing] = [uptimeMs(), this.contexts.leaseLeftMs(this.group.name), this.timing()];
     const firesMs = nowMs + switchWaitsMs(leftMs, timing);
-    armed.deadline?.(deadlineMs(leftMs, timing));
+    armed.deadline?.(this.#deadlineOf(armed, leftMs));
     // The switch rounds down, and must not fire before the time in the note.
     if (!await armed.detach(firesMs + TICK_MS)) return undefined;
     return { pid: armed.pid, firesMs, fencedMs: nowMs + leftMs + timing.pauseMs + timing.stopMs };
@@ -254,7 +257,7 @@ export class GroupSwitch {
   live(): void {
     const { pauseMs } = this.#timing;
     const [armed, leftMs, newsMs] = [this.#armed, this.contexts.leaseLeftMs(this.group.name), pauseMs * SWITCH_NEWS];
-    const ms = deadlineMs(leftMs, this.timing());
+    const ms = this.#deadlineOf(armed, leftMs);
     const isNews = leftMs > 0 && leftMs < Infinity && performance.now() + ms > this.#deadlineMs + newsMs;
     if (armed && isNews) {
       this.#deadlineMs = performance.now() + ms;
@@ -263,6 +266,12 @@ export class GroupSwitch {
     }
     // A deadline goes with the word about its lease.
     this.#sendLease(leftMs + pauseMs, isNews ? 0 : newsMs);
+  }
+
+  #deadlineOf(armed: DeadMansSwitch | null, leaseLeftMs: number): number {
+    return armed instanceof InheritedSwitch
+      ? inheritedDeadlineMs(leaseLeftMs, this.timing(), this.extras.usualStopMs?.() ?? 0)
+      : deadlineMs(leaseLeftMs, this.timing());
   }
 
   /** Notes that the agent ends the machine. The last resort must not turn a reboot into a shutdown, or the reverse. */

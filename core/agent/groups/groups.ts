@@ -119,6 +119,7 @@ export class Groups {
         frozen: new FrozenDefinitions(config.stateDir, server),
         mark: markOf(config.stateDir, server, group.name),
         emergencyStop: config.emergencyStop,
+        usualStopMs: () => this.parts.config.timing.stopMs,
         hasRecoveryScripts: () => this.parts.config.monitors.some(({ scripts }) => scripts),
         readyPort: (resource) => readyPort(resource, this.parts.config.monitors, server),
         staysUp: () => this.parts.staysUp(group.name),

@@ -4,6 +4,8 @@ import { pause } from "../../../core/base/deadline.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";
+import { InheritedSwitch } from "../../../core/agent/groups/inherited_switch.ts";
+import { powerMs } from "../../../core/cluster/stopping/stop_budget.ts";
 import { down, emergencyStop, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
@@ -163,6 +165,21 @@ timerTest("only a lease moves the deadline, and a confirmation replaces a switch
   lease.leftMs = 7_000;
   await guard.confirm(signal);
   assert.deepEqual([told.slice(1), os.said], [["later 28510", "by 28510"], ["arm", "arm", "disarm"]]);
+});
+
+timerTest("an inherited switch keeps the time for the last resort of a short lease", async () => {
+  await using bench = await armed({ usualStopMs: () => 1_490 });
+  const told = [];
+  const inherited = Object.create(InheritedSwitch.prototype, {
+    fired: { value: new Promise(() => {}) },
+    alive: { value() {} },
+    disarm: { value() {} },
+    deadline: { value: (ms) => told.push(ms) },
+  });
+  await bench.guard.disarm();
+  bench.lease.leftMs += 1_000;
+  bench.guard.inherit(inherited);
+  assert.deepEqual(told, [9_000 + POOLED.pauseMs + POOLED.stopMs - powerMs(1_490)]);
 });
 
 timerTest("a successor moves the deadline of a switch while votes confirm it, and believes its word", async () => {
