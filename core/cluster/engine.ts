@@ -520,9 +520,13 @@ export class Engine {
     voter.watch(groups);
   }
 
-  /** Nobody can sweep a group that the file does not have. So the switch of an earlier agent gets all of its time. */
+  /**
+   * Nobody can sweep a group that is no longer configured. So the switch of an earlier agent gets all of its time,
+   * including what the pin of a restart has added.
+   */
   #outlive(run: GroupRun): void {
-    const { local, voter, waits, detectionPromise } = this.#parts;
+    const { local, voter, waits, detectionPromise, restarts } = this.#parts;
+    if (restarts.of(run.name)?.server === local.me) return;
     const waitMs = waits.waitMs(run.name) + detectionPromise.moreMs;
     const mayBeUp = (!local.remembers || voter.holds(run.name)) && local.nowMs - local.startedMs < waitMs;
     if (!mayBeUp) run.release({ kind: "never-active" });

@@ -317,6 +317,8 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  undo_with_old_news: "no file changes there",
+  removed_group_after_a_restart: "no file changes there",
   abandoned_stamp_beside_a_later_prepared_file: "no file changes there",
   commit_without_an_edition_beside_one_with: "no file changes there",
   coordinator_returns_to_its_own_stamp: "no file changes there",

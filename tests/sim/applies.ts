@@ -414,7 +414,7 @@ export class Applies {
     if (!machine.running) return;
     this.#present(machine);
     if (!machine.running) return;
-    const undoes = this.#watches.due(machine);
+    const undoes = this.#watches.due(machine, this.world.machines);
     if (undoes) {
       const previous = { ...undoes.previous, spec: { ...undoes.previous.spec } };
       this.#propose(machine, previous, { without: true, gone: false, lost: 0, undoes });

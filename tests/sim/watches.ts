@@ -2,7 +2,7 @@
  * The agents' watch of a change, by the rules of `core/cluster/files/undo.ts`, and the facts by which an undo is judged.
  * A resource that a group gains counts as new, and as storage if it is a database.
  */
-import { afterNews, afterStep, newsOf, undoOf, type Watch } from "../../core/cluster/files/undo.ts";
+import { afterNews, afterStep, allowsUndo, newsOf, undoOf, type Watch } from "../../core/cluster/files/undo.ts";
 import type { Event, Output } from "../../core/cluster/events.ts";
 import type { Heartbeat, WatchNews } from "../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
@@ -75,8 +75,8 @@ export class Watches {
     this.#agentOf(machine).own = isWatching ? { change, watch: change.watch } : undefined;
   }
 
-  /** Returns the change that this machine undoes now. Throws if it must not. */
-  due(machine: Machine): WatchedChange | undefined {
+  /** Returns the change that this machine undoes now, with the consent of `machines`. Throws if it must not. */
+  due(machine: Machine, machines: readonly Machine[]): WatchedChange | undefined {
     const { own, board } = this.#agentOf(machine);
     const failure = own?.watch.failure;
     if (!own || failure?.server !== machine.as) return undefined;
@@ -84,6 +84,8 @@ export class Watches {
     if ("waits" in undoOf(watch, change, machine.engine!.view(), [this.#saidBy(machine), ...board.values()])) {
       return undefined;
     }
+    const asked = machines.filter(({ as }) => change.order.includes(as));
+    if (!asked.every((one) => allowsUndo(this.#agentOf(one).own?.watch, failure.group))) return undefined;
     const what = `${machine.name} undoes generation ${change.generation}`;
     if (change.served.has(failure.group)) throw new Violation(`${what}, with which ${failure.group} has served`);
     if (change.hasStorageStarted) throw new Violation(`${what}, whose storage has started`);

@@ -8,7 +8,8 @@
  * - **Nothing is undone once the group has served.** A server stops watching a group in the step in which it serves
  *   there, before any heartbeat can release it, and a server that hears that stops too. A server that fetched the change,
  *   crashed or runs an earlier release watches nothing, which ends the watch everywhere. An undo needs all servers that
- *   took part in the change to be heard with its generation.
+ *   took part in the change to be heard with its generation. That news may be old, so each of them also refuses to
+ *   prepare the undo unless it still watches the group.
  * - **Changed storage that has started may hold new data.** Its server bars the undo in the same way. No undo begins
  *   while a server could still start that storage.
  *
@@ -67,6 +68,11 @@ export function afterStep(watch: Watch, me: string, state: Observed): Watch {
 export function afterNews(watch: Watch, news: WatchNews | undefined): Watch {
   const groups = watch.groups.filter(({ group }) => news?.groups.includes(group));
   return narrowed({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
+}
+
+/** Returns whether a server with this watch may prepare an undo for the group. */
+export function allowsUndo(watch: Watch | undefined, group: string): boolean {
+  return watch !== undefined && watch.bar === undefined && watch.groups.some((one) => one.group === group);
 }
 
 export function newsOf({ groups, bar, failure }: Watch): WatchNews | undefined {

@@ -17,7 +17,7 @@ import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
 import type { Edition } from "../../cluster/files/edition.ts";
 import type { Proposals } from "../../cluster/files/proposals.ts";
-import { rollbackOf, undoOf } from "../../cluster/files/undo.ts";
+import { allowsUndo, rollbackOf, undoOf } from "../../cluster/files/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 import { error, info, warning } from "../../cluster/reasons.ts";
@@ -279,6 +279,10 @@ export class Applying {
       this.#tell();
       // Its vote may already be with a server that is left out (`core/cluster/files/editions.ts`).
       if (applied.plan?.strict) this.#assertStays();
+      const hasChange = generation === applied.generation - 1;
+      if (applied.undoes && hasChange && !allowsUndo(this.#watch.of(generation), applied.undoes.group)) {
+        throw new Error(`group ${applied.undoes.group} may have run with the change in the meantime`);
+      }
       return prepared;
     } catch (thrown) {
       if (this.#hold.release(held)) await this.#dropPrepared();

@@ -16,11 +16,11 @@ const soon = () => AbortSignal.timeout(20_000);
 const servers = ["server1", "server2", "server3"];
 
 /** Prepares `fileWith(2)` on a server, for server1. */
-async function prepare({ applying }: FileServer) {
+async function prepare({ applying }: FileServer, more = {}) {
   const text = fileWith(2), digest = await digestOf(text);
   const edition = { ...NO_EDITION.edition, generation: 1, digest, servers };
   const plan = { asked: servers, strict: false, after: 0 };
-  const applied = { generation: 1, digest, order: [], mayMove: false, by: "test", plan, edition };
+  const applied = { generation: 1, digest, order: [], mayMove: false, by: "test", plan, edition, ...more };
   await applying.prepare("server1", { applied, text });
   return applied;
 }
@@ -78,6 +78,29 @@ Deno.test("a server that has missed the commit fetches the file from any peer at
     three.applying.look();
     await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
+  }));
+
+Deno.test("a stopping agent prepares no change that leaves a server out", () =>
+  withServers(async ([, two]) => {
+    two.leaving = true;
+    await assert.rejects(prepare(two, { plan: { asked: servers.slice(0, 2), strict: true } }), /server2 is stopping/);
+    assert.equal(two.applying.versions.prepared, undefined);
+    await prepare(two);
+  }));
+
+Deno.test("a server prepares an undo only while it watches the group", () =>
+  withServers(async ([, two, three]) => {
+    const failure = { group: "g", server: "server1", name: "db", message: "it failed" };
+    const watched = { group: "g", server: "server1", size: 1, affected: ["db"], added: [] };
+    const undo = { generation: 2, plan: undefined, undoes: failure };
+    for (const server of [two, three]) {
+      await server.applying.commit(await prepare(server, { watch: { groups: [watched], storage: [] } }));
+    }
+    const groups = [{ name: "g", phase: "online", raised: 1 }];
+    three.applying.stepped(three.applying.versions.digest, { groups, monitors: [] });
+    await prepare(two, undo);
+    await assert.rejects(prepare(three, undo), /group g may have run with the change/);
+    assert.equal(three.applying.versions.prepared, undefined);
   }));
 
 /** The agent of `server` begins to stop while it stamps. */
