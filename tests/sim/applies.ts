@@ -242,7 +242,10 @@ export class Applies {
     }
     // After deleted stamps, a removed server may have gone on with files of its own. The operator keeps the later side.
     for (const { name, file, applied: { generation } } of world.machines) {
-      const isAhead = (other: Machine) => !file.servers.includes(other.as) && other.applied.generation > generation;
+      // A newly added server is ahead too, but shares its file with a server that this one knows.
+      const isAhead = (other: Machine) =>
+        other.applied.generation > generation &&
+        !world.machines.some((one) => one.file === other.file && file.servers.includes(one.as));
       if (world.witness.deletedStamps.has(generation) && world.machines.some(isAhead)) world.retire(name);
     }
     // The latest file may have gone with its instance.
