@@ -69,15 +69,17 @@ export function quiet(world: World, applies?: Applies): boolean {
 }
 
 /**
- * Returns whether every server that is left has lost its state, and waits to learn it from a removed server. Such a
- * cluster stays safe, but has to be set up again.
+ * Returns whether a quorum needs a server that has lost its state, and waits to learn it from a terminated server. Such
+ * a cluster stays safe, but can't recover (`core/cluster/votes/forgetful.ts`).
  */
 function isStranded({ machines }: World): boolean {
-  return machines.every(({ name, spec, engine }) => {
+  const waiting = machines.filter(({ name, spec, engine }) => {
     const { durable, voter } = engine?.state() ?? {};
     const isLost = (server: string) => !machines.some((one) => one.as === server) && !voter!.listened.has(server);
     return durable !== undefined && durable.voteTransfer.closed[name] === undefined && spec.servers.some(isLost);
   });
+  const others = machines.filter((machine) => !waiting.includes(machine));
+  return waiting.length > 0 && others.every(({ engine }) => engine?.view().votes.quorum === false);
 }
 
 /** Lets time pass until all servers use the latest file in full. A file may still be on its way at first. */
@@ -98,7 +100,7 @@ function finish(world: World, applies: Applies): boolean {
       throw new Violation(`${problem}, after ${boundMs} ms of quiet: ${excuses(world)}`);
     }
   }
-  return true;
+  return !isStranded(world);
 }
 
 /**
