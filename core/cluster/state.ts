@@ -161,10 +161,7 @@ export function newState(start: EngineStart): EngineState {
     lateness: newLateness(),
     tieBreaker: newTieBreaker(),
     witness: newWitness(spec),
-    // With a tie-breaker or a fence, it may have been the only one to remember that it carries a group.
-    voter: newVoter(
-      start.remembers || !(spec.tieBreaker || spec.fence) ? [] : spec.groups.map(({ name }) => name),
-    ),
+    voter: newVoter(spec.groups.map(({ name }) => name)),
     voteTransfer: newVoteTransfer(local),
     fencing: newFencing(),
     freeze: newFreeze(),

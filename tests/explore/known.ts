@@ -317,6 +317,8 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  lost_state_after_a_win_with_a_given_vote: "no service is slow to stop there",
+  restart_soon_after_a_lost_state: "no service is slow to stop there",
   undo_with_old_news: "no file changes there",
   removed_group_after_a_restart: "no file changes there",
   abandoned_stamp_beside_a_later_prepared_file: "no file changes there",

@@ -64,11 +64,11 @@ export interface VoterState {
   sinceMs: Map<string, number>;
   /** Group -> whether it was open at the latest look. */
   opened: Map<string, boolean>;
-  /** Groups that an earlier agent may have left running here, and whose vote record is lost. */
+  /** Groups whose first startup cleanup has not ended. */
   unswept: Set<string>;
 }
 
-/** Returns the state of a voter that has heard nobody yet. `unswept`: the groups that it may carry without knowing it. */
+/** Returns the state of a voter that has heard nobody yet. */
 export function newVoter(unswept: readonly string[]): VoterState {
   return { listened: new Set(), sinceMs: new Map(), opened: new Map(), unswept: new Set(unswept) };
 }
@@ -242,11 +242,24 @@ export class Voter {
   #gives(group: string, claimant: string): boolean {
     if (this.#abstains() !== undefined) return false;
     if (this.local.pins.servers(group, claimant).length > 0) return false;
-    if (claimant !== this.local.me && this.state.unswept.has(group)) return false;
+    if (claimant !== this.local.me && this.local.nowMs < this.#mayRunUntilMs(group)) return false;
     const { holder, released } = this.voteRecord(group);
     if (holder === null || released || holder === claimant) return true;
     if (this.local.nowMs >= this.#waivedAtMs(group, holder)) return true;
     return holder !== this.local.me && this.peers.silentMs(holder) >= this.#waitMs(group, holder);
+  }
+
+  /**
+   * Returns until when the group may still run here although no vote record says so. With a tie-breaker, a fence or
+   * another server's vote, this server can have won it alone, and then lost its state. An agent with a state can't rule
+   * that out either, because its predecessor may have had none. But then the old switch has only its usual time.
+   */
+  #mayRunUntilMs(group: string): number {
+    if (!this.state.unswept.has(group)) return -Infinity;
+    const { spec, remembers, startedMs, durable } = this.local;
+    const winsAlone = spec.tieBreaker || spec.fence;
+    if (winsAlone && !remembers) return Infinity;
+    return winsAlone || durable.voteTransfer.unsure.length > 0 ? startedMs + this.waits.waitMs(group) : -Infinity;
   }
 
   /** Returns from when the waiver of a holder ends the promise to it (`waivers.ts`); Infinity if it has given none. */
@@ -274,11 +287,12 @@ export class Voter {
 
   /** Returns when this voter will open the group if it hears nothing more; -Infinity if the group is open. */
   opensAtMs(group: string): number {
-    if (this.local.pins.servers(group).length > 0 || this.state.unswept.has(group)) return Infinity;
+    if (this.local.pins.servers(group).length > 0) return Infinity;
     const { holder, released } = this.voteRecord(group);
-    const abstainsUntilMs = this.#abstains() === undefined
-      ? -Infinity
-      : this.local.startedMs + this.local.spec.timing.detectionMs;
+    const abstainsUntilMs = Math.max(
+      this.#mayRunUntilMs(group),
+      this.#abstains() === undefined ? -Infinity : this.local.startedMs + this.local.spec.timing.detectionMs,
+    );
     if (holder === null || released) return abstainsUntilMs;
     if (holder === this.local.me) return Infinity;
     const silentAtMs = this.peers.silentAtMs(holder, this.#waitMs(group, holder));
