@@ -234,8 +234,8 @@ export class Applies {
     this.terminate();
     this.#edited.clear();
     for (const machine of world.machines) machine.trouble.activate.delete(TYPO);
-    // A freeze may hold up a file, and the status asks for the thaw.
-    for (const machine of world.machines.filter(isFrozen)) {
+    // A freeze may hold up a change, even one that has not taken effect. The status or the refusal asks for the thaw.
+    for (const machine of world.machines.filter(({ engine }) => engine?.view().groups.some(({ frozen }) => frozen))) {
       for (const { name: group } of machine.spec.groups) {
         machine.deliver({ type: "operator", request: { op: "thaw", group, by: "operator" } });
       }
