@@ -102,7 +102,7 @@ export const KNOWN: readonly Known[] = [
     fault: {
       name: "a vote that is nowhere does not go back to its owner",
       file: "votes/vote_transfer.ts",
-      from: "(known || this.#isNowhere(heartbeat.from));",
+      from: "(known || this.#isNowhere(heartbeat.from, ask.serial));",
       to: "known;",
     },
     bounds: { small: "three", only: ["leave", "lose-disk"], budget: 4, haste: AT_REST },
@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  two_requests_for_votes_that_were_lost: "it takes more stops than any budget has",
   lost_state_after_a_win_with_a_given_vote: "no service is slow to stop there",
   restart_soon_after_a_lost_state: "no service is slow to stop there",
   undo_with_old_news: "no file changes there",

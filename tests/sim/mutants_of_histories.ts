@@ -15,6 +15,14 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "",
   },
   {
+    name: "an outdated request for a vote keeps that vote from its owner",
+    within: 1,
+    history: "two_requests_for_votes_that_were_lost.txt",
+    file: "votes/vote_transfer.ts",
+    from: "(news?.ask?.votes[owner] ?? 0) < serial",
+    to: "news?.ask?.votes[owner] === undefined",
+  },
+  {
     name: "a restart makes a server forget that it may have run a group before it lost its state",
     within: 1,
     history: "restart_soon_after_a_lost_state.txt",

@@ -13,10 +13,11 @@
  * A server that has lost its disk no longer knows which votes it gave, held and passed on. It asks for its vote at a
  * server that says that it holds it. It can't know by itself that a vote never came. It only knows that the vote is
  * nowhere if it has heard all servers without a break for the detection time, and none of them holds the vote, gives
- * it, or asks for it with its own. If a vote was given to this server together with others, the giver does not take it
- * back, because its owner may already have it. A giver repeats its offer until it ends, so such a server may be offered
- * votes that it has already passed on to a third server. It therefore takes votes only from a giver whose own vote it
- * has seen at home since the loss.
+ * it, or asks for it with its own. A request that names an earlier serial number does not count, because the owner has
+ * had its vote back since; two such requests would wait for each other. If a vote was given to this server together
+ * with others, the giver does not take it back, because its owner may already have it. A giver repeats its offer until
+ * it ends, so such a server may be offered votes that it has already passed on to a third server. It therefore takes
+ * votes only from a giver whose own vote it has seen at home since the loss.
  *
  * A server also takes its vote back if a new configuration has removed the holder. So a server must not take a vote from
  * a giver that may already have removed it. An edition would say so. Without one, the taker waits until its own
@@ -212,8 +213,8 @@ export class VoteTransfer {
     this.local.remember();
   }
 
-  /** Returns whether nobody has the vote of `owner`, or could still get it. */
-  #isNowhere(owner: string): boolean {
+  /** Returns whether nobody has the vote that `owner` gave under `serial`, or could still get it. */
+  #isNowhere(owner: string, serial: number): boolean {
     const { given, held } = this.#memory;
     if (given?.votes[owner] !== undefined || held[owner] !== undefined) return false;
     const { nowMs, others, spec: { timing } } = this.local;
@@ -222,7 +223,7 @@ export class VoteTransfer {
       if (!this.peers.fresh(server) || nowMs - this.peers.heardSinceMs(server) < timing.detectionMs) return false;
       const news = this.peers.heartbeat(server)?.voteTransfer;
       return news?.held[owner] === undefined && news?.give?.votes[owner] === undefined &&
-        news?.ask?.votes[owner] === undefined;
+        (news?.ask?.votes[owner] ?? 0) < serial;
     });
   }
 
@@ -256,7 +257,7 @@ export class VoteTransfer {
     const holds = state.held[heartbeat.from] === ask.serial;
     const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
     const neverCame = ask.to === this.local.me && state.held[heartbeat.from] === undefined &&
-      (known || this.#isNowhere(heartbeat.from));
+      (known || this.#isNowhere(heartbeat.from, ask.serial));
     // The taker of the vote is no longer in the file. Nobody can say that the vote never came, but each server can say
     // that it does not have it.
     const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
