@@ -1,6 +1,6 @@
 /** The end of every history: faults stop, and then everything that can run has to run, and clients have to find it. */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
-import { FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
+import { EDITIONS_VERSION, FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
@@ -140,9 +140,14 @@ export function settle(world: World): void {
   if (after !== undefined) throw new Violation(`${after} though all was well and nothing happened: ${excuses(world)}`);
 }
 
-/** A server without a state can start an earlier release than the cluster needs. The status asks for its upgrade. */
+/**
+ * A server without a state can start an earlier release than the cluster needs. The status asks for its upgrade. A stamp
+ * in the witness may be all that is left of the later version, and 0.1.0 can't read such a record.
+ */
 function upgrade({ machines }: World): void {
-  const uses = Math.max(...machines.map(({ disk }) => disk?.version ?? FIRST_VERSION));
+  const hasStamp = machines.some(({ engine }) => engine?.state().editions.unknown.size);
+  const least = hasStamp ? EDITIONS_VERSION : FIRST_VERSION;
+  const uses = Math.max(least, ...machines.map(({ disk }) => disk?.version ?? FIRST_VERSION));
   for (const machine of machines.filter(({ speaks }) => speaks < uses)) {
     machine.installed = uses;
     machine.kill();
