@@ -82,8 +82,16 @@ class MixedCluster {
       async () => this.observer.answering() === machine.name && await online(machine),
     );
     assert.deepEqual(await countRequests(machine)(), { sent: 1, lost: 0 });
-    assert.deepEqual(this.observer.carriers(), [machine.name]);
-    assert.equal(this.observer.overlaps, 0);
+    assert.deepEqual(this.observer.carriers(), [machine.name], this.#evidence());
+    assert.equal(this.observer.overlaps, 0, this.#evidence());
+  }
+
+  /** The folders are removed after a failure, so its message has to say what each server ran and logged. */
+  #evidence() {
+    return this.machines.map((machine) => {
+      const log = Deno.readTextFileSync(join(machine.folder, "agent.log")).trimEnd().split("\n").slice(-12);
+      return [`${machine.name}: service ${machine.appRuns()}, addresses [${machine.addresses()}]`, ...log].join("\n  ");
+    }).join("\n");
   }
 
   /** Lets a server vote, but take no group. */
