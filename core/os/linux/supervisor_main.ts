@@ -10,6 +10,7 @@
 import { closeSync, constants, openSync, readSync, writeSync } from "node:fs";
 import process from "node:process";
 import { every } from "../../base/callbacks.ts";
+import { elapsed } from "../../base/deadline.ts";
 import { linesOf } from "../lines.ts";
 import { protectFromOomKiller, sharePriority } from "../priority.ts";
 import { LINES, successorPipe, TICK_MS } from "../switch_lines.ts";
@@ -22,6 +23,7 @@ import { SupervisorMachine } from "./supervisor_machine.ts";
 
 /** The interval at which a run checks that its switch still lives. */
 const SWITCH_POLL_MS = 10;
+const NEVER = new AbortController().signal;
 
 /** The plans by the process ids of their switches. */
 const plans = new Map<number, SwitchPlan>();
@@ -71,8 +73,21 @@ function begin(pid: number): void {
   if (plan === undefined || order === undefined) return;
   orders.delete(pid);
   if (!isAlive(pid)) return;
-  const run: Promise<unknown> = stopGroup(plan, stateOf(pid, order)).catch(() => {}).then(() => runs.delete(run));
+  const run: Promise<unknown> = exclusively(pid, () => stopGroup(plan, stateOf(pid, order))).catch(() => {})
+    .then(() => runs.delete(run));
   runs.add(run);
+}
+
+/**
+ * Lets one supervisor at a time work for a switch. A late one may wake up beside its replacement, and two runs would
+ * repeat and kill each other's commands. The lock lasts until the switch ends or its holder dies.
+ */
+async function exclusively(pid: number, work: () => Promise<void>): Promise<void> {
+  using lock = attempt(() => Deno.openSync(successorPipe(pid), { write: true }));
+  // A lock that fails must not prevent the stop.
+  while (isAlive(pid) && attempt(() => lock!.tryLockSync(true)) === false) await elapsed(SWITCH_POLL_MS, NEVER);
+  if (isAlive(pid)) await work();
+  while (isAlive(pid)) await elapsed(SWITCH_POLL_MS, NEVER);
 }
 
 function stateOf(pid: number, order: string): SwitchState {
@@ -133,6 +148,8 @@ async function rehearse(): Promise<void> {
   const plan: SwitchPlan = { group: "", resources: [resource], sharesMs: 1_000, overtimeMs: 1_000 };
   const machine = new SupervisorMachine(lineOf);
   await new SwitchRun(plan, stateOf(Deno.pid, "0 1 0 0"), machine).fire();
+  using lock = attempt(() => Deno.openSync(ORDERS_PIPE, { write: true }));
+  attempt(() => lock!.tryLockSync(true));
   using nowhere = new PipeEnd("/dev/null", constants.O_WRONLY);
   nowhere.write(`${isAlive(Deno.pid)}\n`);
   await machine.warmUp();

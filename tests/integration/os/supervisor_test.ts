@@ -124,6 +124,23 @@ Deno.test("a switch does not wait for a supervisor that hangs", () =>
     assert.equal(await log(), "stopped\n");
   }));
 
+Deno.test("a supervisor that wakes up does not repeat the stop of its replacement", () =>
+  withSupervisor(async ({ arm, log, dir }) => {
+    const slow = await arm("echo slow >>log; until [ -e go ]; do sleep 0.02; done");
+    const other = await arm("echo other >>log");
+    const pid = await supervisorOf(other.pid);
+    Deno.kill(pid, "SIGSTOP");
+    slow.alive(1);
+    await eventually("the replacement's stop", async () => await log() !== "", 60_000);
+    Deno.kill(pid, "SIGCONT");
+    // It reads its orders in sequence, so it has handled the first when the second is done.
+    other.alive(1);
+    await endOf(other);
+    await Deno.writeTextFile(join(dir, "go"), "");
+    await endOf(slow);
+    assert.equal(await log(), "slow\nother\n");
+  }));
+
 Deno.test("the stop commands still run when the agent and the supervisor are killed together", () =>
   inFolder(async (dir) => {
     const flag = join(dir, "stopped");
