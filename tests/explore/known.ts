@@ -317,6 +317,11 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  removal_without_witness_records: "no file changes there",
+  old_server_removes_the_one_that_stamped: "no file changes there",
+  removal_during_an_agent_restart: "no file changes there",
+  freeze_during_a_removal: "no file changes there",
+  lost_state_as_the_other_server_returns: "no service is slow to stop there",
   two_requests_for_votes_that_were_lost: "it takes more stops than any budget has",
   lost_state_after_a_win_with_a_given_vote: "no service is slow to stop there",
   restart_soon_after_a_lost_state: "no service is slow to stop there",

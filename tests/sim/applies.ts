@@ -30,6 +30,8 @@ interface Version extends File {
   watched?: WatchedChange | undefined;
   /** The change that it undoes. */
   undoes?: WatchedChange | undefined;
+  /** True if its coordinator did not reach the witness. */
+  isUnstamped?: boolean;
 }
 
 /** A version that a server has prepared. It waits for the commit until `untilMs`, if its agent lives so long. */
@@ -196,7 +198,8 @@ export class Applies {
       this.#prepared.set(one, { version, from: machine, life: one.life, untilMs });
       const { asked, strict } = decision.proposal ?? {};
       const own = one === machine && { ownInLife: one.life };
-      one.prepared = asked && { generation: version.generation, asked, strict: strict!, ...own };
+      const removes = !servers.includes(one.as);
+      one.prepared = asked && { generation: version.generation, asked, strict: strict!, removes, ...own };
       one.tellGeneration();
     }
     this.world.note(machine, `Generation ${version.generation} is prepared on ${asked.map(({ name }) => name)}.`);
@@ -263,6 +266,10 @@ export class Applies {
     const name = world.spec.servers.find((server) => !world.machines.some((one) => one.as === server));
     const waiting = name && this.#random.pick(world.machines);
     if (waiting && this.#random.chance(0.1)) {
+      // Without a record in the witness, the status first asks for the word that it is off.
+      if (waiting.engine?.view().groups.some((group) => JSON.stringify(group.waiting).includes("witness-empty"))) {
+        waiting.deliver({ type: "operator", request: { op: "confirm-stopped", server: name, by: "operator" } });
+      }
       const params = { edit: "remove-server", name, without: "", gone: "" };
       this.apply(waiting, new Params({ atMs: 0, what: "apply", params }));
     }
@@ -343,6 +350,7 @@ export class Applies {
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) {
         return abort();
       }
+      version.isUnstamped = state !== "done";
       if (!keepsFile(machine)) this.#commit(machine, version);
       else if (proposal?.strict !== false || !machine.spec.witness) return abort();
       else {
@@ -362,16 +370,17 @@ export class Applies {
   }
 
   /** Notes the first commit of a version. */
-  #begin(version: Version): void {
+  #begin(machine: Machine, version: Version): void {
     const { world } = this;
     const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
     const isPromised = world.spec.witness ||
       !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
     // A server that is cut off can't know of a stamp that somebody has deleted.
     const isForgotten = world.witness.deletedStamps.has(version.generation);
-    if (
-      twin && version.edition && isPromised && !isForgotten && world.machines.some(({ file }) => file === twin.spec)
-    ) {
+    // An earlier release forgets that it has prepared a file, which may count without a stamp (`upgrading.md`).
+    const isUnseen = twin?.isUnstamped && machine.isPrevious;
+    const isHeld = world.machines.some(({ file }) => file === twin?.spec);
+    if (twin && version.edition && isPromised && !isForgotten && !isUnseen && isHeld) {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
     const { undoes } = version;
@@ -394,9 +403,9 @@ export class Applies {
   }
 
   #commit(machine: Machine, version: Version, isFetched = false): void {
-    const { spec, watched, undoes: _, ...applied } = version;
+    const { spec, watched, undoes: _, isUnstamped: __, ...applied } = version;
     if (applied.generation <= machine.applied.generation || keepsFile(machine)) return;
-    if (!isFetched && !this.#counted.has(version)) this.#begin(version);
+    if (!isFetched && !this.#counted.has(version)) this.#begin(machine, version);
     this.#watches.begin(machine, watched);
     this.#edited.delete(machine);
     machine.prepared = undefined;

@@ -7,6 +7,38 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server that has lost its state votes as soon as it has returned a vote",
+    within: 1,
+    history: "lost_state_as_the_other_server_returns.txt",
+    file: "votes/vote_transfer.ts",
+    from: "if (state.closed[from] !== undefined && this.voter.mayRunForgottenGroup) return;",
+    to: "",
+  },
+  {
+    name: "a file without an edition is committed under an unknown stamp",
+    within: 1,
+    history: "old_server_removes_the_one_that_stamped.txt",
+    file: "files/proposals.ts",
+    from: " || unknown.length > 0))",
+    to: "))",
+  },
+  {
+    name: "a server that is about to be removed freezes its group",
+    within: 1,
+    history: "freeze_during_a_removal.txt",
+    file: "freeze/freeze.ts",
+    from: "this.editions.isChanging || this.editions.mayBeRemoved",
+    to: "this.editions.isChanging",
+  },
+  {
+    name: "the restart of a removed server's agent extends no lease for the others",
+    within: 1,
+    history: "removal_during_an_agent_restart.txt",
+    file: "freeze/pins.ts",
+    from: "return [...servers, ...removed].filter(",
+    to: "return servers.filter(",
+  },
+  {
     name: "a server without memory votes before it has removed what an earlier agent has left",
     within: 1,
     history: "group_left_by_an_agent_that_lost_its_memory.txt",

@@ -194,6 +194,13 @@ export class Editions {
     return latest.generation > this.runs && !latest.servers.includes(this.local.me) ? latest.generation : undefined;
   }
 
+  /** True if a configuration that is committed, or may yet be, removes this server. */
+  get mayBeRemoved(): boolean {
+    const { prepared } = this.state;
+    return this.removedBy !== undefined ||
+      (prepared?.removes === true && prepared.generation > this.record.edition.generation);
+  }
+
   /**
    * Returns whether a server may get this one's vote. One that is removed would end with it. One that was left out of an
    * undecided change could use it to commit another.

@@ -86,8 +86,8 @@ export class Proposals {
     const { uses, couldUse } = this.version.view();
     const raises = uses < EDITIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
     const obstacles = this.#obstacles(wanted, isUsed);
-    // Without an edition, nothing keeps a server with the old file from starting what has changed.
-    if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented)) {
+    // Without an edition, nothing keeps a server with the old file from starting what has changed, or replaces a stamp.
+    if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented || unknown.length > 0)) {
       obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
     }
     // 0.1.0 does not notice that a new resource is one that it still runs in another group.

@@ -8,7 +8,8 @@
  *
  * **Frozen.** No monitor recovers the group, no policy moves it, and an agent that ends leaves it running. The next
  * agent must find it under the same definition. So no freeze begins while the server takes up another file, and the
- * server commits no file while it has a pin.
+ * server commits no file while it has a pin. Nor does one begin on a server that is about to be removed, because the
+ * others would ignore its pin.
  *
  * **Thaw.** Only the holder ends its pin. If the group is up, it first needs its lease, by the same rules as any
  * carrier, and its dead man's switch. Both come before the end of the pin, so at no moment is the group without one of
@@ -76,7 +77,7 @@ export class Freeze {
     private readonly votes: PinVotes,
     private readonly groups: readonly GroupRun[],
     private readonly voteTransfer: Pick<VoteTransfer, "explain">,
-    private readonly editions: Pick<Editions, "isChanging">,
+    private readonly editions: Pick<Editions, "isChanging" | "mayBeRemoved">,
     private readonly ballot: Pick<Ballot, "reclaim">,
   ) {}
 
@@ -165,7 +166,7 @@ export class Freeze {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
     if (unseen !== undefined) return { kind: "unseen", resource: unseen };
-    if (this.editions.isChanging) return { kind: "file-changes" };
+    if (this.editions.isChanging || this.editions.mayBeRemoved) return { kind: "file-changes" };
     return this.local.boot === undefined ? { kind: "needs-its-agent", server: this.local.me } : undefined;
   }
 

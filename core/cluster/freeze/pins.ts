@@ -101,13 +101,15 @@ export class Pins {
   }
 
   /**
-   * Returns the servers except `but` to which a group is pinned. A server that was removed from the file does not
-   * count.
+   * Returns the servers except `but` to which a group is pinned. Of a removed server only the pin of a restart counts:
+   * it extends a lease, and expires by itself.
    */
   servers(group: string, but?: string): string[] {
     const all = this.#all(group);
     if (all === NO_PINS) return [];
-    return this.local.spec.servers.filter((server) => server !== but && isOn(all[server] ?? NO_PIN));
+    const { servers } = this.local.spec;
+    const removed = Object.keys(all).filter((server) => !servers.includes(server) && isRestart(all[server]!));
+    return [...servers, ...removed].filter((server) => server !== but && isOn(all[server] ?? NO_PIN));
   }
 
   /** Returns the server on which a group is frozen; undefined if there is none. A confirmed pin goes before others. */

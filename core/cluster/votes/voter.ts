@@ -249,6 +249,11 @@ export class Voter {
     return holder !== this.local.me && this.peers.silentMs(holder) >= this.#waitMs(group, holder);
   }
 
+  /** True if any group may still run here although no vote record says so. */
+  get mayRunForgottenGroup(): boolean {
+    return [...this.state.unswept].some((group) => this.local.nowMs < this.#mayRunUntilMs(group));
+  }
+
   /**
    * Returns until when the group may still run here although no vote record says so. With a tie-breaker, a fence or
    * another server's vote, this server can have won it alone, and then lost its state. An agent with a state can't rule
