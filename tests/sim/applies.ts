@@ -49,6 +49,8 @@ interface Manner {
   lost: number;
   presented?: boolean;
   watched?: boolean;
+  /** Removes a running server without an edition, as an edit by hand beside 0.1.0 can. */
+  unasked?: boolean;
   undoes?: WatchedChange;
 }
 
@@ -103,7 +105,8 @@ export class Applies {
     if (params.text("edit") === "typo" && !params.has("works")) {
       for (const one of this.world.machines) one.trouble.activate.set(TYPO, Infinity);
     }
-    return file !== undefined && this.#propose(machine, file, { ...manner, watched: params.has("watched") });
+    const more = { watched: params.has("watched"), unasked: params.has("unasked") };
+    return file !== undefined && this.#propose(machine, file, { ...manner, ...more });
   }
 
   /** Edits the file of the first machine by hand, and copies it to the others `except` one. `also` is a second edit. */
@@ -171,6 +174,8 @@ export class Applies {
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !manner.without);
+    // Nothing would tell a running server of a removal without an edition (`still-runs` in `demands.ts`).
+    if (decision.proposal === null && !manner.unasked && asked.some(({ as }) => !servers.includes(as))) return false;
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
     if (decision.raisesTo && !presented) {
