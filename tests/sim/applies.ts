@@ -272,7 +272,7 @@ export class Applies {
     const waiting = name && this.#random.pick(world.machines);
     if (waiting && this.#random.chance(0.1)) {
       // Without a record in the witness, the status first asks for the word that it is off.
-      if (waiting.engine?.view().groups.some((group) => JSON.stringify(group.waiting).includes("witness-empty"))) {
+      if ([...waiting.engine?.state().witness.pages.values() ?? []].some(({ record }) => record === null)) {
         waiting.deliver({ type: "operator", request: { op: "confirm-stopped", server: name, by: "operator" } });
       }
       const params = { edit: "remove-server", name, without: "", gone: "" };

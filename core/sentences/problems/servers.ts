@@ -181,6 +181,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: [
       "make sure that a majority of the servers run the latest configuration, " +
       `and stop ${name} on any server that still uses the previous configuration`,
+      `if the witness has lost its records and a server will never return, ${confirmOff("SERVER")}`,
     ],
   }),
   "timing-changes": ({ servers }) => ({

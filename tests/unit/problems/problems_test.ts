@@ -253,7 +253,7 @@ const CASES: Record<ProblemKind, Case> = {
   }],
   "not-seen-down": [
     "warning",
-    /old may still be running[^]*A change to cluster\.yaml may have moved resources from the group old to other groups\. A moved resource must not run twice, so the groups that gained resources can't start until Baton has confirmed that old has stopped/,
+    /old may still be running[^]*A change to cluster\.yaml may have moved resources from the group old to other groups\. A moved resource must not run twice, so the groups that gained resources can't start until Baton has confirmed that old has stopped[^]*confirm-stopped/,
     (seen) => {
       seen.view.files = { ...NO_CHANGE, uncleared: ["old"], givers: ["old"] };
     },
