@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  removed_server_beside_one_that_it_never_knew: "no file changes there",
   removal_without_witness_records: "no file changes there",
   old_server_removes_the_one_that_stamped: "no file changes there",
   removal_during_an_agent_restart: "no file changes there",

@@ -151,7 +151,8 @@ export class Applies {
       .map(({ name }) => this.world.machines.find((one) => one.name === name));
     const difference = differenceOf(outlineOf(before), outlineOf(file));
     const { servers } = file.spec;
-    const gone = manner.gone ? absent.filter((server) => !servers.includes(server)) : [];
+    const strangers = view.files?.later?.servers.filter((server) => !before.spec.servers.includes(server)) ?? [];
+    const gone = manner.gone ? [...absent, ...strangers].filter((server) => !servers.includes(server)) : [];
     const asked = [machine, ...others.filter((one) => one !== undefined)];
     const generation = Math.max(...asked.map(({ applied }) => applied.generation));
     if (manner.undoes && generation !== manner.undoes.generation) return false;
@@ -182,8 +183,10 @@ export class Applies {
       this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
     }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
-    // A deleted record and a server that is gone may have been all that knew an epoch.
-    if (gone.length > 0 && this.world.witness.hasLostRecord) this.world.invariants.forgetEpochs();
+    // A server that is gone may have been all that knew an epoch, besides a deleted record or another witness.
+    if (gone.some((server) => this.world.witness.hasLostRecord || strangers.includes(server))) {
+      this.world.invariants.forgetEpochs();
+    }
     const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
     version.undoes = manner.undoes;
     if (manner.watched) {
@@ -299,7 +302,7 @@ export class Applies {
     const { spec } = file;
     const staying = absent.filter((server) => spec.servers.includes(server));
     const isSound = spec.witness || (!spec.tieBreaker && !spec.fence);
-    if (file.place !== before.place || (!isSound && gone.length < absent.length)) return false;
+    if (file.place !== before.place || (!isSound && absent.some((one) => !gone.includes(one)))) return false;
     if (staying.length === 0) return true;
     const total = view.votes.total + spec.servers.length - before.spec.servers.length;
     return spec.timing === before.spec.timing && 2 * view.votes.visible.length > total;

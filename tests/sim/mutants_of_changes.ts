@@ -202,7 +202,7 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     name: "a resource changes its group without an edition beside an absent server of the first version",
     within: 1,
     file: "files/proposals.ts",
-    from: "if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented)) {",
+    from: "if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {",
     to: "if (!old) {",
     history: "regrouping_beside_an_absent_server_of_the_first_version.txt",
   },

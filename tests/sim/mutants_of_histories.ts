@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server that an unknown configuration adds need not be gone",
+    within: 1,
+    history: "removed_server_beside_one_that_it_never_knew.txt",
+    file: "files/editions.ts",
+    from: "[...asked, ...servers.filter((server) => !this.local.spec.servers.includes(server))]",
+    to: "asked",
+  },
+  {
     name: "a server that has lost its state votes as soon as it has returned a vote",
     within: 1,
     history: "lost_state_as_the_other_server_returns.txt",

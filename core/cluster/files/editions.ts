@@ -184,6 +184,11 @@ export class Editions {
     return [...this.state.unknown.values()].map(({ stamp }) => stamp);
   }
 
+  /** Returns the servers that may have the configuration of a stamp: those that took part, and those that it adds. */
+  holdersOf({ asked, servers }: Stamp): string[] {
+    return [...new Set([...asked, ...servers.filter((server) => !this.local.spec.servers.includes(server))])];
+  }
+
   /** The generation of a file that does not have this server; undefined if none is known. */
   get removedBy(): number | undefined {
     if (this.local.durable.editions === undefined && this.state.unknown.size === 0) return undefined;

@@ -23,7 +23,7 @@ export interface WantedFile {
   servers: readonly string[];
   /** The servers that do not take part. */
   absent: readonly string[];
-  /** Those of them whose machines never return, by the word of the operator. */
+  /** The servers that never return, by the word of the operator: absent ones, or ones that only a stamp names. */
   gone: readonly string[];
   /** The latest generation that a server is known to have. */
   generation: number;
@@ -87,7 +87,7 @@ export class Proposals {
     const raises = uses < EDITIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
     const obstacles = this.#obstacles(wanted, isUsed);
     // Without an edition, nothing keeps a server with the old file from starting what has changed, or replaces a stamp.
-    if (old.length > 0 && (absent.length > wanted.gone.length || wanted.presented || unknown.length > 0)) {
+    if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
       obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
     }
     // 0.1.0 does not notice that a new resource is one that it still runs in another group.
@@ -132,16 +132,18 @@ export class Proposals {
     return this.local.spec.servers.some((server) => !servers.includes(server));
   }
 
-  #obstacles({ difference, servers, absent, gone, generation }: WantedFile, isUsed: boolean): FileObstacle[] {
+  #obstacles(wanted: WantedFile, isUsed: boolean): FileObstacle[] {
+    const { difference, servers, absent, gone, generation } = wanted;
     const { record: { edition, stage }, has, unknown } = this.editions;
     const { spec } = this.local;
     const found: FileObstacle[] = [];
     // The next edition follows from the difference to the latest file.
-    const latest = Math.max(generation, absent.length > gone.length ? edition.generation : 0);
+    const latest = Math.max(generation, mayReturn(wanted) ? edition.generation : 0);
     if (isUsed && has < latest) found.push({ kind: "file-behind", generation: latest });
-    for (const { generation, asked } of unknown) {
-      const away = asked.filter((one) => (absent.includes(one) || !spec.servers.includes(one)) && !gone.includes(one));
-      if (away.length > 0) found.push({ kind: "later-file", generation, servers: away });
+    for (const stamp of unknown) {
+      const away = this.editions.holdersOf(stamp)
+        .filter((one) => (absent.includes(one) || !spec.servers.includes(one)) && !gone.includes(one));
+      if (away.length > 0) found.push({ kind: "later-file", generation: stamp.generation, servers: away });
     }
     const { uncleared } = this.regrouping;
     if (difference.votes && uncleared.length > 0) found.push({ kind: "not-seen-down", groups: uncleared });
@@ -159,4 +161,8 @@ export class Proposals {
     }
     return found;
   }
+}
+
+function mayReturn({ absent, gone }: WantedFile): boolean {
+  return absent.some((server) => !gone.includes(server));
 }

@@ -114,8 +114,7 @@ export class Coordinator {
       if (unchanged) return unchanged;
     }
     if (!hasNext(latest)) throw new ApplyRefused({ kind: "generations-ended", generation: latest });
-    const without = [...new Set([...request.without, ...request.gone ?? []])];
-    checkAbsent(host.view(), without);
+    const without = absentServers(host.view(), request);
     const tested = await this.#pretest(request, without, signal);
     const digest = await digestOf(text);
     const draft: Applied = {
@@ -394,14 +393,18 @@ function judged(results: ReadonlyMap<string, PretestResult | undefined>, force: 
   return { mistakes: refusing.map(({ mistake }) => mistake), warnings, serving };
 }
 
-/** Throws unless the servers that are left out are not heard, and the others are a majority. */
-function checkAbsent(view: View, without: readonly string[]): void {
+/** Returns the configured servers that are left out. Throws if one is heard, or if the others are no majority. */
+function absentServers(view: View, request: ApplyRequest): string[] {
+  const isOnlyStamped = (server: string) =>
+    view.files?.later?.servers.includes(server) && !view.servers.some(({ name }) => name === server);
+  const without = [...new Set([...request.without, ...request.gone?.filter((one) => !isOnlyStamped(one)) ?? []])];
   for (const server of without) {
     const seen = view.servers.find(({ name }) => name === server);
     if (!seen) throw new ApplyRefused({ kind: "no-such-server", server });
     if (seen.status === "online") throw new ApplyRefused({ kind: "not-absent", server });
   }
   if (!view.votes.quorum) throw new ApplyRefused({ kind: "no-majority" });
+  return without;
 }
 
 /** Sorts servers: standbys first, carriers last. */

@@ -61,3 +61,12 @@ Deno.test("left out: a new server is not added when those in sight would be no m
   );
   assert.equal(await applied({ ...added, tieBreaker: true, visible: ["server1", "server2", "(tie-breaker)"] }), null);
 });
+
+Deno.test("--gone accepts a server that only a newer configuration has, as the status advises", async () => {
+  const files = { later: { generation: 2, servers: ["server4"] } };
+  const apply = (gone: string[]) =>
+    coordinating({ view: { files } })
+      .apply({ text: TEXT, without: [], gone, mayMove: true, by: "test" }, AbortSignal.timeout(5_000));
+  assert.equal((await apply(["server4"])).generation, 2);
+  await assert.rejects(apply(["server5"]), /server5/);
+});
