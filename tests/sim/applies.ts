@@ -260,7 +260,12 @@ export class Applies {
       if (world.witness.deletedStamps.has(generation) && world.machines.some(isAhead)) world.retire(name);
     }
     // The latest file may have gone with its instance.
-    world.spec = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a).file;
+    const latest = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a);
+    world.spec = latest.file;
+    // A server may have committed its removal after a later file had added it again.
+    const hasLeft = ({ as, file, running }: Machine) => !running && !file.servers.includes(as);
+    const returning = world.machines.filter((one) => hasLeft(one) && world.spec.servers.includes(one.as));
+    this.#addServers(returning.map(({ as }) => as), latest.applied.place);
     for (const { name } of world.machines) if (!world.spec.servers.includes(name)) world.retire(name);
     // If nobody has the file that the others have heard of, the status asks for another one.
     // So it does if both sides of a partition have applied a file without an edition.
@@ -399,13 +404,19 @@ export class Applies {
     this.#counted.add(version);
     this.committed += 1;
     world.spec = version.spec;
-    for (const name of version.spec.servers) {
+    this.#addServers(version.spec.servers, version.place);
+  }
+
+  /** Installs those of the servers that are not in their own file. */
+  #addServers(names: readonly string[], place: number): void {
+    const { world } = this;
+    for (const name of names) {
       const known = world.machines.find((one) => one.as === name);
       if (known?.file.servers.includes(name)) continue;
       // A server that has left with a file returns with an empty state folder.
       if (known) world.retire(known.name);
       const added = world.addMachine(name);
-      Object.assign(added, { names: [`instance:${name}`], applied: { generation: 0, place: version.place } });
+      Object.assign(added, { names: [`instance:${name}`], applied: { generation: 0, place } });
       world.after(this.#random.between(0, 4_000), () => added.start());
     }
   }
@@ -429,7 +440,8 @@ export class Applies {
     this.#rollForward(machine);
     for (const other of this.world.machines) {
       const isNewer = other.applied.generation > machine.applied.generation && other.file.servers.includes(me);
-      if (isNewer && this.#hears(machine, other)) this.#commit(machine, { ...other.applied, spec: other.file }, true);
+      if (!isNewer || !this.#hears(machine, other) || this.#awaitsLater(machine, other.applied.generation)) continue;
+      this.#commit(machine, { ...other.applied, spec: other.file }, true);
     }
     if (!machine.running) return;
     this.#present(machine);
@@ -451,6 +463,12 @@ export class Applies {
       }
     }
     if (machine.running && machine.spec !== machine.file) this.#takeUp(machine);
+  }
+
+  /** Returns whether a fetch of this generation would make the server forget a later file that may count. */
+  #awaitsLater(machine: Machine, generation: number): boolean {
+    return (machine.prepared?.generation ?? 0) > generation && !machine.isPrevious &&
+      (this.#isHeld(machine) || machine.engine!.proposals.keepsPrepared([]) !== undefined);
   }
 
   /** Commits or drops a prepared file without its coordinator. */

@@ -25,9 +25,10 @@
  *
  * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
  * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
- * the coordinator, and prepare no other file unless an operator says that it never returns. Every majority has one of
- * them. While they hear it, they hold the file for longer than an apply takes, also after a restart (`hold.ts`).
- * One that leaves gives its vote only to another of them, and a leaving server prepares no file that leaves a server out.
+ * the coordinator, and prepare no other file unless an operator says that it never returns, nor fetch an earlier one.
+ * Every majority has one of them. While they hear it, they hold the file for longer than an apply takes, also after a
+ * restart (`hold.ts`). One that leaves gives its vote only to another of them, and a leaving server prepares no file
+ * that leaves a server out.
  *
  * A server that still uses the first cluster version commits a harmless change without an edition, and so without a
  * stamp. If such a server is left out of the first edition, that edition skips a thousand generations. Whatever the server

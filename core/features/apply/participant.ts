@@ -440,7 +440,7 @@ export class Applying {
     if (this.#taking.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
     try {
       const newer = this.board.newerThan(versions.applied.generation);
-      if (newer && !this.#hold.commitComes) await this.#catchUp(newer);
+      if (newer && !this.#hold.commitComes && !this.#awaitsLater(newer.generation)) await this.#catchUp(newer);
       else await this.#rollForward();
       await this.#undo();
       if (versions.rejected) await this.#goBack(versions.rejected);
@@ -526,6 +526,12 @@ export class Applying {
     if (intent?.run === false && typeof intent.by !== "string") this.host.startAgain(undoes!.group, by);
   }
 
+  /** Returns whether a fetched version would replace a later prepared one that may count (`editions.ts`). */
+  #awaitsLater(generation: number): boolean {
+    return (this.versions.prepared?.generation ?? 0) > generation &&
+      (this.#hold.commitComes || this.host.keepsPrepared([]) !== undefined);
+  }
+
   /** Fetches a newer file from a peer. */
   async #catchUp({ server, generation }: PeerFile): Promise<void> {
     const { versions } = this;
@@ -535,10 +541,10 @@ export class Applying {
     const sent = await this.host.ask(server, fetchFile, null, signal).catch((thrown: Error) => {
       throw new Error(`can't fetch the configuration from ${server}: ${thrown.message}`, { cause: thrown });
     });
-    if (sent.applied.generation <= versions.applied.generation) return;
     if (await digestOf(sent.text) !== sent.applied.digest) {
       throw new Error(`the configuration from ${server} was corrupted in transit`);
     }
+    if (sent.applied.generation <= versions.applied.generation || this.#awaitsLater(sent.applied.generation)) return;
     // The apply of that generation is over, even if another server has coordinated it.
     const { prepared } = versions;
     if (prepared && prepared.generation <= sent.applied.generation) this.#hold.release(prepared.digest);

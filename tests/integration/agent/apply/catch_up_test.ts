@@ -1,5 +1,6 @@
 /** A server that was away when a file was applied. */
 import assert from "node:assert/strict";
+import { digestOf } from "../../../../core/base/synced_files.ts";
 import { warning } from "../../../../core/cluster/reasons.ts";
 import { eventually, sleep } from "../../../unit/agent/helpers.ts";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
@@ -89,4 +90,25 @@ Deno.test("a file that is in place already may be put there again, but no other 
     );
     assert.equal(two!.journal.length, lines);
     assert.equal(await Deno.readTextFile(two!.path), fileWith(2));
+  }));
+
+Deno.test("a version that is fetched late does not replace a later one that the server has prepared", () =>
+  withServers(async ([one, , three]) => {
+    three!.away = true;
+    const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
+    await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
+    const { host, board, versions } = three!.applying, fetched = one!.applying.versions.version;
+    const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers()];
+    host.ask = () => {
+      asked.resolve();
+      return answer.promise;
+    };
+    board.receive("server1", one!.applying.news);
+    three!.applying.look();
+    await asked.promise;
+    const applied = { ...fetched.applied, generation: 2, digest: await digestOf(fileWith(3)) };
+    await three!.applying.prepare("server1", { text: fileWith(3), applied });
+    answer.resolve(fetched);
+    await three!.applying.close();
+    assert.equal(versions.prepared?.generation, 2);
   }));
