@@ -204,6 +204,9 @@ const OBSTACLES: Wording<FileObstacles> = {
     "cluster version, Baton can't tell two machines with the same server name apart. " +
     `If the old machine will never return, add --gone ${server}. Otherwise start Baton on the old machine, ` +
     "then run `baton raise-version` on any server to raise the cluster version",
+  "record-lost": ({ servers }) =>
+    `${WITNESS_STORE} has lost a record, so Baton can't tell whether ${list(servers)} committed another ` +
+    `configuration. ${untilHeard(servers)}`,
   "witness-needed": () =>
     `${WITNESS_STORE} is unreachable. Baton must record the change there, ` +
     "so that the servers that you skip (--without) learn of the change when they return",

@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  change_after_deleted_stamps: "no file changes there",
   removal_committed_after_the_next_addition: "no file changes there",
   fetch_after_a_later_preparation: "no file changes there",
   removed_server_beside_one_that_it_never_knew: "no file changes there",

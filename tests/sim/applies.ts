@@ -183,8 +183,9 @@ export class Applies {
       this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
     }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
-    // A server that is gone may have been all that knew an epoch, besides a deleted record or another witness.
-    if (gone.some((server) => this.world.witness.hasLostRecord || strangers.includes(server))) {
+    // A server that is removed unheard may have been all that knew an epoch, besides a deleted record or another witness.
+    const isLost = this.world.witness.hasLostRecord && absent.some((server) => !servers.includes(server));
+    if (isLost || gone.some((server) => strangers.includes(server))) {
       this.world.invariants.forgetEpochs();
     }
     const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };

@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server is left out although the witness has lost a record",
+    within: 1,
+    history: "change_after_deleted_stamps.txt",
+    file: "files/proposals.ts",
+    from: "unproven.length > 0 && this.witness.hasLostRecord",
+    to: "false",
+  },
+  {
     name: "a server that an unknown configuration adds need not be gone",
     within: 1,
     history: "removed_server_beside_one_that_it_never_knew.txt",

@@ -21,7 +21,8 @@
  * Both sides of a partition may reach the witness, and apply a file without the other. But a server puts its stamp over
  * no other one whose edition it does not know. One that hears of an edition with the generation of its own file gives up. So
  * at most one of them stamps all records, unless somebody deletes stamped records during the partition. A stamp is known by
- * its generation and coordinator, so a coordinator never reuses a generation that it may have stamped.
+ * its generation and coordinator, so a coordinator never reuses a generation that it may have stamped. A server that
+ * misses the record of a group that has run leaves no server out.
  *
  * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
  * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear

@@ -152,11 +152,15 @@ export class Proposals {
     }
     if (isUsed && spec.witness && absent.length > 0 && !this.witness.fresh()) found.push({ kind: "witness-needed" });
     const proven = [...gone, ...this.fencing.terminatedServers()];
-    for (const server of spec.witness ? [] : absent) {
-      if (!servers.includes(server) && !proven.includes(server)) found.push({ kind: "may-return", server });
+    const unproven = absent.filter((server) => !proven.includes(server));
+    if (isUsed && unproven.length > 0 && this.witness.hasLostRecord) {
+      found.push({ kind: "record-lost", servers: unproven });
+    }
+    for (const server of spec.witness ? [] : unproven) {
+      if (!servers.includes(server)) found.push({ kind: "may-return", server });
     }
     // The new machine waits only for an old one that this server remembers (`replacements.ts`).
-    for (const server of difference.replaced.filter((one) => absent.includes(one) && !proven.includes(one))) {
+    for (const server of difference.replaced.filter((one) => unproven.includes(one))) {
       if (this.local.durable.machines?.[server] === undefined) found.push({ kind: "machine-unknown", server });
     }
     return found;

@@ -182,6 +182,13 @@ export class Witness {
     return this.voter.unheard().length === 0 && [...this.state.pages.values()].some(isEmpty);
   }
 
+  /** True if the witness has nothing for a group that has run. */
+  get hasLostRecord(): boolean {
+    return [...this.state.pages].some(([group, page]) =>
+      isEmpty(page) && page.stamp === null && this.voter.voteRecord(group).epoch > 0
+    );
+  }
+
   /** Notes that an operator is certain that `server` is off. */
   vouch(server: string): void {
     for (const [group, page] of this.state.pages) {
