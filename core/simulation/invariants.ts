@@ -4,7 +4,7 @@
  * @module
  */
 import type { Cause, Output } from "../cluster/events.ts";
-import { BLOCK_CONFIRMED_BOOT, isOn, NO_PIN } from "../cluster/freeze/pin.ts";
+import { BLOCK_CONFIRMED_BOOT, isFreeze, NO_PIN } from "../cluster/freeze/pin.ts";
 import type { Queries } from "../cluster/queries.ts";
 import type { Reason } from "../cluster/reasons.ts";
 import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
@@ -72,7 +72,7 @@ export class Invariants {
     this.#forgetful = server;
     for (const [group, holder] of this.#frozen) {
       const others = this.world.machines.filter(({ name }) => name !== holder);
-      const known = others.some(({ disk }) => isOn(disk?.pins[group]?.[holder] ?? NO_PIN));
+      const known = others.some(({ disk }) => isFreeze(disk?.pins[group]?.[holder] ?? NO_PIN));
       // Without a witness, a freeze that no other server knows must never have been confirmed.
       if (holder === server && !known && this.world.spec.witness) this.#forgotten.add(group);
     }
