@@ -270,6 +270,11 @@ export class Machine implements Server {
     this.deliver({ type: "new-resources", resources });
   }
 
+  /** True if an event would have to wait for the processor. */
+  get isBusy(): boolean {
+    return this.#processor.busy;
+  }
+
   /** Lets the running agent go on with its new file. */
   adopt(): void {
     const anew = rebuilt(this.file, this.spec);

@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  stamp_of_an_abandoned_removal: "no file changes there",
   change_after_deleted_stamps: "no file changes there",
   removal_committed_after_the_next_addition: "no file changes there",
   fetch_after_a_later_preparation: "no file changes there",

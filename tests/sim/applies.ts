@@ -207,8 +207,7 @@ export class Applies {
       this.#prepared.set(one, { version, from: machine, life: one.life, untilMs });
       const { asked, strict } = decision.proposal ?? {};
       const own = one === machine && { ownInLife: one.life };
-      const removes = !servers.includes(one.as);
-      one.prepared = asked && { generation: version.generation, asked, strict: strict!, removes, ...own };
+      one.prepared = asked && { generation: version.generation, servers, asked, strict: strict!, ...own };
       one.tellGeneration();
     }
     this.world.note(machine, `Generation ${version.generation} is prepared on ${asked.map(({ name }) => name)}.`);
@@ -369,7 +368,12 @@ export class Applies {
       else if (proposal?.strict !== false || !machine.spec.witness) return abort();
       else {
         // The stamps stay, so this server commits the file later, like any other that has prepared it.
-        machine.prepared = { generation: version.generation, asked: proposal.asked, strict: false };
+        machine.prepared = {
+          generation: version.generation,
+          servers: version.spec.servers,
+          asked: proposal.asked,
+          strict: false,
+        };
         machine.tellGeneration();
         machine.deliver({ type: "proposal", proposal: null });
         if (state !== "done") return;
@@ -491,9 +495,9 @@ export class Applies {
     const goesOn = stays && adoptable(spec, file) && machine.place === machine.applied.place;
     const groups = goesOn ? rebuilt(spec, file) : spec.groups.map(({ name }) => name);
     // On a slow processor the file would reach the engine later than this look, which it never does in an agent.
-    const mayStart = (name: string) => machine.stepMs > 0 && !engine!.state().editions.vacated.includes(name);
+    const mayStart = (name: string) => machine.isBusy && !engine!.state().editions.vacated.includes(name);
     const isUp = ({ name, raised, phase }: { name: string; raised: number; phase: string }) =>
-      raised > 0 || (goesOn && (phase === "sweeping" || mayStart(name) || (machine.stepMs > 0 && phase !== "offline")));
+      raised > 0 || (goesOn && (phase === "sweeping" || mayStart(name) || (machine.isBusy && phase !== "offline")));
     if (engine!.state().groups.some((group) => groups.includes(group.name) && isUp(group))) {
       // Now and then an agent is killed during a slow stop, and starts with the new file beside its switches.
       if (!this.#random.chance(machine.manners.stopsMs ? 0.03 : 0) || !stays) {

@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "the stamp of another configuration is taken for that of the prepared one",
+    within: 1,
+    history: "stamp_of_an_abandoned_removal.txt",
+    file: "files/editions.ts",
+    from: "servers.join() === this.state.prepared.servers.join()",
+    to: "asked.includes(this.local.me)",
+  },
+  {
     name: "a server is left out although the witness has lost a record",
     within: 1,
     history: "change_after_deleted_stamps.txt",

@@ -71,8 +71,8 @@ export interface Proposal {
   over: readonly string[];
 }
 
-/** A file that a server has prepared, as the stamps of its proposal would name it. `removes`: it removes that server. */
-export type PreparedFile = Pick<Stamp, "generation" | "asked"> & Pick<Proposal, "strict"> & { removes?: boolean };
+/** A file that a server has prepared, as the stamps of its proposal would name it. */
+export type PreparedFile = Pick<Stamp, "generation" | "servers" | "asked"> & Pick<Proposal, "strict">;
 
 /** The last stage of a change of the times. */
 export const RETIMED = 3;

@@ -204,8 +204,8 @@ export class Editions {
   /** True if a configuration that is committed, or may yet be, removes this server. */
   get mayBeRemoved(): boolean {
     const { prepared } = this.state;
-    return this.removedBy !== undefined ||
-      (prepared?.removes === true && prepared.generation > this.record.edition.generation);
+    const isUndecided = prepared !== null && prepared.generation > this.record.edition.generation;
+    return this.removedBy !== undefined || (isUndecided && !prepared.servers.includes(this.local.me));
   }
 
   /**
@@ -376,7 +376,7 @@ export class Editions {
   #isSilent(stamp: Stamp): boolean {
     const { generation, asked, servers } = stamp;
     return generation === this.state.prepared?.generation && !this.#isPrepared(stamp) &&
-      asked.join() === servers.join() && asked.includes(this.local.me);
+      asked.join() === servers.join() && servers.join() === this.state.prepared.servers.join();
   }
 
   /** Returns whether an earlier agent of this server wrote the stamp, and ended before the commit that alone decides. */

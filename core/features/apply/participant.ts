@@ -149,9 +149,8 @@ export class Applying {
     if (isRunning) this.#runs = has;
     // A coordinator that is still at work has its proposal instead.
     const isOwn = this.#hold.from === this.host.server;
-    const removes = next?.edition?.servers.includes(this.host.server) === false;
     const prepared = next?.edition && next.plan && !isOwn &&
-      { generation: next.generation, asked: next.plan.asked, strict: next.plan.strict, ...removes && { removes } };
+      { generation: next.generation, servers: next.edition.servers, asked: next.plan.asked, strict: next.plan.strict };
     const { digest } = this.host.running();
     const more = { ...edition && { edition }, ...prepared && { prepared }, ...commits && { commits } };
     this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });

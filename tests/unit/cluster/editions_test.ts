@@ -7,8 +7,9 @@ const ALL = ["server1", "server2", "server3"];
 function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
   const local = { me: "server2", spec: { servers: ALL, witness: true }, durable: {}, nowMs: 0, say() {} };
   const editions = new Editions(newEditions(), local);
-  editions.told({ has: 0, runs: 0, prepared: { generation: 1, asked: ALL, strict: false } });
-  for (const stamp of stamps) editions.seen({ generation: 1, changed: 1, servers: ["server1", "server2"], ...stamp });
+  const servers = ["server1", "server2"];
+  editions.told({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
+  for (const stamp of stamps) editions.seen({ generation: 1, changed: 1, servers, ...stamp });
   return editions.preparedFate;
 }
 
