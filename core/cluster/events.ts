@@ -257,6 +257,8 @@ export type Command =
     epoch: number;
     cause: Cause;
     attempt: number;
+    /** The epoch that the resource is told, if no majority has confirmed `epoch` yet. */
+    granted?: number;
     /** The server that went down with the group, if that is why it is activated. */
     lost?: string;
     /** The servers whose writes an operator has given up, so that the group can be activated here. */

@@ -30,8 +30,8 @@ export class FenceInvariants {
 
   constructor(private readonly world: Scene) {}
 
-  /** Checks the invariants after a step of an engine. */
-  stepped(machine: Server, event: Event, { reasons, commands }: Output): void {
+  /** Checks the invariants after a step of an engine. `isBeforeStep`: the event belongs to a step that is yet to come. */
+  stepped(machine: Server, event: Event, { reasons, commands }: Output, isBeforeStep = false): void {
     const { life, name } = machine;
     let agent = this.#agents.get(machine);
     if (agent?.life !== life) {
@@ -57,7 +57,7 @@ export class FenceInvariants {
       if (command.do === "emergency-stop") stopping.add(command.group);
       else if (command.do === "resume" || command.do === "deactivate") forget(command.group);
     }
-    for (const [group, sinceMs] of pausedMs) {
+    for (const [group, sinceMs] of isBeforeStep ? [] : pausedMs) {
       const { maxPauseMs = 0 } = machine.spec.groups.find((one) => one.name === group) ?? {};
       if (agent.leaves || machine.clockMs - sinceMs > maxPauseMs) this.#break(`${name} keeps ${group} paused too long`);
       for (const { name: monitor, recovery: { target } } of machine.spec.monitors) {

@@ -383,7 +383,7 @@ export class Machine implements Server {
   #step(happened: Event, earlier: readonly Event[] = []): Output | undefined {
     if (!this.engine) return undefined;
     const event = this.isPrevious ? previousEvent(happened) : happened;
-    for (const one of earlier) this.world.observe(this, one, { commands: [], reasons: [], wakeMs: this.clockMs });
+    for (const one of earlier) this.world.observe(this, one, { commands: [], reasons: [], wakeMs: this.clockMs }, true);
     const output = isFencingProgress(event) && !this.isPrevious
       ? this.engine.step({ type: "tick" }, this.clockMs, [...earlier, event])
       : this.engine.step(event, this.clockMs, earlier);

@@ -22,5 +22,5 @@ export interface Surroundings extends WorkScene {
   /** Returns the seed for the engine of one life. */
   seedFor(life: string): number;
   broadcast(from: Server, heartbeat: Heartbeat): void;
-  observe(machine: Server, event: Event, output: Output): void;
+  observe(machine: Server, event: Event, output: Output, isBeforeStep?: boolean): void;
 }

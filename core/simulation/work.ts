@@ -400,7 +400,7 @@ export class Work {
 
   activate(command: Extract<Command, { do: "activate" }>): void {
     const { group, resource, epoch } = command;
-    this.world.invariants.claimed(this.machine, group, epoch);
+    this.world.invariants.claimed(this.machine, group, command.granted ?? epoch);
     const isFirst = !this.machine.active(group);
     const { host } = this.#of(group, isFirst);
     this.on.set(group, host.up);

@@ -235,13 +235,13 @@ export class World implements Surroundings {
     this.after(this.#downs.between(...this.downMs), () => machine.start());
   }
 
-  observe(machine: Server, event: Event, output: Output): void {
+  observe(machine: Server, event: Event, output: Output, isBeforeStep = false): void {
     this.invariants.said(machine, output.reasons);
     this.invariants.versions(machine, output);
     this.invariants.heard(machine, output);
     this.invariants.handsOver(machine, output);
     this.#patience.stepped(machine, event, output);
-    this.fenceInvariants.stepped(machine, event, output);
+    this.fenceInvariants.stepped(machine, event, output, isBeforeStep);
     this.services?.stepped(machine, event, output);
     if (!this.keepTrace) return;
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });

@@ -317,6 +317,9 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  vote_for_a_removed_server_after_a_restart: "no file changes there",
+  restart_under_a_raised_epoch: "no monitor fails there",
+  abandoned_stamp_beside_a_replaced_coordinator: "no file changes there",
   stamp_of_an_abandoned_removal: "no file changes there",
   change_after_deleted_stamps: "no file changes there",
   removal_committed_after_the_next_addition: "no file changes there",

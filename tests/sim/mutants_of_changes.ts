@@ -194,8 +194,8 @@ export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
     name: "a freeze begins while the server takes up another file",
     within: 1,
     file: "freeze/freeze.ts",
-    from: "if (this.editions.isChanging) return",
-    to: "if (!this.editions) return",
+    from: "if (this.editions.isChanging || ",
+    to: "if (",
     history: "freeze_while_a_file_is_taken_up.txt",
   },
   {

@@ -7,6 +7,30 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server gives its vote to one whose removal it has prepared",
+    within: 1,
+    history: "vote_for_a_removed_server_after_a_restart.txt",
+    file: "files/editions.ts",
+    from: ", ...prepared ? [prepared] : []]",
+    to: "]",
+  },
+  {
+    name: "a restarted coordinator does not take back its stamps",
+    within: 1,
+    history: "abandoned_stamp_beside_a_replaced_coordinator.txt",
+    file: "files/editions.ts",
+    from: "if (isGivenUp && this.local.remembers",
+    to: "if (false && this.local.remembers",
+  },
+  {
+    name: "a resource starts under a raised epoch that no majority has confirmed",
+    within: 1,
+    history: "restart_under_a_raised_epoch.txt",
+    file: "groups/group.ts",
+    from: "...this.lease.raised && { granted: this.lease.raised.from },",
+    to: "",
+  },
+  {
     name: "the stamp of another configuration is taken for that of the prepared one",
     within: 1,
     history: "stamp_of_an_abandoned_removal.txt",

@@ -533,7 +533,7 @@ export class GroupOrders {
 
   async #activate(
     resource: ResourceConfig,
-    { cause, epoch, lost, discards, preactivates = [], isKept }: Activation,
+    { cause, epoch, granted = epoch, lost, discards, preactivates = [], isKept }: Activation,
     signal: AbortSignal,
     listening?: ListenerWatch,
   ): Promise<Failure | undefined> {
@@ -554,7 +554,7 @@ export class GroupOrders {
         const context = this.contexts.starts.watching(resource.name, this.#context(resource, within));
         const reason = cause === "stop" || cause === "emergency-stop" ? "start" : cause;
         const own: ActivateContext = {
-          ...activateContext(context, reason, epoch, lost, discards),
+          ...activateContext(context, reason, granted, lost, discards),
           ...defined({ isKept, listening }),
           preactivated: this.#overlaps.take(resource.name, within),
           afterwards: (work) => within.aborted || this.#overlaps.afterwards(work),

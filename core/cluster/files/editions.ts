@@ -81,8 +81,6 @@ export interface EditionsState {
   /** The digest of the file that runs, as heartbeats name it; null if nobody has said it. */
   digest: string | null;
   proposal: Proposal | null;
-  /** The edition of the latest proposal. Its stamps may outlast it. */
-  proposed?: Pick<Edition, "generation" | "servers">;
   prepared: PreparedFile | null;
   /** The generation of a file that this server has proposed and left prepared. A later draft replaces that file. */
   abandoned?: number;
@@ -221,9 +219,8 @@ export class Editions {
 
   /** Returns whether a configuration that does not run here yet, and may be committed, removes a server. */
   #mayRemove(server: string): boolean {
-    const { proposed, prepared } = this.state;
-    const own = proposed !== undefined && proposed.generation === prepared?.generation ? [proposed] : [];
-    const later = [this.record.edition, ...this.unknown, ...own];
+    const { prepared } = this.state;
+    const later = [this.record.edition, ...this.unknown, ...prepared ? [prepared] : []];
     return later.some(({ generation, servers }) => generation > this.runs && !servers.includes(server));
   }
 
@@ -231,6 +228,9 @@ export class Editions {
   told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
+    // Only this server's commit could have decided it, and the agent that proposed it has ended or given up.
+    const isGivenUp = prepared?.strict && prepared.asked[0] === this.local.me && prepared.generation > has && !commits;
+    if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(keyOf(prepared));
     if (commits) this.state.commits = true;
     else delete this.state.commits;
     if (edition) this.#learn({ ...NO_EDITION, edition });
@@ -242,7 +242,6 @@ export class Editions {
   propose(proposal: Proposal | null): void {
     const before = this.state.proposal;
     this.state.proposal = proposal;
-    if (proposal) this.state.proposed = { generation: proposal.edition.generation, servers: proposal.edition.servers };
     if (before?.strict && this.local.spec.witness) this.#void(keyOf({ ...before.edition, asked: before.asked }));
     this.local.urgent = true;
   }
@@ -349,9 +348,7 @@ export class Editions {
             !mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp) &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       if (!this.#isUnknown(stamp)) this.state.unknown.delete(key);
-      else if (
-        this.#isAbandoned(stamp) || (nowMs > sinceMs + timing.detectionMs && [...servers, ...stamp.asked].every(denies))
-      ) {
+      else if (nowMs > sinceMs + timing.detectionMs && [...servers, ...stamp.asked].every(denies)) {
         this.#void(key);
         this.local.say(warning({ kind: "stamp-void", generation: stamp.generation }));
       }
@@ -377,12 +374,6 @@ export class Editions {
     const { generation, asked, servers } = stamp;
     return generation === this.state.prepared?.generation && !this.#isPrepared(stamp) &&
       asked.join() === servers.join() && servers.join() === this.state.prepared.servers.join();
-  }
-
-  /** Returns whether an earlier agent of this server wrote the stamp, and ended before the commit that alone decides. */
-  #isAbandoned(stamp: Stamp): boolean {
-    const { me, remembers } = this.local;
-    return remembers && stamp.asked[0] === me && this.#isPrepared(stamp) && this.state.prepared!.strict;
   }
 
   #isUnknown(stamp: Stamp): boolean {

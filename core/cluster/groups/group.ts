@@ -631,6 +631,7 @@ export class GroupRun extends GroupFacts {
       epoch: this.epoch,
       cause: this.state.cause,
       attempt: this.state.attempt,
+      ...this.lease.raised && { granted: this.lease.raised.from },
       ...(this.state.lostServer === undefined ? {} : { lost: this.state.lostServer }),
       ...(this.state.discards.length === 0 ? {} : { discards: this.state.discards }),
       ...(preactivates.length === 0 ? {} : { preactivates }),

@@ -103,10 +103,14 @@ export class Ballot {
    * This is not done with more servers. There a third one could meanwhile win an epoch in between. A server that hears
    * of the raised epoch, for which no majority has voted, would then take it for won and believe that all earlier ones
    * are over.
+   *
+   * The other server may still win the raised epoch. So resources start under it only once a majority has confirmed it.
    */
   raiseEpoch(run: GroupRun): string | undefined {
     const { me, others } = this.local;
     if (others.length !== 1 || !run.lease || !isWon(run.lease) || !this.isAgreed(run.lease)) return undefined;
+    const { lease } = run;
+    if (lease.raised && this.leases.majority(lease).confirmedMs > lease.raised.atMs) delete lease.raised;
     const challenger = others.find((server) => {
       const news = this.peers.fresh(server) ? this.peers.news(server, run.name) : undefined;
       if (!news || news.voteRecord.epoch < run.epoch || news.voteRecord.holder === me) return false;
@@ -114,6 +118,7 @@ export class Ballot {
     });
     if (challenger === undefined || !hasNext(this.latestEpoch(run.name))) return undefined;
     const epoch = this.#nextEpoch(run.name);
+    lease.raised = { from: lease.raised?.from ?? run.epoch, atMs: this.local.nowMs };
     run.continueUnder(epoch);
     this.voter.write(run.name, { epoch, holder: me, won: true, released: false });
     return challenger;

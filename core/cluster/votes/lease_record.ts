@@ -30,6 +30,8 @@ export interface Lease {
    * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
    */
   epoch: number;
+  /** Until a majority has confirmed a raised epoch: the one that it has granted, and the time of the raise. */
+  raised?: { from: number; atMs: number };
   /** Vote -> the latest send time it has confirmed for this epoch. */
   readonly confirmedMs: Map<string, number>;
   /** Servers that confirm by themselves -> the latest send time. The tie-breaker never speaks for them. */
