@@ -207,6 +207,9 @@ const OBSTACLES: Wording<FileObstacles> = {
   "record-lost": ({ servers }) =>
     `${WITNESS_STORE} has lost a record, so Baton can't tell whether ${list(servers)} committed another ` +
     `configuration. ${untilHeard(servers)}`,
+  "unacquainted": ({ servers }) =>
+    `the local server is new, and ${list(servers)} might know none of the servers that remain: ` +
+    `first start Baton on ${list(servers)}, or apply the change on an older server that remains`,
   "witness-needed": () =>
     `${WITNESS_STORE} is unreachable. Baton must record the change there, ` +
     "so that the servers that you skip (--without) learn of the change when they return",

@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  new_server_removes_the_only_common_one: "no file changes there",
   vote_for_a_removed_server_after_a_restart: "no file changes there",
   restart_under_a_raised_epoch: "no monitor fails there",
   abandoned_stamp_beside_a_replaced_coordinator: "no file changes there",

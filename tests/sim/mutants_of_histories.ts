@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a new server removes the only one that an absent server knows",
+    within: 1,
+    history: "new_server_removes_the_only_common_one.txt",
+    file: "files/proposals.ts",
+    from: "removes && left.length > 0 &&",
+    to: "false &&",
+  },
+  {
     name: "a server gives its vote to one whose removal it has prepared",
     within: 1,
     history: "vote_for_a_removed_server_after_a_restart.txt",

@@ -159,6 +159,12 @@ export class Proposals {
     for (const server of spec.witness ? [] : unproven) {
       if (!servers.includes(server)) found.push({ kind: "may-return", server });
     }
+    // An absent server fetches the configuration only from a server that its own one lists.
+    const { me, durable } = this.local, left = absent.filter((server) => servers.includes(server));
+    const removes = spec.servers.some((server) => !servers.includes(server));
+    if (removes && left.length > 0 && durable.voteTransfer.closed[me] === undefined) {
+      found.push({ kind: "unacquainted", servers: left });
+    }
     // The new machine waits only for an old one that this server remembers (`replacements.ts`).
     for (const server of difference.replaced.filter((one) => unproven.includes(one))) {
       if (this.local.durable.machines?.[server] === undefined) found.push({ kind: "machine-unknown", server });

@@ -137,6 +137,8 @@ export interface FileObstacles {
   /** These servers of 0.1.0 don't run the previous change yet. */
   "still-applies": { servers: readonly string[] };
   "witness-needed": unknown;
+  /** These absent servers may not know the new server that removes another one. */
+  "unacquainted": { servers: readonly string[] };
   /** The witness has lost a record, and with it any stamp of these absent servers. */
   "record-lost": { servers: readonly string[] };
   /** The change is safe only at this cluster version. `old`: the servers whose release does not have it. */
