@@ -317,6 +317,8 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  thaw_without_a_state_beside_a_lost_server: "no file changes there",
+  leave_during_the_removal_of_the_other: "no file changes there",
   new_server_removes_the_only_common_one: "no file changes there",
   vote_for_a_removed_server_after_a_restart: "no file changes there",
   restart_under_a_raised_epoch: "no monitor fails there",

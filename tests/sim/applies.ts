@@ -152,7 +152,9 @@ export class Applies {
     const difference = differenceOf(outlineOf(before), outlineOf(file));
     const { servers } = file.spec;
     const strangers = view.files?.later?.servers.filter((server) => !before.spec.servers.includes(server)) ?? [];
-    const gone = manner.gone ? [...absent, ...strangers].filter((server) => !servers.includes(server)) : [];
+    const isGone = (server: string) =>
+      !servers.includes(server) || !this.world.machines.some(({ as }) => as === server);
+    const gone = manner.gone ? [...absent, ...strangers].filter(isGone) : [];
     const asked = [machine, ...others.filter((one) => one !== undefined)];
     const generation = Math.max(...asked.map(({ applied }) => applied.generation));
     if (manner.undoes && generation !== manner.undoes.generation) return false;
@@ -272,11 +274,18 @@ export class Applies {
     const hasTwin = ({ file, applied }: Machine) =>
       world.machines.some((other) => other.applied.generation === applied.generation && other.file !== file);
     const stuck = world.machines.find((one) => one.engine?.view().files?.later?.servers.length === 0 || hasTwin(one));
+    const name = world.spec.servers.find((server) => !world.machines.some((one) => one.as === server));
     if (stuck && this.#random.chance(0.1)) {
-      this.apply(stuck, new Params({ atMs: 0, what: "apply", params: { edit: "nothing" } }));
+      const params = { edit: "nothing", ...name && { without: "", gone: "" } };
+      this.apply(stuck, new Params({ atMs: 0, what: "apply", params }));
+    }
+    // Only a new instance with its name can return the votes that a server has taken with it.
+    const isOwed = (one: Machine) =>
+      one.disk?.voteTransfer.given?.to === name && one.engine?.view().votes.quorum === false;
+    if (name && world.machines.every(isOwed) && world.invariants.loseDisk(name)) {
+      return this.#addServers([name], latest.applied.place);
     }
     // An operator whose apply has failed types it again, because that server is gone.
-    const name = world.spec.servers.find((server) => !world.machines.some((one) => one.as === server));
     const waiting = name && this.#random.pick(world.machines);
     if (waiting && this.#random.chance(0.1)) {
       // Without a record in the witness, the status first asks for the word that it is off.
@@ -292,7 +301,11 @@ export class Applies {
   unfinished(): string | undefined {
     const { machines, spec: { servers, witness } } = this.world;
     // Alone, a server can't begin a record in the witness.
-    if (witness && machines.length === 1 && servers.length === 2) return "a server that is gone is still in the file";
+    const isAlone = witness && machines.length === 1 && servers.length === 2;
+    // Nor does a server without a state vote before it has heard all others.
+    const isAwaited = servers.some((server) => !machines.some(({ as }) => as === server)) &&
+      machines.some(({ as, disk }) => disk?.voteTransfer.closed[as] === undefined);
+    if (isAlone || isAwaited) return "a server that is gone is still in the file";
     for (const { name, engine, spec, applied } of this.world.machines) {
       if (spec !== this.world.spec) return `${name} runs another file than the latest, and has ${applied.generation}`;
       const view = engine?.view();

@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "without a witness, a server without a state keeps its pin until it has heard all others",
+    within: 1,
+    history: "thaw_without_a_state_beside_a_lost_server.txt",
+    file: "freeze/freeze.ts",
+    from: "spec.witness && durable.voteTransfer",
+    to: "durable.voteTransfer",
+  },
+  {
     name: "a new server removes the only one that an absent server knows",
     within: 1,
     history: "new_server_removes_the_only_common_one.txt",

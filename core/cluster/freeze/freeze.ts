@@ -173,7 +173,8 @@ export class Freeze {
   /** Looks after a pin of this server. */
   #keep(run: GroupRun, pin: Pin, leaving: boolean): void {
     // A server that lost its memory may know of the pin from the witness, and not yet that an operator still wants it.
-    if (this.local.durable.voteTransfer.closed[this.local.me] === undefined && this.local.others.length > 0) return;
+    const { durable, me, others, spec } = this.local;
+    if (spec.witness && durable.voteTransfer.closed[me] === undefined && others.length > 0) return;
     const wanted = this.local.pins.wanted(run.name);
     if (run.frozen) {
       if (wanted || leaving) this.#disarm(run);
