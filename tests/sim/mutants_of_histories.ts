@@ -49,10 +49,10 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
     name: "the stamp of another configuration is taken for that of the prepared one",
     within: 1,
-    history: "stamp_of_an_abandoned_removal.txt",
+    history: "stamp_of_the_first_server_beside_a_prepared_change.txt",
     file: "files/editions.ts",
-    from: "servers.join() === this.state.prepared.servers.join()",
-    to: "asked.includes(this.local.me)",
+    from: "prepared.asked.some(mayHaveCommitted)",
+    to: "true",
   },
   {
     name: "a server is left out although the witness has lost a record",

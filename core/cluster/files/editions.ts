@@ -368,12 +368,18 @@ export class Editions {
 
   /**
    * Returns whether a stamp says nothing about the prepared file. A server that has committed that file stamps the
-   * remaining records, but no longer knows who took part, and names all servers.
+   * remaining records, but no longer knows who took part, and names all servers. So does the first server for a file of
+   * its own, which is what remains once all that took part were heard without the edition.
    */
   #isSilent(stamp: Stamp): boolean {
     const { generation, asked, servers } = stamp;
-    return generation === this.state.prepared?.generation && !this.#isPrepared(stamp) &&
-      asked.join() === servers.join() && servers.join() === this.state.prepared.servers.join();
+    const { prepared, unknown } = this.state, { me, spec: { timing } } = this.local;
+    if (generation !== prepared?.generation || this.#isPrepared(stamp)) return false;
+    const readMs = unknown.get(keyOf(stamp))!.sinceMs;
+    const mayHaveCommitted = (server: string) =>
+      server !== me && !(this.peers.confirmedMs(server) > readMs + timing.detectionMs);
+    return asked.join() === servers.join() && servers.join() === prepared.servers.join() &&
+      prepared.asked.some(mayHaveCommitted);
   }
 
   #isUnknown(stamp: Stamp): boolean {

@@ -5,8 +5,14 @@ const ALL = ["server1", "server2", "server3"];
 
 /** Returns the fate of a file that removes server3 and that server2 has prepared, after it has read these stamps. */
 function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
-  const local = { me: "server2", spec: { servers: ALL, witness: true }, durable: {}, nowMs: 0, say() {} };
-  const editions = new Editions(newEditions(), local);
+  const local = {
+    me: "server2",
+    spec: { servers: ALL, witness: true, timing: { detectionMs: 1 } },
+    durable: {},
+    nowMs: 0,
+    say() {},
+  };
+  const editions = new Editions(newEditions(), local, {}, { confirmedMs: () => 0 });
   const servers = ["server1", "server2"];
   editions.told({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
   for (const stamp of stamps) editions.seen({ generation: 1, changed: 1, servers, ...stamp });

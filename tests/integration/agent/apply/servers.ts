@@ -90,8 +90,15 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
       const takeUp = async () => void (running = await load(path, server.applying.versions.committed.text));
       const restart = async (origin = "stored") => {
         await server.applying?.close();
-        const local = { me: name, spec: { servers: NAMES }, durable: {}, nowMs: 0, remember() {}, say() {} };
-        const peers = { mutual: (peer: string) => !servers.get(peer)!.away };
+        const local = {
+          me: name,
+          spec: { servers: NAMES, timing: {} },
+          durable: {},
+          nowMs: 0,
+          remember() {},
+          say() {},
+        };
+        const peers = { mutual: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
         const editions = server.editions = new Editions(newEditions(), local, {}, peers, { rise: () => true });
         const proposals = new Proposals(local, {}, editions);
         server.applying = await Applying.open({
