@@ -373,9 +373,8 @@ export class Applies {
       if (life !== machine.life) return;
       const state = machine.paused ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
       if (state === "waits" && (machine.paused || world.nowMs < untilMs)) return world.after(STAMP_LOOK_MS, look);
-      if (state === "overtaken" || (state === "waits" && proposal?.strict)) {
-        return abort();
-      }
+      if (state === "overtaken" || (state === "waits" && proposal?.strict)) return abort();
+      if (!machine.isPrevious && machine.engine!.proposals.frozenMeanwhile !== undefined) return abort();
       version.isUnstamped = state !== "done";
       if (!keepsFile(machine)) this.#commit(machine, version);
       else if (proposal?.strict !== false || !machine.spec.witness) return abort();

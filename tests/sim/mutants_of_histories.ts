@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server is removed although a group was frozen there meanwhile",
+    within: 1,
+    history: "freeze_during_the_removal_of_an_absent_server.txt",
+    file: "files/proposals.ts",
+    from: "return proposal?.strict ? spec",
+    to: "return !spec ? spec",
+  },
+  {
     name: "without a witness, a server without a state keeps its pin until it has heard all others",
     within: 1,
     history: "thaw_without_a_state_beside_a_lost_server.txt",
@@ -90,9 +98,9 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     name: "a server that is about to be removed freezes its group",
     within: 1,
     history: "freeze_during_a_removal.txt",
-    file: "freeze/freeze.ts",
-    from: "this.editions.isChanging || this.editions.mayBeRemoved",
-    to: "this.editions.isChanging",
+    file: "files/editions.ts",
+    from: "(isUndecided && !prepared.servers.includes(this.local.me))",
+    to: "false",
   },
   {
     name: "the restart of a removed server's agent extends no lease for the others",

@@ -117,6 +117,16 @@ export class Proposals {
     return this.editions.proposal === null ? "waits" : this.witness.stamping();
   }
 
+  /**
+   * A group that has meanwhile been frozen on an absent server which the proposal removes. The others would ignore that
+   * pin, so the proposal must be given up.
+   */
+  get frozenMeanwhile(): string | undefined {
+    const { proposal } = this.editions, { spec, pins } = this.local;
+    const isRemoved = (server?: string) => server !== undefined && !proposal!.edition.servers.includes(server);
+    return proposal?.strict ? spec.groups.find(({ name }) => isRemoved(pins.holder(name)))?.name : undefined;
+  }
+
   /** Returns whether an absent server may have committed configurations that have left no stamp. */
   #mayMissCommits({ absent, gone }: WantedFile): boolean {
     return this.local.spec.witness && this.editions.record.edition.generation === 0 &&

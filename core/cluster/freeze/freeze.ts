@@ -193,6 +193,7 @@ export class Freeze {
   }
 
   #confirm(run: GroupRun, pin: Pin): void {
+    if (this.editions.mayBeRemoved) return;
     const { votes, alone } = this.votes.of(run, pin);
     if (this.#isLeased(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
   }

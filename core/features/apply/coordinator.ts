@@ -199,6 +199,11 @@ export class Coordinator {
       await abort();
       throw new ApplyRefused({ kind: "not-stamped", overtaken: stamping === "overtaken" });
     }
+    const group = this.proposals().frozenMeanwhile;
+    if (group !== undefined) {
+      await abort();
+      throw new ApplyRefused({ kind: "obstacles", obstacles: [{ kind: "frozen", group }] });
+    }
     // From here on the file counts. A server that does not hear of it fetches it.
     const late: ApplyOutcome["late"] = [];
     try {

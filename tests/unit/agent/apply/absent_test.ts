@@ -70,3 +70,9 @@ Deno.test("--gone accepts a server that only a newer configuration has, as the s
   assert.equal((await apply(["server4"])).generation, 2);
   await assert.rejects(apply(["server5"]), /server5/);
 });
+
+Deno.test("left out: a removal is given up if a group was frozen on that server meanwhile", async () => {
+  const facts = { offline: ["server3"], change: { gone: ["server3"] }, frozenMeanwhile: "g", commit: assert.fail };
+  const request = { text: TEXT, without: ["server3"], mayMove: true, by: "test" };
+  await assert.rejects(coordinating(facts).apply(request, AbortSignal.timeout(5_000)), /thaw g/);
+});

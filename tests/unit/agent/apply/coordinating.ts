@@ -22,6 +22,7 @@ export interface Coordinating {
   prepared?(server: string, applied: Applied): Promise<void>;
   committed?(server: string, applied: Applied): Promise<void>;
   commit?(): void;
+  frozenMeanwhile?: string;
 }
 
 /** server1, which can apply a file. */
@@ -75,5 +76,8 @@ export function coordinating(facts: Coordinating): Coordinator {
     abort: () => Promise.resolve(),
   };
   const decide = ({ generation }) => ({ generation: generation + 1, proposal: null, old: [], obstacles: [] });
-  return new Coordinator(applying as unknown as Applying, () => ({ decide }) as never);
+  return new Coordinator(
+    applying as unknown as Applying,
+    () => ({ decide, frozenMeanwhile: facts.frozenMeanwhile }) as never,
+  );
 }
