@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a voter without memory takes the epoch of a server that still cleans up for over",
+    within: 1,
+    history: "lost_state_beside_a_restarted_holder.txt",
+    file: "votes/voter.ts",
+    from: "mayBeActive(status) || cleansUp",
+    to: "mayBeActive(status)",
+  },
+  {
     name: "a server is removed although a group was frozen there meanwhile",
     within: 1,
     history: "freeze_during_the_removal_of_an_absent_server.txt",

@@ -166,12 +166,14 @@ export class Voter {
   #binds(
     group: string,
     { holder, won, released }: VoteRecord,
-    { voteRecord, status }: GroupNews,
+    { voteRecord, status, idle }: GroupNews,
     from: string,
   ): boolean {
     if (holder === null || released || holder === from) return false;
     const { spec: { tieBreaker }, me } = this.local;
-    const over = voteRecord.released || !mayBeActive(status);
+    // A voter without memory only has `mine` by hearsay, and the sender may still be cleaning up after its own epoch.
+    const cleansUp = !this.#knows && voteRecord.holder === from && !idle;
+    const over = voteRecord.released || !(mayBeActive(status) || cleansUp);
     if (holder === me) return won && over;
     const silentMs = isOn(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
     return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
