@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server that has lost its state votes although it may have won with the witness",
+    within: 1,
+    history: "lost_state_after_a_win_with_the_witness.txt",
+    file: "votes/vote_transfer.ts",
+    from: " || this.local.spec.witness;",
+    to: ";",
+  },
+  {
     name: "a voter without memory takes the epoch of a server that still cleans up for over",
     within: 1,
     history: "lost_state_beside_a_restarted_holder.txt",
@@ -91,8 +99,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_state_as_the_other_server_returns.txt",
     file: "votes/vote_transfer.ts",
-    from: "if (state.closed[from] !== undefined && this.voter.mayRunForgottenGroup) return;",
-    to: "",
+    from: "state.closed[from] !== undefined || this.local.spec.witness",
+    to: "this.local.spec.witness",
   },
   {
     name: "a file without an edition is committed under an unknown stamp",

@@ -206,13 +206,15 @@ export class VoteTransfer {
   }
 
   /**
-   * Notes a server whose vote is at home when it is heard. It did not pass the vote on through this server. If this
-   * server has returned that vote, it may have won a group with it: the doubt then withholds its own vote (`voter.ts`).
+   * Notes a server whose vote is at home when it is heard. It did not pass the vote on through this server. But this
+   * server may have won a group without it, with a vote that it has returned or with the witness. The doubt then stays
+   * until the cleanup has ended, and withholds this server's vote (`voter.ts`).
    */
   #makeSure({ from, voteTransfer: { give, ask } }: AdmittedHeartbeat): void {
     const state = this.#memory;
     if (give || ask || !state.unsure.includes(from)) return;
-    if (state.closed[from] !== undefined && this.voter.mayRunForgottenGroup) return;
+    const mayHaveWon = state.closed[from] !== undefined || this.local.spec.witness;
+    if (mayHaveWon && this.voter.mayRunForgottenGroup) return;
     state.unsure = state.unsure.filter((server) => server !== from);
     this.local.remember();
   }

@@ -257,9 +257,9 @@ export class Voter {
   }
 
   /**
-   * Returns until when the group may still run here although no vote record says so. With a tie-breaker, a fence or
-   * another server's vote, this server can have won it alone, and then lost its state. An agent with a state can't rule
-   * that out either, because its predecessor may have had none. But then the old switch has only its usual time.
+   * Returns until when the group may still run here although no vote record says so. With a witness, a tie-breaker,
+   * a fence or another server's vote, this server can have won it alone, and then lost its state. An agent with a state
+   * can't always rule that out, because its predecessor may have had none. But then the old switch has only its usual time.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
