@@ -31,12 +31,12 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "return !spec ? spec",
   },
   {
-    name: "without a witness, a server without a state keeps its pin until it has heard all others",
+    name: "a server without a state keeps its pin until it has heard all others",
     within: 1,
-    history: "thaw_without_a_state_beside_a_lost_server.txt",
+    history: "thaw_without_a_state_beside_a_witness.txt",
     file: "freeze/freeze.ts",
-    from: "spec.witness && durable.voteTransfer",
-    to: "durable.voteTransfer",
+    from: "return durable.intents[group] === undefined || ",
+    to: "return true || ",
   },
   {
     name: "a new server removes the only one that an absent server knows",

@@ -172,9 +172,7 @@ export class Freeze {
 
   /** Looks after a pin of this server. */
   #keep(run: GroupRun, pin: Pin, leaving: boolean): void {
-    // A server that lost its memory may know of the pin from the witness, and not yet that an operator still wants it.
-    const { durable, me, others, spec } = this.local;
-    if (spec.witness && durable.voteTransfer.closed[me] === undefined && others.length > 0) return;
+    if (this.#mayMissFreeze(run.name)) return;
     const wanted = this.local.pins.wanted(run.name);
     if (run.frozen) {
       if (wanted || leaving) this.#disarm(run);
@@ -190,6 +188,17 @@ export class Freeze {
       else if (pin.boot === undefined) this.#confirm(run, pin);
       else if (this.votes.isConfirmed(run.name) && !run.awaited) this.#freeze(run);
     }
+  }
+
+  /**
+   * Returns whether this server has lost its state, and may know of its pin from the witness but not yet that an operator
+   * wants it. An order that a majority knows will do, since a freeze would keep a lost server from being removed.
+   */
+  #mayMissFreeze(group: string): boolean {
+    const { durable, me, others, spec, majority } = this.local;
+    if (!spec.witness || durable.voteTransfer.closed[me] !== undefined || others.length === 0) return false;
+    const vote = this.voteTransfer.explain(), unheard = vote?.kind === "vote-forgotten" ? vote.unheard : others;
+    return durable.intents[group] === undefined || spec.servers.length - unheard.length < majority;
   }
 
   #confirm(run: GroupRun, pin: Pin): void {
