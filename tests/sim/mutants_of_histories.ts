@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a voter without memory takes an idle server's word for the end of another's epoch",
+    within: 1,
+    history: "lost_state_between_an_old_and_a_new_record.txt",
+    file: "votes/voter.ts",
+    from: "voteRecord.holder === from && idle;",
+    to: "idle;",
+  },
+  {
     name: "a server that has lost its state votes although it may have won with the witness",
     within: 1,
     history: "lost_state_after_a_win_with_the_witness.txt",
@@ -19,8 +27,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_state_beside_a_restarted_holder.txt",
     file: "votes/voter.ts",
-    from: "mayBeActive(status) || cleansUp",
-    to: "mayBeActive(status)",
+    from: "voteRecord.holder === from && idle;",
+    to: "voteRecord.holder === from && !mayBeActive(status);",
   },
   {
     name: "a server is removed although a group was frozen there meanwhile",

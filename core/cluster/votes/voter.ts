@@ -171,9 +171,9 @@ export class Voter {
   ): boolean {
     if (holder === null || released || holder === from) return false;
     const { spec: { tieBreaker }, me } = this.local;
-    // A voter without memory only has `mine` by hearsay, and the sender may still be cleaning up after its own epoch.
-    const cleansUp = !this.#knows && voteRecord.holder === from && !idle;
-    const over = voteRecord.released || !(mayBeActive(status) || cleansUp);
+    // A voter without memory only has `mine` by hearsay, so the later epoch ends only by the word of its holder.
+    const isThrough = this.#knows ? !mayBeActive(status) : voteRecord.holder === from && idle;
+    const over = voteRecord.released || isThrough;
     if (holder === me) return won && over;
     const silentMs = isOn(this.local.pins.of(group, holder)) ? 0 : this.peers.silentMs(holder);
     return (over || tieBreaker) && silentMs < this.#waitMs(group, holder);
