@@ -7,6 +7,22 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server without a state forgets the stop time of a removed group",
+    within: 1,
+    history: "lost_state_during_a_rename.txt",
+    file: "protocol/group_waits.ts",
+    from: "if (removed && !this.local.remembers)",
+    to: "if (false)",
+  },
+  {
+    name: "a voter without memory confirms an open claim while the group may still run there",
+    within: 1,
+    history: "lost_state_beside_an_open_claim.txt",
+    file: "votes/voter.ts",
+    from: "return isOpen && ",
+    to: "return false && ",
+  },
+  {
     name: "a voter without memory takes an idle server's word for the end of another's epoch",
     within: 1,
     history: "lost_state_between_an_old_and_a_new_record.txt",

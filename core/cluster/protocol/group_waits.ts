@@ -107,7 +107,11 @@ export class GroupWaits {
   }
 
   receive({ groups }: AdmittedHeartbeat): void {
-    for (const { name } of this.local.spec.groups) this.#ask(name, groups[name]?.needsMs);
+    for (const { name, removed } of this.local.spec.groups) {
+      this.#ask(name, groups[name]?.needsMs);
+      // Only the others still know how long the old switch of a removed group may take here.
+      if (removed && !this.local.remembers) this.#ask(name, groups[name]?.waitsMs);
+    }
   }
 
   /** Takes over the promises of a vote that comes from the sender. */

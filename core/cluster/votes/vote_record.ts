@@ -128,6 +128,6 @@ export function recalled(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
  * Returns a record that has gone on to a later `epoch`. It confirms nothing any more, but keeps others away until the
  * holder is silent or says that it is through.
  */
-function raised({ holder, epoch: before, under }: VoteRecord, epoch: number): VoteRecord {
+export function raised({ holder, epoch: before, under }: VoteRecord, epoch: number): VoteRecord {
   return { epoch, holder, won: false, released: false, under: under ?? before };
 }

@@ -52,7 +52,7 @@ import type { Peers } from "../protocol/peers.ts";
 import { info } from "../reasons.ts";
 import type { Condition, Why } from "../reasons/why.ts";
 import { unheardBy, vouchFor } from "./forgetful.ts";
-import { emptyVoteRecord, isPromisedTo, learn, recalled, type VoteRecord } from "./vote_record.ts";
+import { emptyVoteRecord, isPromisedTo, learn, raised, recalled, type VoteRecord } from "./vote_record.ts";
 import type { Phase } from "../groups/phase.ts";
 import { mayBeActive } from "../groups/status.ts";
 
@@ -128,7 +128,7 @@ export class Voter {
       if (!news) continue;
       const mine = this.voteRecord(group.name);
       if (news.voteRecord.epoch > mine.epoch && this.#binds(group.name, mine, news, heartbeat.from)) continue;
-      const first = isBlank ? recalled(mine, decided(news)) : mine;
+      const first = isBlank ? this.#recall(group.name, mine, decided(news)) : mine;
       let learnt = first !== mine
         ? first
         : news.voteRecord.holder === this.local.me
@@ -144,6 +144,13 @@ export class Voter {
       if (learnt !== mine) this.write(group.name, learnt);
     }
     this.state.listened.add(heartbeat.from);
+  }
+
+  /** Takes over a record. An open claim gets no yes in this way while the group may still run here. */
+  #recall(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
+    const record = recalled(mine, theirs), { holder, won, released, epoch } = record;
+    const isOpen = record !== mine && holder !== this.local.me && !won && !released;
+    return isOpen && this.local.nowMs < this.#mayRunUntilMs(group) ? raised(record, epoch) : record;
   }
 
   /**
