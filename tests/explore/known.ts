@@ -317,6 +317,8 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  rename_during_a_startup_cleanup: "no file changes there",
+  forgotten_vote_that_returns_to_its_taker: "no file changes there",
   lost_state_during_a_rename: "no file changes there",
   lost_state_beside_an_open_claim: "no service is slow to stop there",
   lost_state_between_an_old_and_a_new_record: "no service is slow to stop there",

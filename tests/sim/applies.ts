@@ -330,9 +330,10 @@ export class Applies {
   #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasEdition: boolean): boolean {
     const { groups } = engine!.view();
     const mustBeDown = (name: string) => times !== undefined || disjoint || [...givers, ...removed].includes(name);
-    return groups.every(({ name, frozen, carrier, intent }) =>
-      frozen === undefined && (hasEdition || !mustBeDown(name) || (carrier === null && !intent.run))
-    );
+    return groups.every(({ name, frozen, carrier, intent, servers }) => {
+      const isDown = carrier === null && !intent.run && !servers.some(({ why }) => why?.kind === "sweeping");
+      return frozen === undefined && (hasEdition || !mustBeDown(name) || isDown);
+    });
   }
 
   #isHeld(machine: Machine): boolean {

@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server without a state misses its vote in another's request",
+    within: 1,
+    history: "forgotten_vote_that_returns_to_its_taker.txt",
+    file: "votes/vote_transfer.ts",
+    from: ", ask?.votes[me] ?? 0);",
+    to: ");",
+  },
+  {
     name: "a server without a state forgets the stop time of a removed group",
     within: 1,
     history: "lost_state_during_a_rename.txt",
@@ -276,7 +284,7 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "vote_in_two_hands_after_the_giver_forgot.txt",
     file: "votes/vote_transfer.ts",
-    from: "if (away > state.serial && state.given === null) {",
+    from: "if (away > state.serial && !this.state.giving) {",
     to: "if (away > Infinity && state.given === null) {",
   },
   {

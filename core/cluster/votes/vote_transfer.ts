@@ -180,13 +180,14 @@ export class VoteTransfer {
   }
 
   /** Learns from others the serial numbers of this server's vote. */
-  #recall({ from, voteTransfer: { closed, held, give } }: AdmittedHeartbeat): void {
+  #recall({ from, voteTransfer: { closed, held, give, ask } }: AdmittedHeartbeat): void {
     const { me, others } = this.local;
     const state = this.#memory;
-    const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0);
+    // A server that asks for its own vote gets this one back with it, if both never arrived.
+    const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
     // A number is written down here before it is said anywhere. So this memory is new, or older, and the vote is not
     // here.
-    if (away > state.serial && state.given === null) {
+    if (away > state.serial && !this.state.giving) {
       // A vote that is on its way to its own server is asked for at its giver, as with a memory.
       const to = held[me] === away || give === undefined || give.to === me ? from : give.to;
       state.serial = away;

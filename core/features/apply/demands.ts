@@ -40,8 +40,10 @@ export function demands(
   ];
   const down = presented && old === undefined ? [] : change.down.map(({ groups, why }) => ({ groups, why }));
   for (const { groups, ...more } of [...down, ...withoutEdition]) {
-    const up = view.groups.filter(({ name, carrier, intent, blocked }) =>
-      groups.includes(name) && !(blocked && more.why === "removed") && (carrier !== null || intent.run)
+    const up = view.groups.filter(({ name, carrier, intent, blocked, servers }) =>
+      groups.includes(name) && !(blocked && more.why === "removed") &&
+      // Without an edition, an agent that restarts would forget the group that it is still cleaning up.
+      (carrier !== null || intent.run || (old !== undefined && servers.some(({ why }) => why?.kind === "sweeping")))
     );
     if (up.length > 0) found.push({ kind: "up", groups: up.map(({ name }) => name), ...more });
   }

@@ -19,7 +19,13 @@ async function applied({ visible = ["server1", "server2"], tieBreaker = false, c
     view: {
       votes: { visible, total: tieBreaker ? 4 : 3, majority: 2, quorum: true },
       tieBreaker: tieBreaker ? { reached: true, message: "", weak: true } : null,
-      groups: [{ name: "g", carrier: null, status: "offline", intent: { version: 1, run: false, by: "test" } }],
+      groups: [{
+        name: "g",
+        carrier: null,
+        servers: [],
+        status: "offline",
+        intent: { version: 1, run: false, by: "test" },
+      }],
     },
     ...(change ? { change } : {}),
     commit: () => void (committed = true),

@@ -77,3 +77,12 @@ Deno.test("a group without a valid copy of its data gives no resource away", () 
   assert.deepEqual(demands(seen(lacks, lacks), change, { mayMove: true }), [{ kind: "no-valid-copy", group: "g" }]);
   assert.deepEqual(demands(seen(lacks, null), change, { mayMove: true }), []);
 });
+
+Deno.test("without an edition, a group that a server still cleans up is not down", () => {
+  const change = { timing: true, givers: [], down: [], gone: [], copies: [] };
+  const kinds = (why: Condition | null) => {
+    const groups = [{ name: "g", carrier: null, intent: { run: false }, servers: [{ name: "server1", why }] }];
+    return demands({ servers: [], groups }, change, { mayMove: true }, undefined, ["server2"]).map(({ kind }) => kind);
+  };
+  assert.deepEqual([kinds({ kind: "sweeping" }), kinds(null)], [["up"], []]);
+});
