@@ -71,7 +71,9 @@ export class Invariants {
     if (this.#forgetful !== null) return false;
     this.#forgetful = server;
     for (const [group, holder] of this.#frozen) {
-      const others = this.world.machines.filter(({ name }) => name !== holder);
+      const others = this.world.machines.filter(({ name }) =>
+        name !== holder && this.world.spec.servers.includes(name)
+      );
       const known = others.some(({ disk }) => isFreeze(disk?.pins[group]?.[holder] ?? NO_PIN));
       // Without a witness, a freeze that no other server knows must never have been confirmed.
       if (holder === server && !known && this.world.spec.witness) this.#forgotten.add(group);
