@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a paused server drops the replica of one that has forgotten its takeover",
+    within: 1,
+    history: "lost_disk_after_a_takeover_from_a_paused_server.txt",
+    file: "copies/copies.ts",
+    from: "if (this.#mayBeOvertaken(run)) continue;",
+    to: "",
+  },
+  {
     name: "a server without a state misses its vote in another's request",
     within: 1,
     history: "forgotten_vote_that_returns_to_its_taker.txt",

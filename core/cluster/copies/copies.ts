@@ -148,6 +148,7 @@ export class Copies {
       this.#complete(run.name, copy);
       if (run.frozen || (run.lease && isWon(run.lease) && leases.untilMs(run.lease) > this.local.nowMs)) {
         this.state.carriedMs.set(run.name, this.local.nowMs);
+        if (this.#mayBeOvertaken(run)) continue;
         this.#record(run, copy);
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const whole = run.spec.servers.every((server) => current[server] !== undefined);
@@ -160,6 +161,16 @@ export class Copies {
         this.#outdate(run.name, copy);
       }
     }
+  }
+
+  /**
+   * Returns whether another server may have gone on alone since the lease ended, and forgotten it. It then confirms the
+   * old epoch, and a tie-breaker remembers nothing.
+   */
+  #mayBeOvertaken({ name, lease, frozen }: GroupRun): boolean {
+    const { spec, others } = this.local;
+    return spec.tieBreaker && !frozen && lease!.endedMs !== null &&
+      others.some((server) => this.peers.news(server, name)?.forgot);
   }
 
   /**
