@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a giver takes back votes on the word of a taker that has lost its memory",
+    within: 1,
+    history: "vote_returned_before_its_holder_forgot.txt",
+    file: "votes/vote_transfer.ts",
+    from: "state.given.to && !heartbeat.voteTransfer.unsure.includes(this.local.me)",
+    to: "state.given.to",
+  },
+  {
     name: "a paused server drops the replica of one that has forgotten its takeover",
     within: 1,
     history: "lost_disk_after_a_takeover_from_a_paused_server.txt",

@@ -287,7 +287,8 @@ export class VoteTransfer {
     // have it.
     if (!this.local.spec.servers.includes(to)) return this.#getBackFromAll(closed);
     // Votes that went with the own vote and never came are back as well, unless their server has them by now.
-    const back = heartbeat.from === state.given.to
+    // A taker that has lost its memory can't tell.
+    const back = heartbeat.from === state.given.to && !heartbeat.voteTransfer.unsure.includes(this.local.me)
       ? Object.entries(state.given.votes).filter(([server, serial]) => {
         if (server === this.local.me || state.moved[server] !== serial) return false;
         const arrived = heartbeat.voteTransfer.held[server] !== undefined ||
