@@ -72,7 +72,8 @@ export class Applies {
   /** The machine that waits to replace that of a server. */
   #successor: Machine | null = null;
 
-  constructor(private readonly world: World) {
+  /** `isSteady`: a link may be cut one way while both ends reach the tie-breaker, so no agent may be killed. */
+  constructor(private readonly world: World, private readonly isSteady = false) {
     world.invariants.byResource = true;
     this.#random = world.streams("applies");
     for (const machine of world.machines) machine.names = [`instance:${machine.name}`];
@@ -513,7 +514,7 @@ export class Applies {
       raised > 0 || (goesOn && (phase === "sweeping" || mayStart(name) || (machine.isBusy && phase !== "offline")));
     if (engine!.state().groups.some((group) => groups.includes(group.name) && isUp(group))) {
       // Now and then an agent is killed during a slow stop, and starts with the new file beside its switches.
-      if (!this.#random.chance(machine.manners.stopsMs ? 0.03 : 0) || !stays) {
+      if (!this.#random.chance(machine.manners.stopsMs ? 0.03 : 0) || !stays || this.isSteady) {
         return void machine.deliver({ type: "vacate", groups });
       }
       machine.kill();

@@ -68,7 +68,8 @@ export function play(
     ? withRecovery(spec, plan.seed)
     : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
-  const applies = plan.changes ? new Applies(world) : undefined;
+  const isSteady = plan.actions.some(({ params }) => "or-all-if-acquainted" in params);
+  const applies = plan.changes ? new Applies(world, isSteady) : undefined;
   if (plan.services) world.openServices();
   if (previousEngine) world.previousEngine = previousEngine;
   world.keepTrace = keepTrace;
