@@ -52,7 +52,7 @@ const MAX_PAST = 8;
 export class WitnessStore extends Reach {
   /** The generations whose stamp was in a record that was deleted. */
   readonly deletedStamps = new Set<number>();
-  hasLostRecord = false;
+  lostRecords = 0;
   manners: WitnessManners = { ...PROMPT };
   /** True if the store answers nobody. */
   outage = false;
@@ -82,7 +82,7 @@ export class WitnessStore extends Reach {
   /** Deletes the record of a group, as an operator might. */
   delete(group: string): void {
     const record = this.record(group);
-    if (record) this.hasLostRecord = true;
+    if (record) this.lostRecords += 1;
     if (record?.stamp) this.deletedStamps.add(record.stamp.generation);
     this.#keep(group, null);
   }

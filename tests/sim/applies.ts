@@ -62,6 +62,9 @@ export class Applies {
   presented = 0;
   /** The number of changes that were undone. */
   undone = 0;
+  #removals = 0;
+  /** The removals and deleted records for which epochs were last forgotten. */
+  #losses = 0;
   readonly #watches = new Watches();
   readonly #prepared = new Map<Machine, Prepared>();
   /** The versions that have counted. */
@@ -78,6 +81,7 @@ export class Applies {
     this.#random = world.streams("applies");
     for (const machine of world.machines) machine.names = [`instance:${machine.name}`];
     const look = () => {
+      this.#forgetLostEpochs();
       for (const machine of world.machines) if (machine.running && !machine.paused) this.#look(machine);
       world.after(LOOK_MS, look);
     };
@@ -186,11 +190,9 @@ export class Applies {
       this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
     }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
-    // A server that is removed unheard may have been all that knew an epoch, besides a deleted record or another witness.
-    const isLost = this.world.witness.hasLostRecord && absent.some((server) => !servers.includes(server));
-    if (isLost || gone.some((server) => strangers.includes(server))) {
-      this.world.invariants.forgetEpochs();
-    }
+    // Besides another witness, only that server may have known an epoch.
+    if (gone.some((server) => strangers.includes(server))) this.world.invariants.forgetEpochs();
+    if (gone.length > 0 || before.spec.servers.some((server) => !servers.includes(server))) this.#removals += 1;
     const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
     version.undoes = manner.undoes;
     if (manner.watched) {
@@ -335,6 +337,14 @@ export class Applies {
       const isDown = carrier === null && !intent.run && !servers.some(({ why }) => why?.kind === "sweeping");
       return frozen === undefined && (hasEdition || !mustBeDown(name) || isDown);
     });
+  }
+
+  /** A removed server and a deleted record may have been all that knew an epoch (`safety.md`). */
+  #forgetLostEpochs(): void {
+    const { witness: { lostRecords }, invariants } = this.world;
+    if (lostRecords === 0 || this.#removals === 0 || this.#losses === lostRecords + this.#removals) return;
+    this.#losses = lostRecords + this.#removals;
+    invariants.forgetEpochs();
   }
 
   #isHeld(machine: Machine): boolean {
