@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a server that only cleans up declares replicas current",
+    within: 1,
+    history: "blank_replica_during_a_failing_cleanup.txt",
+    file: "copies/copies.ts",
+    from: "if (onlyCleansUp || ",
+    to: "if (",
+  },
+  {
     name: "a giver takes back votes on the word of a taker that has lost its memory",
     within: 1,
     history: "vote_returned_before_its_holder_forgot.txt",
@@ -19,8 +27,8 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     within: 1,
     history: "lost_disk_after_a_takeover_from_a_paused_server.txt",
     file: "copies/copies.ts",
-    from: "if (this.#mayBeOvertaken(run)) continue;",
-    to: "",
+    from: " || this.#mayBeOvertaken(run))",
+    to: ")",
   },
   {
     name: "a server without a state misses its vote in another's request",

@@ -148,7 +148,9 @@ export class Copies {
       this.#complete(run.name, copy);
       if (run.frozen || (run.lease && isWon(run.lease) && leases.untilMs(run.lease) > this.local.nowMs)) {
         this.state.carriedMs.set(run.name, this.local.nowMs);
-        if (this.#mayBeOvertaken(run)) continue;
+        // A restarted agent only cleans up, and has not checked that its copy is fit to vouch for others.
+        const onlyCleansUp = run.phase === "sweeping" && copy.held === undefined;
+        if (onlyCleansUp || this.#mayBeOvertaken(run)) continue;
         this.#record(run, copy);
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const whole = run.spec.servers.every((server) => current[server] !== undefined);
