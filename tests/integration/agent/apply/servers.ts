@@ -77,7 +77,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
     witness: servers.get(name)?.stamping && {},
     leaving: servers.get(name)?.leaving,
     servers: NAMES.map((name) => ({ name, status: servers.get(name)?.away ? "offline" : "online", votes: [name] })),
-    groups: servers.get(name)?.groups ?? [],
+    groups: servers.get(name)?.groups.map((group) => ({ servers: [], ...group })) ?? [],
   } as unknown as View);
   try {
     for (const name of NAMES) {
