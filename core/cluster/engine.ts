@@ -116,7 +116,7 @@ export class Engine {
     if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
     this.#handleAll(event, earlier);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
-    this.#parts.editions.watch();
+    this.#parts.editions.watch((key) => this.#parts.witness.shows(key));
     this.#parts.retiming.advance();
     if (this.#parts.editions.record !== this.#file.record) this.#follow(this.#file.spec, []);
     // The parts may belong to another file by now.

@@ -317,6 +317,7 @@ export const KNOWN: readonly Known[] = [
 
 /** Kept histories that do not fit, and why. */
 export const BEYOND: Readonly<Record<string, string>> = {
+  deleted_stamp_of_a_prepared_file: "no file changes there",
   blank_replica_during_a_failing_cleanup: "no cleanup fails there",
   vote_returned_before_its_holder_forgot: "it takes more stops than any budget has",
   lost_disk_after_a_takeover_from_a_paused_server: "no group pauses there",

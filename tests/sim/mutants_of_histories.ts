@@ -7,6 +7,14 @@ import type { Mutant } from "./mutant.ts";
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
   {
+    name: "a stamp that no record shows any more is remembered for ever",
+    within: 1,
+    history: "deleted_stamp_of_a_prepared_file.txt",
+    file: "files/editions.ts",
+    from: "else if (!isShown(key))",
+    to: "else if (false)",
+  },
+  {
     name: "a server that only cleans up declares replicas current",
     within: 1,
     history: "blank_replica_during_a_failing_cleanup.txt",

@@ -48,7 +48,8 @@
  * A stamp is *void* if it is taken back, or if all servers, and all that took part, say for the detection time that
  * they run the same file, and neither have the edition nor apply one. A server that could still commit a prepared file
  * says that it applies one, and names its generation. That file has replaced all earlier ones, so it keeps no earlier
- * stamp alive. The same rule frees a cluster that was rebuilt with empty disks.
+ * stamp alive. The same rule frees a cluster that was rebuilt with empty disks. If the stamped records were deleted
+ * before that server read them, it never commits. The others then forget the stamp, as they would at a restart.
  *
  * @module
  */
@@ -336,8 +337,8 @@ export class Editions {
     };
   }
 
-  /** Finds the stamps whose file never counted. */
-  watch(): void {
+  /** Finds the stamps whose file never counted. `isShown` tells whether a record still has a stamp. */
+  watch(isShown: (key: string) => boolean): void {
     const { me, nowMs, spec: { timing, servers } } = this.local;
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
       const denies = (server: string) =>
@@ -345,13 +346,15 @@ export class Editions {
           ? !mayCommit(this.#applying, stamp)
           : this.peers.mutual(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
             (this.version.speaks(server) ?? 0) >= EDITIONS_VERSION &&
-            !mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp) &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
+      const isPending = (server: string) => mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp);
+      const involved = [...servers, ...stamp.asked];
       if (!this.#isUnknown(stamp)) this.state.unknown.delete(key);
-      else if (nowMs > sinceMs + timing.detectionMs && [...servers, ...stamp.asked].every(denies)) {
+      else if (nowMs <= sinceMs + timing.detectionMs || !involved.every(denies)) continue;
+      else if (!involved.some((server) => server !== me && isPending(server))) {
         this.#void(key);
         this.local.say(warning({ kind: "stamp-void", generation: stamp.generation }));
-      }
+      } else if (!isShown(key)) this.state.unknown.delete(key);
     }
   }
 

@@ -33,7 +33,7 @@
  *
  * @module
  */
-import type { Stamp } from "../files/edition.ts";
+import { keyOf, type Stamp } from "../files/edition.ts";
 import type { Editions } from "../files/editions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../copies/data_record.ts";
@@ -279,6 +279,11 @@ export class Witness {
   /** Returns the generation that the witness demands for a claim of the group; 0 if it is not known to demand one. */
   stampOf(group: string): number {
     return this.state.pages.get(group)?.stamp?.changed ?? 0;
+  }
+
+  /** Returns whether a record has the stamp with this key. */
+  shows(key: string): boolean {
+    return [...this.state.pages.values()].some(({ stamp }) => stamp !== null && keyOf(stamp) === key);
   }
 
   /** Returns how far the records have the stamp of the file that this server is about to commit. */
