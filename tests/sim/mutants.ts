@@ -358,6 +358,11 @@ export const MUTANTS: readonly Mutant[] = [
 /** Faults that no history shows, and why. */
 export const HARMLESS: readonly { name: string; why: string }[] = [
   {
+    name: "a restarted coordinator does not take back its stamps",
+    why:
+      "each history ends with all servers back, which voids them too. The rule is in tests/unit/cluster/editions_test.ts",
+  },
+  {
     name: "a holder that restarts writes to the witness from the first moment of its sweep",
     why: "the wait only saves a write. The law itself is in tests/unit/cluster/witness_sweep_test.ts",
   },

@@ -119,14 +119,6 @@ export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [
     to: "]",
   },
   {
-    name: "a restarted coordinator does not take back its stamps",
-    within: 1,
-    history: "abandoned_stamp_beside_a_replaced_coordinator.txt",
-    file: "files/editions.ts",
-    from: "if (isGivenUp && this.local.remembers",
-    to: "if (false && this.local.remembers",
-  },
-  {
     name: "a resource starts under a raised epoch that no majority has confirmed",
     within: 1,
     history: "restart_under_a_raised_epoch.txt",

@@ -32,3 +32,13 @@ Deno.test("editions: a stamp that a server has added after its commit decides no
   assert.equal(fateAfter(added, { asked: ALL }), "counts");
   assert.equal(fateAfter({ asked: ALL }, added), "counts");
 });
+
+Deno.test("editions: a restarted coordinator takes back its stamps only if it had left a server out", () => {
+  for (const strict of [true, false]) {
+    const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
+    const editions = new Editions(newEditions(), local, {}, {}, { rise: () => true });
+    const stamp = { generation: 1, changed: 1, servers: ALL, asked: strict ? ["server1", "server2"] : ALL };
+    editions.told({ has: 0, runs: 0, prepared: { ...stamp, strict } });
+    assert.equal(editions.forbids(stamp), !strict);
+  }
+});
