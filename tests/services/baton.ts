@@ -54,7 +54,8 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     const hasStandby = service.elects
       ? !problems.some(({ kind }) => kind === "server-silent" || kind === "server-left")
       : group!.readyStandbys.length > 0;
-    return group!.state === "online" && hasStandby;
+    // After lost leases in earlier cells, a server is refused as the target of a move for the detection time.
+    return group!.state === "online" && hasStandby && !problems.some(({ kind }) => kind === "server-late");
   };
   return {
     thirdPort: etcd.port,
