@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { createHash } from "node:crypto";
 import { join } from "node:path";
+import { builtOnce } from "../lab/cache.ts";
 import { run, signalTo } from "../lab/commands.ts";
 import type { Tools } from "../lab/tools.ts";
 import { type Ending, Guest } from "./guest.ts";
@@ -13,7 +15,12 @@ import { kernelImage } from "./kernel_image.ts";
 import { hardwareAddress, port } from "./network.ts";
 
 /** The programs that kernels need on this machine. */
-export const KERNEL_TOOLS: Tools = { ...GUEST_TOOLS, "linux.uml": "user-mode-linux", "mkfs.ext4": "e2fsprogs" };
+export const KERNEL_TOOLS: Tools = {
+  ...GUEST_TOOLS,
+  "linux.uml": "user-mode-linux",
+  "mkfs.ext4": "e2fsprogs",
+  "cc": "gcc",
+};
 
 /**
  * The program that starts as process 1. `script` is up in 4 s and has only a shell and DRBD; `systemd` takes 15 s and
@@ -41,12 +48,28 @@ export interface Wanted {
 interface Hardware extends Required<Pick<Wanted, "init" | "memoryMb" | "disksMb">> {
   /** The root file system, which stays as it is: each guest keeps its changes in a file of its own. */
   image: string;
+  /** A library for the kernel's process; empty if it needs none. */
+  preload: string;
+}
+
+/** Returns the library that the kernel needs on a processor with AMX, and builds it once. */
+async function preloaded(): Promise<string> {
+  if (!Deno.readTextFileSync("/proc/cpuinfo").includes("amx_tile")) return "";
+  const source = await Deno.readTextFile(new URL("./large_xstate.c", import.meta.url));
+  return await builtOnce(
+    `xstate-${createHash("sha256").update(source).digest("hex").slice(0, 16)}.so`,
+    async (folder) => {
+      const library = join(folder, "library");
+      await run(["cc", "-O2", "-shared", "-fPIC", "-o", library, "-x", "c", "-"], source);
+      return library;
+    },
+  );
 }
 
 /** Starts guests with kernels of their own, and waits until they are up. */
 export async function startKernels(wanted: Wanted): Promise<Guests<Kernel>> {
   const { guests = 1, init = "script", memoryMb = 512, disksMb = [], recipe } = wanted;
-  const hardware = { init, memoryMb, disksMb, image: await kernelImage(recipe) };
+  const hardware = { init, memoryMb, disksMb, image: await kernelImage(recipe), preload: await preloaded() };
   return await Guests.start(guests, "taps", (number, folder) => new Kernel(number, folder, hardware));
 }
 
@@ -65,7 +88,7 @@ export class Kernel extends Guest {
         'ulimit -c 0; exec "$@" >"$0" 2>&1',
         console,
         ...this.#pinned(),
-        "linux.uml",
+        ...["env", `LD_PRELOAD=${this.hardware.preload}`, "linux.uml"],
         ...await this.#kernelLine(),
       ],
       // Where the kernel puts the memory of the guest: on a disk it would be slow.
