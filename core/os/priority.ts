@@ -45,7 +45,9 @@ export function ordinaryOomScore(): string | undefined {
 
 /** Raises the priority of this process. Returns false when it may not (that takes root). */
 export function goAhead(): boolean {
-  ahead = set(os.constants.priority.PRIORITY_HIGH);
+  ahead = set(0, os.constants.priority.PRIORITY_HIGH);
+  // This thread waits for the runtime's helper threads, such as those of the garbage collector.
+  for (const thread of ahead ? threads() : []) set(thread, os.constants.priority.PRIORITY_HIGH);
   // A session that the agent does not lead belongs to somebody's terminal.
   if (leadsSession()) takeSessionAhead(Deno.pid);
   return ahead;
@@ -88,10 +90,19 @@ function leadsSession(): boolean {
   }
 }
 
-// 0 is the calling thread, which also starts the programs.
-function set(priority: number): boolean {
+/** Returns the threads of this process where each has its own priority. Later ones inherit it. */
+function threads(): number[] {
   try {
-    os.setPriority(0, priority);
+    return Deno.build.os === "linux" ? [...Deno.readDirSync("/proc/self/task")].map(({ name }) => Number(name)) : [];
+  } catch {
+    return [];
+  }
+}
+
+// 0 is the calling thread, which also starts the programs.
+function set(thread: number, priority: number): boolean {
+  try {
+    os.setPriority(thread, priority);
     return true;
   } catch {
     return false;

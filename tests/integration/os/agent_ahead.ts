@@ -1,4 +1,5 @@
 /** Stands for an agent in `priority_test.ts`: prints the priorities of its session, its switch's and a script's. */
+import os from "node:os";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";
 import { posixGuard } from "../../../core/os/guard_script.ts";
@@ -7,6 +8,15 @@ import { stops } from "./plan.ts";
 
 const niceIn = (text: string) => Number(text.split(" ").at(-1));
 const niceOf = (pid: number) => niceIn(Deno.readTextFileSync(`/proc/${pid}/autogroup`));
+
+if (Deno.args[0] === "threads") {
+  const before = os.getPriority(0);
+  goAhead();
+  const script = await exec(["nice"], { signal: AbortSignal.timeout(10_000) });
+  const threads = [...Deno.readDirSync("/proc/self/task")].map(({ name }) => os.getPriority(Number(name)));
+  console.log(JSON.stringify({ before, threads: [...new Set(threads)], script: Number(script.stdout) }));
+  Deno.exit();
+}
 
 const before = niceOf(Deno.pid);
 goAhead();

@@ -2,32 +2,29 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import os from "node:os";
 import { fileURLToPath } from "node:url";
-import { exec } from "../../../core/os/exec.ts";
-import { goAhead } from "../../../core/os/priority.ts";
 
 const AGENT = fileURLToPath(new URL("./agent_ahead.ts", import.meta.url));
 
 const mayGoAhead = (() => {
   const before = os.getPriority(0);
-  const may = goAhead();
-  if (may) os.setPriority(0, before);
-  return may;
+  try {
+    os.setPriority(0, os.constants.priority.PRIORITY_HIGH);
+    os.setPriority(0, before);
+    return true;
+  } catch {
+    return false;
+  }
 })();
 
 Deno.test({
-  name: "priority: the agent goes ahead, what it starts for a group does not",
+  name: "priority: all threads of the agent go ahead, what it starts for a group does not",
   ignore: Deno.build.os !== "linux",
   async fn() {
-    const before = os.getPriority(0);
-    try {
-      assert.equal(goAhead(), mayGoAhead);
-      assert.equal(os.getPriority(0) < before, mayGoAhead);
-      const shown = await exec(["sh", "-c", "cut -d' ' -f19 /proc/self/stat"], { signal: AbortSignal.timeout(10_000) });
-      assert.equal(Number(shown.stdout), mayGoAhead ? 0 : before);
-      assert.equal(os.getPriority(0) < before, mayGoAhead);
-    } finally {
-      if (mayGoAhead) os.setPriority(0, before);
-    }
+    const args = ["run", "-A", "-q", AGENT, "threads"];
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args }).output();
+    const { before, threads, script } = JSON.parse(new TextDecoder().decode(stdout));
+    assert.deepEqual(threads, [mayGoAhead ? os.constants.priority.PRIORITY_HIGH : before]);
+    assert.equal(script, mayGoAhead ? 0 : before);
   },
 });
 
