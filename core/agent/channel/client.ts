@@ -28,6 +28,8 @@ export interface ClientParts {
 
 /** The time that an address has to give a ticket, before the client tries the next one. It grows with each round. */
 const PATIENCE_MS = 500;
+/** The same for a held connection. Nobody waits for it, and a new attempt only adds to the load of a slow server. */
+const HOLD_PATIENCE_MS = 10_000;
 /** The pause between two rounds. */
 const AGAIN_MS = 200;
 /** The size of the largest sealed question. */
@@ -74,7 +76,7 @@ export class Client {
   async hold(server: string, { name }: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     const key = this.parts.keys.for(server);
     for (const [path, endpoint] of (this.parts.peers.get(server) ?? []).entries()) {
-      const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: PATIENCE_MS };
+      const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: HOLD_PATIENCE_MS };
       let letter: Letter;
       try {
         letter = await this.#write(to, key, { name, asked: null }, signal);

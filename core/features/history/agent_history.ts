@@ -31,6 +31,7 @@ interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
   stateDir: string;
   /** The other servers. */
   others: readonly string[];
+  isHeard(server: string): boolean;
   record(reasons: readonly Reason[]): void;
   view: LatestChangesParts["view"];
 }
@@ -47,7 +48,7 @@ const MOST_LENGTH = 1_500_000;
 /** Returns the history of a new agent. From now on it also gets what the journal gets. */
 export function historyOf(
   agent: Pick<AgentParts, "config" | "server">,
-  engine: Pick<Engine, "state" | "view" | "timingInUse">,
+  engine: Pick<Engine, "state" | "view" | "timingInUse" | "queries">,
   journal: Pick<Journal, "follow" | "record">,
   clock: Pick<Clock, "nowMs">,
 ): AgentHistory {
@@ -70,6 +71,7 @@ export function historyOf(
         .address ?? false,
     subjectOf: (monitor) => subjectOf(monitor, agent.config, engine.state().groups),
     heartbeat: (server) => engine.state().peers.get(server)?.heartbeat ?? null,
+    isHeard: (server) => engine.queries.lastHeard(server)?.silentMs === null,
     record: (reasons) => journal.record(reasons),
     view: () => engine.view(),
   });
@@ -147,6 +149,7 @@ export class AgentHistory {
           (within) => interconnect.hold(server, stayQuestion, within),
           () => this.recorder.connectionClosed(server),
           signal,
+          () => this.parts.isHeard(server),
         );
       }),
     );
@@ -279,8 +282,11 @@ export async function watchEnd(
   hold: (signal: AbortSignal) => Promise<HeldConnection>,
   closed: () => void,
   signal: AbortSignal,
+  isHeard = (): boolean => true,
 ): Promise<void> {
   while (!signal.aborted) {
+    // Attempts cost processor time on both servers, and overload is one reason for silence.
+    while (!isHeard()) if (!await elapsed(UNREACHED_MS, signal)) return;
     const startedMs = performance.now();
     const result = await hold(AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]));
     if (signal.aborted) return;

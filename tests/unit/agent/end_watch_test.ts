@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { watchEnd } from "../../../core/features/history/agent_history.ts";
+import { timerTest } from "../fake_clock.ts";
 
 Deno.test("end watch: a server that can be reached again is watched soon, and its end is told once", async () => {
   const stopped = new AbortController();
@@ -21,4 +22,15 @@ Deno.test("end watch: a server that can be reached again is watched soon, and it
   // Three pauses; a busy machine makes each of them longer.
   const waitedMs = calls.at(-1)! - calls[0]!;
   assert.ok(waitedMs > 1_000 && waitedMs < 6_000, `${waitedMs} ms`);
+});
+
+timerTest("end watch: no connection is attempted while the server's heartbeats are not heard", async () => {
+  const [stopped, startedMs] = [new AbortController(), performance.now()];
+  const attempts = [];
+  const hold = () => {
+    attempts.push(performance.now() - startedMs);
+    return Promise.resolve("closed");
+  };
+  await watchEnd(hold, () => stopped.abort(), stopped.signal, () => performance.now() - startedMs >= 60_000);
+  assert.deepEqual(attempts, [60_000]);
 });
