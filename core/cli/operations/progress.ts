@@ -34,6 +34,8 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   const status = group.servers.find((server) => server.name === group.carrier)?.status ?? "offline";
   const where = group.carrier === null ? "" : ` on ${group.carrier}, epoch ${group.epoch}`;
   if (wish.op === "freeze" || wish.op === "thaw") return freezeFate(group, wish.op);
+  const cleaning = wish.op === "stop" && !group.intent.run && !group.blocked ? cleaningUp(group) : undefined;
+  if (cleaning !== undefined) return { is: "in progress", text: `${cleaning} is still cleaning up ${name}` };
   if (isDone(group, wish, status)) return { is: "done", text: `${name} is ${status}${where}` };
   const replaced = replacement(group, wish);
   if (replaced !== undefined) return { is: "over", text: replaced, final: true };
@@ -47,6 +49,11 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   if (held !== undefined) return { is: "over", text: held, final: false };
   const place = group.carrier === null ? whereIs(group, nowMs) : `${status} on ${group.carrier}`;
   return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}`, ...advanceOf([group]) };
+}
+
+/** Returns the server whose previous agent ran the group, until its startup cleanup has ended. It shows as offline. */
+function cleaningUp({ voteRecord: { holder, released }, servers }: ToldGroup): string | undefined {
+  return released ? undefined : servers.find(({ name, why }) => name === holder && why?.kind === "sweeping")?.name;
 }
 
 function advanceOf(groups: readonly ToldGroup[]): { isAdvancing?: true } {
@@ -154,6 +161,8 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
       text: `${name} is unreachable, and may still run ${list(held.map((one) => one.name))}`,
     };
   }
+  const uncleaned = groups.filter((group) => cleaningUp(group) === name).map((group) => group.name);
+  if (uncleaned.length > 0) return { is: "in progress", text: `${name} is still cleaning up ${list(uncleaned)}` };
   if (!known && server.status === "online") {
     return { is: "in progress", text: `${name} has not confirmed the drain request yet` };
   }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { ToldGroup, ToldView } from "../../../core/sentences/view.ts";
-import { type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
+import { drainProgress, type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 
@@ -110,4 +110,21 @@ Deno.test("wish: a freeze is done when enough votes remember it, a thaw when the
   assert.equal(thaw({}).is, "done");
   assert.equal(thaw({ frozen: { ...frozen, ending: true } }).is, "in progress");
   assert.equal(thaw({ frozen }).is, "over");
+});
+
+Deno.test("wish: a stop and a drain wait for a restarted agent that still cleans up what it ran", () => {
+  const intent = { version: 4, run: false, by: "alice" };
+  const cleaning = [{}, { ready: false, why: { kind: "sweeping", group: "web", text: "is cleaning up" } }];
+  const drained = [{ name: "server2", status: "online", drained: { left: [], known: true } }];
+  for (
+    const [holder, released, expected] of [
+      ["server2", false, "in progress"],
+      ["server2", true, "done"],
+      ["server1", true, "done"],
+    ]
+  ) {
+    const view = viewOf({ intent, voteRecord: { epoch: 4, holder, won: true, released } }, cleaning);
+    assert.equal(fate(view, { op: "stop" }).is, expected);
+    assert.equal(drainProgress({ ...view, servers: drained }, "server2", false).is, expected);
+  }
 });
