@@ -212,6 +212,7 @@ export class Agent {
       server,
       os,
       state: () => engine.state(),
+      onlineSinceMs: (group) => this.#onlineTimes.inheritedMs(group),
       background: this.#background,
       signal: this.#stop.signal,
     });

@@ -37,6 +37,8 @@ const REUSE_MS = 1_000;
 const POLL_MS = 5_000;
 /** A service may be stopped for this long between two jobs: on Windows, a restart is a stop and a start. */
 const GAP_MS = 2_000;
+/** The start time of a service is derived from the uptime in whole seconds. */
+const START_ERROR_MS = 1_000;
 /** No restart explains these symptoms. */
 const NEVER_WITHHELD: readonly (string | undefined)[] = ["role-wrong", "service-restarts"];
 
@@ -51,6 +53,8 @@ export interface MaintenanceParts {
   signal: AbortSignal;
   config(): Config;
   state(): { groups: readonly Pick<GroupState, "name" | "phase" | "epoch" | "raised">[]; monitors: readonly Monitor[] };
+  /** Returns when the group came online under an earlier agent, on the clock of `performance.now()`, if that is known. */
+  onlineSinceMs(group: string): number | undefined;
   record(reasons: readonly Reason[]): void;
 }
 
@@ -207,15 +211,18 @@ class RunningService {
       await this.parts.os.serviceHealth?.(this.service.unit, within, { fresh });
     // Without an answer the last one holds: a reload of systemd, as in an upgrade, can take long.
     await (this.#looking = bounded(this.signal, ANSWER_MS, ask).catch(() => undefined).then((health) => {
+      const previousMs = this.#lookedMs;
       [this.#looking, this.#lookedMs] = [undefined, performance.now()];
-      if (health) this.#note(health);
+      if (health) this.#note(health, previousMs);
     }));
   }
 
-  #note(health: ServiceHealth): void {
+  #note(health: ServiceHealth, previousMs: number): void {
     // A tool such as needrestart restarts the agent together with the service, so no agent may have seen the job.
     if (!this.#health && this.isInherited && health.state === "running" && health.restarts === 0) {
-      this.#workedMs = health.startedMs ?? -Infinity;
+      const { startedMs = -Infinity } = health;
+      const isBatonsStart = startedMs <= (this.parts.onlineSinceMs(this.service.group) ?? -Infinity);
+      this.#workedMs = isBatonsStart ? -Infinity : startedMs;
     }
     const before = this.#health ?? health;
     this.#health = health;
@@ -223,7 +230,13 @@ class RunningService {
     const isNewRun = health.state === "running" && (before.work !== undefined || before.run !== health.run);
     if (health.work !== undefined) this.#workedMs = performance.now();
     else if (hasCrashed) this.#workedMs = -Infinity;
-    else if (isNewRun && (before.state !== "changing" || before.work !== undefined)) this.#workedMs = performance.now();
+    else if (isNewRun && (before.state !== "changing" || before.work !== undefined)) {
+      // A check may have passed between the start and this answer. After a suspension the start time is far too early.
+      const { startedMs = -Infinity } = health;
+      const isPlausible = startedMs > previousMs - REUSE_MS - 2 * START_ERROR_MS;
+      const latestMs = isPlausible ? Math.max(this.#workedMs, startedMs + START_ERROR_MS) : Infinity;
+      this.#workedMs = Math.min(performance.now(), latestMs);
+    }
   }
 
   passed(monitor: string, startedMs: number): void {

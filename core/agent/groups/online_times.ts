@@ -1,6 +1,6 @@
 /**
  * Knows since when each group has been online on this server, also across a restart of the agent under the group.
- * Heartbeats share these times. They are on the wall clock, and decide nothing.
+ * Heartbeats share these times. They are on the wall clock, and decide nothing about ownership.
  *
  * @module
  */
@@ -10,6 +10,7 @@ import type { RememberedLists } from "../../plugin/contract.ts";
 const KEY = "online since";
 
 export class OnlineTimes {
+  readonly #createdMs = Date.now();
   /** In milliseconds since 1970, by group. */
   #since = new Map<string, number>();
   /** The times of the previous agent, for the groups that this one may still adopt. */
@@ -32,6 +33,12 @@ export class OnlineTimes {
       else if (!this.#since.has(name)) this.#since.set(name, this.#inherited.get(name) || Date.now());
       if (phase !== "adopting" && phase !== "sweeping") this.#inherited.delete(name);
     }
+  }
+
+  /** Returns when a group came online under an earlier agent, on the clock of `performance.now()`. */
+  inheritedMs(group: string): number | undefined {
+    const ms = this.#since.get(group);
+    return ms !== undefined && ms < this.#createdMs ? performance.now() - (Date.now() - ms) : undefined;
   }
 
   /** Returns undefined if no group is online here. */

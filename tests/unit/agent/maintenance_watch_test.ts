@@ -19,7 +19,8 @@ const PASS: EngineVerdict = { status: "normal", message: "" };
 const FAIL: EngineVerdict = { status: "error", message: "refused" };
 const CHANGING: EngineVerdict = { status: "warning", symptom: "service-down", message: "db is starting" };
 
-async function online(config = DEFAULT, fresh?: "inherited" | "started") {
+async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineForMs?: number) {
+  const onlineMs = onlineForMs && performance.now() - onlineForMs;
   const db = { health: RUNS, hangs: false };
   const group = { name: "g", phase: "online" as "online" | "activating" | "emergency-stop", epoch: 1, raised: 4 };
   const monitors = config.monitors.map(({ name }) => ({ ...newMonitor(name), running: true }));
@@ -33,6 +34,7 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started") {
     background,
     signal: stop.signal,
     config: () => config,
+    onlineSinceMs: () => onlineMs,
     state: () => ({ groups: [group], monitors }),
     record: (reasons) => lines.push(...reasons.map((one) => "outcome" in one ? String(one.outcome) : one.kind)),
   });
@@ -147,5 +149,28 @@ timerTest("maintenance: a young run that this agent did not start is somebody's 
     await using it = await online(DEFAULT, fresh);
     const health = { ...RUNS, restarts, startedMs: performance.now() - ageMs };
     assert.equal([await it.check(health), await it.check(health), await it.check(health)].join(" "), expected);
+  }
+});
+
+timerTest("maintenance: an inherited run from before the group came online excuses no failure", async () => {
+  for (const [onlineForMs, expected] of [[9_000, "error"], [11_000, "nothing"]]) {
+    await using it = await online(DEFAULT, "inherited", onlineForMs);
+    assert.equal(await it.check({ ...RUNS, startedMs: performance.now() - 10_000 }), expected);
+  }
+});
+
+timerTest("maintenance: a check that passes before the new run is noticed ends the excuse of a restart", async () => {
+  await using it = await online();
+  assert.equal(await it.check(STARTING), "nothing");
+  await sleep(500);
+  const restarted = { ...RESTARTED, startedMs: performance.now() - 1_400 };
+  assert.equal(await it.check(restarted, { ...PASS, took: { ms: 100 } }), "normal");
+  assert.equal(await it.check(restarted), "error");
+});
+
+timerTest("maintenance: a start time that is inexact or far too early takes no excuse from a restart", async () => {
+  for (const agoMs of [1_900, 3_600_000]) {
+    await using it = await online();
+    assert.equal(await it.check({ ...RESTARTED, startedMs: performance.now() - agoMs }), "nothing");
   }
 });
