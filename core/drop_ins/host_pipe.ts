@@ -80,7 +80,7 @@ export class HostPipe {
     });
     this.#child = startHost(parts.command, env, (pid) => {
       this.pid = pid;
-      if (parts.guarded) this.#hasEnded = programBegun(pid);
+      if (parts.guarded) this.#hasEnded = programBegun(pid).end;
     });
     this.#input = this.#child.stdin.getWriter();
     this.#input.closed.catch(() => {});
@@ -171,7 +171,7 @@ export class HostPipe {
   #receive(message: FromHost): void {
     if (this.#over) return;
     if (message.t === "begun" && Number.isSafeInteger(message.pid) && message.pid > 1) {
-      this.#programs.set(message.pid, programBegun(message.pid));
+      this.#programs.set(message.pid, programBegun(message.pid).end);
     } else if (message.t === "ended") {
       this.#programs.get(message.pid)?.();
       this.#programs.delete(message.pid);

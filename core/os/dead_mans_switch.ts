@@ -129,14 +129,18 @@ export class ArmedSwitch implements DeadMansSwitch {
     this.ended = this.fired.then(() => endOf(output)).then(() => this.#unwatch()).then(hooks.ended);
     this.#unwatch = watchPrograms({
       mark,
-      begun: (pid) => this.#say(LINES.begun(pid)),
-      ended: (pid) => this.#say(LINES.ended(pid)),
+      begun: async (pid) => {
+        await this.#say(LINES.begun(pid));
+        // A switch that has fired would not kill the program. It stays held while the agent cancels the start.
+        if (performance.now() >= this.#firesMs) await this.ended;
+      },
+      ended: (pid) => void this.#say(LINES.ended(pid)),
     });
   }
 
   alive(ms: number): void {
     this.#firesMs = performance.now() + ms;
-    this.#say("");
+    void this.#say("");
   }
 
   /** It goes with the next line. */
@@ -202,15 +206,14 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   /** Sends a line. Every line restarts the wait of the switch, so the remaining time is sent after it. */
-  #say(line: string): void {
+  async #say(line: string): Promise<void> {
     if (this.#disarmed || this.#unread >= MAX_UNREAD) return;
     const leftMs = this.#firesMs - performance.now();
     // The switch is firing: another line could only call it off.
     if (leftMs <= 0) return;
     const text = `${this.#deadline}${line}${leftMs === Infinity ? "" : LINES.alive(leftMs)}`;
     this.#deadline = "";
-    if (text === "") return;
-    void this.#write(text);
+    if (text !== "") await this.#write(text);
   }
 
   async #write(text: string): Promise<void> {

@@ -13,7 +13,7 @@ import type { ExecResult } from "./exec_result.ts";
 import { ProgramPipes } from "./kept_output.ts";
 import { killTree } from "./kill_tree.ts";
 import { cgroupFor, loginLabel, MARK_VARIABLE, tagFor } from "./marked_processes.ts";
-import { programBegun } from "./programs.ts";
+import { mustHoldProgram, programBegun } from "./programs.ts";
 import { startError, startInSession } from "./session.ts";
 import { turnToStart } from "./spawn_pacing.ts";
 import { isBuiltIn, runBuiltIn } from "./windows/built_in.ts";
@@ -26,6 +26,8 @@ export type CommandLine = readonly [string, ...string[]];
 /** A program that runs. */
 interface Started {
   child: Child;
+  /** True if it waits for a first line of input (`SessionOptions.held`). */
+  isHeld?: boolean;
   /** Kills it with all that it has started. */
   kill(): void;
 }
@@ -58,6 +60,8 @@ const KILLED_GRACE_MS = 20;
  * never ends, and the agent must not wait for it then.
  */
 const KILL_GRACE_MS = 1_000;
+/** The longest time that a program is held for a dead man's switch whose pipe is full, in milliseconds. */
+const HOLD_MS = 1_000;
 
 /**
  * Runs `command` to its end. A non-zero status is a result, not an error. Throws the reason of the signal when that
@@ -74,13 +78,13 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
   const started = Deno.build.os === "windows" ? await startOnWindows(command, options) : spawn(command, options);
   const { child } = started;
   pipes.started(child.pid);
-  const hasEnded = options.spared ? () => {} : programBegun(child.pid);
+  const begun = options.spared ? undefined : programBegun(child.pid);
   // The readers start before anything is awaited, so that the program never blocks on a full pipe.
   const outputs = [new BoundedOutput(child.stdout), new BoundedOutput(child.stderr)] as const;
   const [stdout, stderr] = outputs;
   let status: { code: number } | undefined;
   try {
-    [status] = await Promise.all([endOf(started, options), feed(child, options.stdin)]);
+    [status] = await Promise.all([endOf(started, options), feed(started, options.stdin, begun?.known)]);
     options.signal.throwIfAborted();
     await letGoOf(outputs, pipes, OUTPUT_GRACE_MS);
     const result = { status: status.code, stdout: stdout.text(), stderr: stderr.text() };
@@ -99,7 +103,7 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
     else await letGoOf(outputs, pipes, KILLED_GRACE_MS);
     throw error;
   } finally {
-    hasEnded();
+    begun?.end();
   }
 }
 
@@ -121,7 +125,8 @@ function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOption
   try {
     const pipes = { stdin: stdin === undefined ? "null" : "piped", stdout: "piped", stderr: "piped" } as const;
     const whole = (commonOnly ? commonEnvironment : childEnvironment)({ ...loginLabel(env), ...env });
-    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), tag: tagFor(env), ...pipes });
+    const held = mustHoldProgram();
+    return startInSession(command, { env: whole, cwd, cgroup: cgroupFor(env), tag: tagFor(env), held, ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error, env?.["PATH"]);
   }
@@ -189,7 +194,10 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
   });
 }
 
-async function feed(child: Child, text: string | undefined): Promise<void> {
+/** Sends a program its input. A held program gets its first line once it is `known`. */
+async function feed({ child, isHeld }: Started, input?: string, known?: Promise<unknown>): Promise<void> {
+  if (isHeld) await atMost(HOLD_MS, Promise.race([known, child.status]));
+  const text = isHeld ? `\n${input ?? ""}` : input;
   if (text === undefined) return;
   const writer = child.stdin.getWriter();
   try {

@@ -9,33 +9,57 @@ import { AsyncLocalStorage } from "node:async_hooks";
 export interface ProgramListener {
   /** The mark of its group. Absent: it has none. */
   mark?: string | undefined;
-  begun(pid: number): void;
+  /** A promise resolves when the listener would know of the program even after the death of this process. */
+  begun(pid: number): unknown;
   ended(pid: number): void;
 }
 
 /** The running programs, each with the mark of its group and the listeners that know of it. */
 const running = new Map<number, { mark: string | undefined; told: Set<ProgramListener> }>();
 const listeners = new Set<ProgramListener>();
-const marks = new AsyncLocalStorage<string | undefined>();
+const scopes = new AsyncLocalStorage<{ mark: string | undefined; activates: boolean }>();
 
 /**
  * Runs `work`, whose programs concern only the switch of the group with `mark`, if that is armed. If every switch heard
  * of every program, a hundred groups would need ten thousand lines to start.
  */
 export function startingFor<T>(mark: string | undefined, work: () => T): T {
-  return marks.run(mark, work);
+  return scopes.run({ mark, activates: false }, work);
 }
 
-/** Records that a program has begun. Returns a function that records its end. */
-export function programBegun(pid: number): () => void {
-  const mark = marks.getStore();
+/**
+ * The same for the start of a resource. Its programs are held until the switch knows of them. Otherwise one could
+ * outlive an agent that dies at that moment, and bring the service up after the switch has run the stop command.
+ */
+export function activatingFor<T>(mark: string | undefined, work: () => T): T {
+  return scopes.run({ mark, activates: true }, work);
+}
+
+/** Returns whether a program that begins now must be held. */
+export function mustHoldProgram(): boolean {
+  return scopes.getStore()?.activates === true && listeners.size > 0;
+}
+
+/** A program of which the listeners were told. */
+export interface BegunProgram {
+  /** Resolves when all of them know. */
+  known: Promise<unknown>;
+  /** Records its end. */
+  end(): void;
+}
+
+/** Records that a program has begun. */
+export function programBegun(pid: number): BegunProgram {
+  const mark = scopes.getStore()?.mark;
   const own = [...listeners].filter((listener) => mark !== undefined && listener.mark === mark);
   const told = new Set(own.length > 0 ? own : listeners);
   running.set(pid, { mark: own[0]?.mark, told });
-  for (const listener of told) listener.begun(pid);
-  return () => {
-    if (!running.delete(pid)) return;
-    for (const listener of told) if (listeners.has(listener)) listener.ended(pid);
+  return {
+    known: Promise.allSettled([...told].map((listener) => listener.begun(pid))),
+    end() {
+      if (!running.delete(pid)) return;
+      for (const listener of told) if (listeners.has(listener)) listener.ended(pid);
+    },
   };
 }
 

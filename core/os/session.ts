@@ -31,11 +31,15 @@ export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "std
   tag?: number | undefined;
   /** It keeps the priority of the agent, and its protection from the OOM killer. */
   urgent?: boolean;
+  /** The program waits for a first line on its standard input, and never runs if that pipe closes instead. */
+  held?: boolean;
 }
 
 /** A program that has begun, or is about to. */
 export interface Session {
   child: Deno.ChildProcess;
+  /** True if it waits for that line. A program that is started directly can't be held. */
+  isHeld: boolean;
   /** Kills it with all that it has started. */
   kill(): void;
 }
@@ -47,12 +51,13 @@ let tools: { setsid: string; env: string; nice: string } | null | undefined;
 
 /** Starts a program. If that fails, this throws, or its result says so later: see {@linkcode startError}. */
 export function startInSession(command: readonly [string, ...string[]], options: SessionOptions): Session {
-  const { cwd, cgroup, tag, urgent = false, ...rest } = options;
+  const { cwd, cgroup, tag, urgent = false, held = false, ...rest } = options;
   const common = { stdin: "null", stdout: "null", stderr: "null", ...rest, clearEnv: true } as const;
   if (tools === undefined) tools = findTools();
   const [program, ...args] = command;
   const oomScore = urgent ? undefined : ordinaryOomScore();
   let child: Deno.ChildProcess;
+  let isHeld = false;
   // `nice` would take such a name for an option.
   if (tools === null || program.startsWith("-")) {
     child = new Deno.Command(program, { ...common, ...defined({ cwd }), args, detached: true }).spawn();
@@ -61,12 +66,14 @@ export function startInSession(command: readonly [string, ...string[]], options:
     // Only the root folder can't hang.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
-    const born = entering(options.env, cgroup, oomScore, tag);
+    const born = entering(options.env, cgroup, oomScore, tag, held ? common.stdin : "");
     const words = [...enter, ...born, ...lower, ...command];
-    child = new Deno.Command(tools.setsid, { ...common, ...own, args: words }).spawn();
+    child = new Deno.Command(tools.setsid, { ...common, ...own, ...held && { stdin: "piped" }, args: words }).spawn();
+    isHeld = held;
   }
   return {
     child,
+    isHeld,
     kill() {
       try {
         // It may not lead its group yet.
@@ -80,13 +87,19 @@ export function startInSession(command: readonly [string, ...string[]], options:
 }
 
 /** Returns the words before a program that give it its cgroup, OOM score, tag and priority before it can fork. */
-function entering(env: Readonly<Record<string, string>>, cgroup = "", oomScore = "", tag?: number): string[] {
+function entering(
+  env: Readonly<Record<string, string>>,
+  cgroup = "",
+  oomScore = "",
+  tag?: number,
+  hold = "",
+): string[] {
   const priority = sessionPriority();
-  if (cgroup === "" && oomScore === "" && priority === undefined) return [];
+  if (cgroup === "" && oomScore === "" && priority === undefined && hold === "") return [];
   // Other shells drop the variables whose names they could not use themselves.
   const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
-  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? ""), String(priority ?? "")];
+  return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? ""), String(priority ?? ""), hold];
 }
 
 function setOomScore(pid: number, score: string): void {

@@ -18,7 +18,7 @@ import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { firstPreactivated } from "../../config/spec.ts";
-import { startingFor } from "../../os/programs.ts";
+import { activatingFor } from "../../os/programs.ts";
 import type { ListenerWatch } from "../../os/service_control.ts";
 import { activateContext } from "../../plugin/context.ts";
 import type { ActivateContext, PluginContext } from "../../plugin/contract.ts";
@@ -559,7 +559,7 @@ export class GroupOrders {
           preactivated: this.#overlaps.take(resource.name, within),
           afterwards: (work) => within.aborted || this.#overlaps.afterwards(work),
         };
-        const work = startingFor(this.extras.mark, async () => await resource.plugin.activate(own));
+        const work = activatingFor(this.extras.mark, async () => await resource.plugin.activate(own));
         this.#inFlight.track(resource.name, work);
         await work;
         return look;

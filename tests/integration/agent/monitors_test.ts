@@ -139,7 +139,7 @@ timerTest("the programs of a check concern only the dead man's switch of the mon
   const told = [];
   const ends = [":web:", ":db:"].map((mark) => watchPrograms({ mark, begun: () => told.push(mark), ended() {} }));
   const config = monitor(() => {
-    programBegun(1)();
+    programBegun(1).end();
     return Promise.resolve(normal("fine"));
   });
   config.recovery = { ...config.recovery, target: { group: "web" } };

@@ -6,6 +6,7 @@ import { exec } from "../../../core/os/exec.ts";
 import { type GuardShell, posixGuard } from "../../../core/os/guard_script.ts";
 import { LINE_BYTES, LINES } from "../../../core/os/switch_lines.ts";
 import type { DeadMansSwitch } from "../../../core/os/os.ts";
+import { activatingFor } from "../../../core/os/programs.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { stops } from "./plan.ts";
 import { until } from "./until.ts";
@@ -85,6 +86,46 @@ Deno.test("a command that hangs or does not exist does not keep the next from ru
     await until(async () => await exists(flag) || undefined);
     await until(async () => await running(guard) ? undefined : true);
   });
+});
+
+Deno.test("a start program does not run if the agent dies before the switch knows of it", async () => {
+  await withFolder(async (folder) => {
+    const flag = join(folder, "flag");
+    const agent = fileURLToPath(new URL("./dying_agent.ts", import.meta.url));
+    const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["run", "-A", "--no-lock", agent, flag] })
+      .output();
+    const program = Number(new TextDecoder().decode(stdout));
+    assert.ok(program > 0);
+    await until(async () => await running(program) ? undefined : true);
+    assert.ok(!await exists(flag));
+  });
+});
+
+Deno.test("a start program stays held when the switch is due to fire", async () => {
+  await withFolder(async (folder) => {
+    const flag = join(folder, "flag");
+    const guard = await startDeadMansSwitch(posixGuard(stops([["sleep", "60"]], 60_000)));
+    guard.alive(1);
+    await until(() => Promise.race([guard.fired, sleep(10)]));
+    const start = activatingFor(undefined, () => exec(["touch", flag], { signal: AbortSignal.timeout(200) }));
+    await assert.rejects(start, { name: "TimeoutError" });
+    assert.ok(!await exists(flag));
+    await guard.disarm();
+  });
+});
+
+Deno.test("a start program that waited for the switch gets its own input, and nothing else", async () => {
+  const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
+  const signal = AbortSignal.timeout(20_000);
+  const start = (command, stdin) => activatingFor(undefined, () => exec(command, { signal, stdin }));
+  try {
+    assert.equal((await start(["cat"], "\nline\nrest")).stdout, "\nline\nrest");
+    assert.equal((await start(["cat"], "")).stdout, "");
+    assert.equal((await start(["readlink", "/proc/self/fd/0"])).stdout, "/dev/null\n");
+    await assert.rejects(start(["/nowhere/program"]), /does not exist/);
+  } finally {
+    await guard.disarm();
+  }
 });
 
 Deno.test("signals to the switch neither fire it nor end it", async () => {

@@ -15,9 +15,9 @@ Deno.test("programs: a switch hears of those of its group, and of those that no 
     ];
     // A switch that was killed is armed again.
     stops.push(watch("c"), watch("a"));
-    ends[0]!();
+    ends[0]!.end();
     const said = heard.join(" ");
-    ends.forEach((end) => end());
+    ends.forEach(({ end }) => end());
     assert.equal(said, "a+-1 a+-2 b+-2 a+-3 b+-3 c+-2 c+-3 a+-1 a+-2 a+-3 a--1 a--1");
   } finally {
     stops.forEach((stop) => stop());
