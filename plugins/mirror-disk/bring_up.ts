@@ -31,13 +31,17 @@ async function attachAndConnect(context: Context): Promise<void> {
   const state = await readState(context);
   if (state?.role !== "Primary") await returned(context);
   const apart = await isMarked(context, TWO_HISTORIES_FILE);
-  if (
-    state !== undefined && (apart || (isComplete(context, state) && followedIn(context).get(context.name) === text))
-  ) return;
+  const isFollowed = followedIn(context).get(context.name) === text;
+  if (state !== undefined && (apart || (isComplete(context, state) && isFollowed))) return;
   // While the data is in use without a disk, its end is in flight: the disk must not come back before that.
   if (state?.role === "Primary" && state.disk !== "UpToDate") return;
   await volumeOf(context, state === undefined || state.disk === "Diskless");
   if (disconnectedIn(context).has(context.name)) return;
+  // Only the connection is missing. `adjust` would also attach a disk that an emergency stop detaches meanwhile.
+  if (state?.role === "Primary" && isFollowed && hasAllVolumes(context, state)) {
+    await reach(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
+    return;
+  }
   await adjust(context, state?.role === "Primary");
   followedIn(context).set(context.name, text);
 }

@@ -125,3 +125,16 @@ Deno.test("drbd: a bring-up that collides with another one is repeated", async (
   await bringUp(server.context());
   assert.equal(server.state?.connection, "Connecting");
 });
+
+Deno.test("drbd: reconnecting a mirror in use never attaches a disk that was just detached", async () => {
+  const server = new Played();
+  server.becomes({ role: "Primary" });
+  await bringUp(server.context());
+  server.did.length = 0;
+  server.becomes({ connection: "StandAlone" });
+  // An emergency stop detaches the disk after the state was read.
+  server.does["drbdadm adjust md"] = () => server.becomes({ disk: "UpToDate", connection: "Connecting" });
+  server.does["drbdadm connect md"] = () => server.becomes({ disk: "Diskless", connection: "Connecting" });
+  await bringUp(server.context());
+  assert.deepEqual(server.did, ["drbdadm connect md"]);
+});
