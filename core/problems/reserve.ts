@@ -13,8 +13,9 @@ export interface MoveTarget {
 
 /** Returns the servers besides `carrier` that could take the group over. */
 export function reserveOf(seen: Seen, group: GroupView, carrier: string): string[] {
-  return group.servers.filter(({ name, ready }) =>
-    name !== carrier && ready && !obstacleOf(seen.view, group, name) && legacyFinding(seen, group, name) === null
+  return group.servers.filter(({ name, ready, status }) =>
+    name !== carrier && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
+    legacyFinding(seen, group, name) === null
   ).map(({ name }) => name);
 }
 
@@ -51,13 +52,18 @@ export function unreadyServers(seen: Seen, group: GroupView, servers: readonly s
     const obstacle = ready ? obstacleOf(seen.view, group, name) : undefined;
     return {
       server: name,
-      is: obstacle ? { kind: "unfit", obstacle } : ready ? null : why,
+      is: obstacle ? { kind: "unfit", obstacle } : !ready ? why : isStopping(status) ? { kind: "not-ready" } : null,
       found: ready ? legacyFinding(seen, group, name) : null,
       failed: errors > 0 || status.endsWith("failure"),
       failure: obstacle ? null : name === seen.view.me ? failureOf(group) : failedStartOf(seen.view, group, name),
       away: awayServer(seen, name),
     };
   });
+}
+
+/** A server that still stops the group reports itself as ready, because it judges its replica only afterwards. */
+function isStopping(status: GroupView["servers"][number]["status"]): boolean {
+  return status === "offline-pending";
 }
 
 function isAboutVotes({ kind }: Obstacle): boolean {

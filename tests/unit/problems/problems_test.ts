@@ -348,3 +348,11 @@ function instance(facts: object) {
   const well = { server: "server2", id: "i-2", state: "running", impaired: [], events: [] };
   return { instances: { failure: null, servers: [{ ...well, ...facts }] } };
 }
+
+Deno.test("problems: a former active server is no standby while it still stops the group", () => {
+  const seen = healthy();
+  group(seen).servers[1]!.status = "offline-pending";
+  const [problem, ...others] = problemsOf(seen);
+  assert.deepEqual([problem?.kind, others], ["no-reserve", []]);
+  assert.match(JSON.stringify(tellProblem(problem!)), /server2 is not ready/);
+});
