@@ -68,6 +68,8 @@ export interface Copies {
   add(group: GroupConfig): void;
   run(group: string): void;
   change(group: GroupConfig): void;
+  /** Is called when an emergency stop of the group has ended. */
+  selfFenced(group: string): void;
   carryOut(order: CopyOrder): Promise<void>;
 }
 
@@ -110,9 +112,13 @@ export class Groups {
   /** Adds a group, whose orders can be carried out from now on. */
   add(group: GroupConfig): void {
     const { config, server, contexts, watchdog, handle, record } = this.parts;
+    const answer = (event: Event): void => {
+      handle(event);
+      if (event.type === "emergency-stopped") this.#copies?.selfFenced(group.name);
+    };
     this.orders.set(
       group.name,
-      new GroupOrders(group, contexts, () => this.parts.timing(group.name), handle, {
+      new GroupOrders(group, contexts, () => this.parts.timing(group.name), answer, {
         switches: this.#switches,
         releases: this.parts,
         fired: () => handle({ type: "switch-fired", group: group.name }),

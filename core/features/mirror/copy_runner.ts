@@ -68,6 +68,7 @@ export class CopyRunner {
   readonly #failures = new Map<unknown, string>();
   #looks: Promise<unknown> = Promise.resolve();
   #soon = new AbortController();
+  #bringUpSoon = new AbortController();
 
   constructor(private readonly parts: CopyRunnerParts) {
     this.#resource = parts.resource;
@@ -91,6 +92,11 @@ export class CopyRunner {
     } finally {
       await questions.close();
     }
+  }
+
+  /** Brings the mirror up at once. Self-fencing may have detached the disk, and the group has no standby until it is back. */
+  selfFenced(): void {
+    this.#bringUpSoon.abort();
   }
 
   /** Lets the writes go on that the mirror holds back since hold number `held`. A later hold needs its own order. */
@@ -123,7 +129,11 @@ export class CopyRunner {
 
   async #keepUp(signal: AbortSignal): Promise<void> {
     await this.parts.cleared;
-    do await this.#call(bringUp, BRING_UP_MS, signal); while (await elapsed(KEEP_UP_MS, signal));
+    while (!signal.aborted) {
+      this.#bringUpSoon = new AbortController();
+      await this.#call(bringUp, BRING_UP_MS, signal);
+      await elapsed(KEEP_UP_MS, AbortSignal.any([signal, this.#bringUpSoon.signal]));
+    }
   }
 
   async #keepLooking(signal: AbortSignal): Promise<void> {

@@ -91,6 +91,10 @@ export class Mirrors implements Copies {
     this.#runners.get(group.name)?.change(resource);
   }
 
+  selfFenced(group: string): void {
+    this.#runners.get(group)?.selfFenced();
+  }
+
   /** Carries out an order of the engine. */
   async carryOut(order: CopyOrder): Promise<void> {
     const runner = this.#runners.get(order.group);

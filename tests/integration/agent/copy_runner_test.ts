@@ -99,6 +99,15 @@ Deno.test("copy: changes are told once, the first state at the start", async () 
   assert.deepEqual(mirror.calls, ["bringUp"]);
 });
 
+Deno.test("copy: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
+  await using mirror = await Played.start();
+  await mirror.until(() => mirror.calls.length === 1);
+  await new Promise((resolve) => setTimeout(resolve, 0));
+  mirror.runner.selfFenced();
+  await new Promise((resolve) => setTimeout(resolve, 0));
+  assert.deepEqual(mirror.calls, ["bringUp", "bringUp"]);
+});
+
 Deno.test("copy: a look that began before the mirror held back writes is thrown away", async () => {
   await using mirror = await Played.start();
   await mirror.see({ together: [] });
