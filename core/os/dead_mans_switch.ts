@@ -140,7 +140,7 @@ export class ArmedSwitch implements DeadMansSwitch {
 
   alive(ms: number): void {
     this.#firesMs = performance.now() + ms;
-    void this.#say("");
+    void this.#say("", ms);
   }
 
   /** It goes with the next line. */
@@ -206,9 +206,8 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 
   /** Sends a line. Every line restarts the wait of the switch, so the remaining time is sent after it. */
-  async #say(line: string): Promise<void> {
+  async #say(line: string, leftMs = this.#firesMs - performance.now()): Promise<void> {
     if (this.#disarmed || this.#unread >= MAX_UNREAD) return;
-    const leftMs = this.#firesMs - performance.now();
     // The switch is firing: another line could only call it off.
     if (leftMs <= 0) return;
     const text = `${this.#deadline}${line}${leftMs === Infinity ? "" : LINES.alive(leftMs)}`;

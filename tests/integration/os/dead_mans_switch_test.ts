@@ -101,6 +101,13 @@ Deno.test("a start program does not run if the agent dies before the switch know
   });
 });
 
+Deno.test("a switch is told a time that has run out before the line is written", async () => {
+  const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
+  guard.alive(Number.MIN_VALUE);
+  await until(() => Promise.race([guard.fired, sleep(10)]));
+  await guard.disarm();
+});
+
 Deno.test("a start program stays held when the switch is due to fire", async () => {
   await withFolder(async (folder) => {
     const flag = join(folder, "flag");
