@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { clearImmediate, setImmediate } from "node:timers";
 
 /** An error that a callback threw. */
 class CallbackError extends Error {
@@ -54,6 +55,12 @@ export function later(place: string, ms: number, work: () => void): ReturnType<t
 /** Runs `work` every `ms` until `clearInterval`, even after it has thrown. */
 export function every(place: string, ms: number, work: () => void): ReturnType<typeof setInterval> {
   return setInterval(() => runNamed(place, work), ms);
+}
+
+/** Runs `work` once the sockets have been read. Returns a function that calls it off. */
+export function afterIo(place: string, work: () => void): () => void {
+  const immediate = setImmediate(() => runNamed(place, work));
+  return () => clearImmediate(immediate);
 }
 
 /** Runs `work` after the current step. */

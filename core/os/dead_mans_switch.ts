@@ -59,7 +59,8 @@ export async function startDeadMansSwitch(
   { command, env, plan, mark }: SwitchProgram,
   hooks: SwitchHooks = {},
 ): Promise<ArmedSwitch> {
-  await turnToStart();
+  const turn = turnToStart();
+  if (turn) await turn;
   let session: Session;
   try {
     const pipes = { stdin: "piped", stdout: "piped" } as const;

@@ -1,30 +1,43 @@
 /**
  * Spreads the starts of many programs over time. Each start holds up the thread that renews leases for a millisecond or
- * more, and a hundred groups may start or stop their programs in the same step.
+ * more, and a hundred groups may start or stop their programs in the same step. On a saturated machine a start can take
+ * most of a second, because the thread waits until the child has had a processor.
  *
  * @module
  */
-import { later } from "../base/callbacks.ts";
+import { afterIo, later } from "../base/callbacks.ts";
 
-/** The number of programs that start before timers and sockets get their turn. */
-const PER_TURN = 8;
+/** Timers and sockets get their turn after this many programs, or after this time in milliseconds. */
+const [PER_TURN, TURN_MS] = [8, 50];
 
 const waiting: (() => void)[] = [];
-/** The number of programs of this turn. */
+/** The number of programs of this turn, and when the first began. */
 let started = 0;
+let beganMs = 0;
 
-/** Returns undefined if a program may start at once; otherwise a promise of that moment. Programs keep their order. */
+/**
+ * Returns undefined if a program may start at once; otherwise a promise of that moment. The caller must not wait for
+ * anything else before it starts the program. Programs keep their order.
+ */
 export function turnToStart(): Promise<void> | undefined {
-  if (started === 0) endTurnSoon();
-  if (started < PER_TURN) return void started++;
+  if (waiting.length === 0 && admit()) return undefined;
   return new Promise((resolve) => waiting.push(resolve));
 }
 
-function endTurnSoon(): void {
-  later("the start of programs", 0, () => {
-    const next = waiting.splice(0, PER_TURN);
-    started = next.length;
-    if (started > 0) endTurnSoon();
-    for (const start of next) start();
-  });
+function admit(): boolean {
+  if (started === 0) {
+    beganMs = performance.now();
+    later("the start of programs", 0, nextTurn);
+  } else if (started >= PER_TURN || performance.now() - beganMs > TURN_MS) return false;
+  started += 1;
+  return true;
+}
+
+function nextTurn(): void {
+  started = 0;
+  // After a slow start a timer is due at once, and runs before any socket is read. Each program gets a callback of its
+  // own, so that its start counts before the next one is admitted.
+  for (let n = 0; n < Math.min(PER_TURN, waiting.length); n++) {
+    afterIo("the start of programs", () => waiting.length > 0 && admit() && waiting.shift()!());
+  }
 }
