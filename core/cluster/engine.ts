@@ -99,6 +99,11 @@ export class Engine {
     return this.#parts.votes.visible().length >= this.#parts.local.majority;
   }
 
+  /** True if a majority has lately been slow to confirm the heartbeats of this server. */
+  get lags(): boolean {
+    return this.#parts.lateness.laggedAgoMs < this.timingInUse.leaseMs;
+  }
+
   /** Returns whether the machine of another server is proven gone. */
   isGone(server: string): boolean {
     return this.#parts.replacements.isGone(server);

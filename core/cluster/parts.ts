@@ -144,7 +144,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const candidates = new Candidates(local, voter, intents, fitness, others, precedence, adoption);
   const dependencies = new Dependencies(state.dependencies, local, peers, intents, candidates, regrouping, groups);
   const draining = new Draining(state.draining, local, standing, intents, candidates, dependencies, groups);
-  const starts = new Starts(state.starts, local, groups, leases);
+  const starts = new Starts(state.starts, local, groups, leases, lateness);
   const ballot = new Ballot(local, disk, peers, voter, witness, leases);
   const succession = new Succession(local, votes, fencing, absence);
   const claims = new Claims(

@@ -175,6 +175,9 @@ const CLAUSES: Wording<Whys> = {
     `${server} may be overloaded: it already runs the group named ${group}, and is slow to get its heartbeats ` +
     "acknowledged. " +
     noFurther(server, leftMs),
+  "cluster-busy": ({ server, leftMs }) =>
+    `the servers are slow to acknowledge the heartbeats of ${server}, and may be overloaded. ` +
+    noFurther(server, leftMs),
   "fencing": ({ servers }) => servers.map(fenceWait).join("; "),
   "drains-after": ({ group }) =>
     `groups leave a drained server one at a time, and the group ${group} is not online on its new server yet`,

@@ -89,6 +89,11 @@ export class Claims {
     return this.succession.waitsFor(run) ?? this.starts.waitsFor(run);
   }
 
+  /** Notes that another server runs the group, so that a later start here is a failover. */
+  runsElsewhere(run: GroupRun): void {
+    this.starts.runs(run);
+  }
+
   /** Returns why a claim waits too long for the disk here, so that nobody has been asked; undefined if it does not. */
   hangs(run: GroupRun): ReturnType<Ballot["hangs"]> {
     return this.ballot.hangs(run);
@@ -156,6 +161,7 @@ export class Claims {
     this.local.say(info({ kind: "won", group: run.name, epoch: run.epoch, me, why: run.why, votes, total, cause }));
     const lost = fromOther && !before.released && before.holder ? before.holder : undefined;
     if (lost !== undefined) this.succession.follow(run, lost);
+    this.starts.runs(run);
     run.activate(cause, lost, this.discards.of(run.name));
   }
 }

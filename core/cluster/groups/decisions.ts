@@ -258,6 +258,7 @@ export class Decisions {
     }
     if (!run.spec.servers.includes(me)) return { kind: "not-its-server", server: me };
     const whyNot = this.candidates.whyNot(run);
+    if (whyNot?.kind === "carried") this.claims.runsElsewhere(run);
     if (whyNot !== undefined) return whyNot;
     this.state.chosenMs.set(run.name, chosenMs);
     return this.regrouping.waitsFor(run.name) ?? this.candidates.whyWait(run, chosenMs) ??

@@ -9,6 +9,11 @@
  * that does not come up counts for at most the detection time, and a server that stays late begins one group in each
  * detection time. The first group never waits, because there is nothing yet that it could bring down.
  *
+ * When a large cluster starts, all agents are busy with their startup cleanups, and a lease that is won meanwhile is soon
+ * lost. So a new agent whose heartbeats were confirmed late within the detection time claims no group that it has never
+ * seen running, and afterwards only a few at a time. This wait ends too, half a detection time per group after the
+ * agent's start. It never applies to a failover.
+ *
  * A lease that rests on the witness costs requests for each group, which share the processor with the starts. While an
  * overloaded server is slow with them, it starts one group at a time.
  *
@@ -17,6 +22,7 @@
 import { isWon } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
+import type { Lateness } from "../protocol/lateness.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 
@@ -26,6 +32,10 @@ const STARTS_AT_ONCE = 4;
 const LATE_SHARE = 0.5;
 /** A lease with less than this share of its time left is confirmed late. */
 const THIN_SHARE = 0.25;
+/** For each group, the start of the cluster may wait for this share of the detection time. */
+const COLD_SHARE = 0.5;
+/** After a lag at the start of the cluster, the number of starts at once does not grow for so many detection times. */
+const CAREFUL_DETECTION_TIMES = 6;
 
 /** The facts that decide whether another group may begin. */
 export interface StartsState {
@@ -38,11 +48,20 @@ export interface StartsState {
   latestMs: number;
   /** When a write to the witness was last slow because this server is overloaded. */
   strainedMs: number;
+  /** The groups that this agent has seen running, here or elsewhere. */
+  seenRunning: Set<string>;
 }
 
 /** Returns the state before the first step. */
 export function newStarts(): StartsState {
-  return { dueMs: Infinity, lateMs: -Infinity, lateByMs: 0, latestMs: -Infinity, strainedMs: -Infinity };
+  return {
+    dueMs: Infinity,
+    lateMs: -Infinity,
+    lateByMs: 0,
+    latestMs: -Infinity,
+    strainedMs: -Infinity,
+    seenRunning: new Set(),
+  };
 }
 
 /** The starts of groups on one server. */
@@ -52,6 +71,7 @@ export class Starts {
     private readonly local: Local,
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
+    private readonly lateness: Lateness,
   ) {}
 
   /** Runs at the beginning of each step. */
@@ -78,6 +98,11 @@ export class Starts {
     this.state.strainedMs = this.local.nowMs;
   }
 
+  /** Notes that a group runs, here or elsewhere. */
+  runs({ name }: GroupRun): void {
+    this.state.seenRunning.add(name);
+  }
+
   /** Notes that a group is claimed now. */
   begun(): void {
     this.state.latestMs = this.local.nowMs;
@@ -91,12 +116,13 @@ export class Starts {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
     return this.groups.filter((other) =>
       other !== run && other.phase === "activating" && nowMs - other.sinceMs < detectionMs
-    ).length >= this.#limit;
+    ).length >= this.#limit(run);
   }
 
-  get #limit(): number {
+  #limit(run: GroupRun): number {
     const { nowMs, spec: { timing: { detectionMs, leaseMs } } } = this.local;
     if (nowMs - this.state.strainedMs < leaseMs) return 1;
+    if (this.#coldLeftMs(run, CAREFUL_DETECTION_TIMES) > 0) return STARTS_AT_ONCE;
     // A step that was late ends the growth.
     const fromMs = Math.max(nowMs - detectionMs, this.state.lateMs, this.state.strainedMs + leaseMs);
     return STARTS_AT_ONCE + this.groups.filter(({ phase, sinceMs }) => phase === "online" && sinceMs > fromMs).length;
@@ -109,11 +135,24 @@ export class Starts {
     const rising = others.filter(({ phase, sinceMs }) =>
       (phase === "claiming" || phase === "activating") && nowMs - sinceMs < detectionMs
     );
-    const limit = this.#limit;
+    const limit = this.#limit(run);
     if (rising.length >= limit) return { kind: "starts-at-once", server: me, limit };
+    const coldMs = this.#coldLeftMs(run, 1);
+    if (coldMs > 0) return { kind: "cluster-busy", server: me, leftMs: coldMs };
     const leftMs = Math.ceil(this.state.latestMs + detectionMs - nowMs);
     if (leftMs <= 0 || !others.some(({ active, phase }) => active || phase === "claiming")) return undefined;
     return this.#lateness(leftMs);
+  }
+
+  /**
+   * Returns for how much longer a group may be held back as part of the cluster's start, in milliseconds; 0 unless the
+   * confirmations have lagged within that many detection times.
+   */
+  #coldLeftMs({ name }: GroupRun, detectionTimes: number): number {
+    const { nowMs, startedMs, spec: { timing } } = this.local;
+    if (this.lateness.laggedAgoMs >= detectionTimes * timing.detectionMs) return 0;
+    if (this.groups.length <= STARTS_AT_ONCE || this.state.seenRunning.has(name)) return 0;
+    return Math.ceil(startedMs + this.groups.length * COLD_SHARE * timing.detectionMs - nowMs);
   }
 
   /** Returns how this server is late, which may hold a group back for `leftMs` more; undefined if it is not late. */

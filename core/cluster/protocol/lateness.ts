@@ -53,6 +53,8 @@ export interface LatenessState {
   shortMs: number;
   /** When it began to be prompt without a break after that. */
   promptMs: number;
+  /** When a majority was last within reach, but had not confirmed a recent heartbeat. */
+  laggedMs: number;
 }
 
 /** Returns the state of a server that was never late. */
@@ -65,6 +67,7 @@ export function newLateness(): LatenessState {
     again: false,
     shortMs: -Infinity,
     promptMs: Infinity,
+    laggedMs: -Infinity,
   };
 }
 
@@ -87,9 +90,11 @@ export class Lateness {
     if (byMs !== undefined && nowMs - this.state.sinceMs >= LOST_HEARTBEATS * timing.intervalMs) {
       this.#recordLateness(byMs);
     }
+    const { majority } = this.local;
+    const isPrompt = this.#votes((server) => this.#ageMs(server) <= promptMs(timing)) >= majority;
+    if (!isPrompt && this.#votes((server) => this.peers.mutual(server)) >= majority) this.state.laggedMs = nowMs;
     if (!this.state.lost) return;
-    const prompt = this.#votes((server) => this.#ageMs(server) <= promptMs(timing));
-    this.state.promptMs = prompt < this.local.majority ? Infinity : Math.min(this.state.promptMs, nowMs);
+    this.state.promptMs = isPrompt ? Math.min(this.state.promptMs, nowMs) : Infinity;
     this.state.lost = nowMs - this.state.promptMs < timing.detectionMs;
   }
 
@@ -171,6 +176,11 @@ export class Lateness {
     const { nowMs, spec: { timing } } = this.local;
     return !this.peers.left(server) && nowMs - this.peers.heardSinceMs(server) >= worstConfirmationMs(timing) &&
       this.peers.quietMs(server) <= timing.intervalMs * (1 + LOST_HEARTBEATS);
+  }
+
+  /** The time since the confirmations last used up much of a lease. That shows long before the server is `slow`. */
+  get laggedAgoMs(): number {
+    return this.local.nowMs - this.state.laggedMs;
   }
 
   /** Why another server should be named; undefined if this one is not late. */

@@ -227,6 +227,8 @@ interface WaitWhys {
   /** The server is late itself, or with the lease of a group that it carries. */
   "late": { server: string; byMs: number; leftMs: number };
   "lease-late": { server: string; group: string; leftMs: number };
+  /** The agent has just started, and its heartbeats are confirmed late. */
+  "cluster-busy": { server: string; leftMs: number };
   "fencing": { servers: readonly FenceWait[] };
   /** Of a drained server: `group` went first, and is not online elsewhere yet. */
   "drains-after": { group: string };
