@@ -194,6 +194,7 @@ export class Agent {
       preexisting: [...engine.state().adoption.keys()],
       staysUp: (group) => stateOf(group)?.floor ?? 0,
       thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
+      isOverloaded: () => this.#driver.inbox.isOverloaded || this.isStarved,
       record,
       signal: this.#stop.signal,
     });
@@ -420,6 +421,11 @@ export class Agent {
     };
   }
 
+  /** True if an overload has lately put the leases at risk, so that optional work should wait. */
+  get isStarved(): boolean {
+    return this.#driver.inbox.isStarved;
+  }
+
   async #begin(): Promise<void> {
     const { config, keys } = this.parts;
     await this.#contexts.discovery.find(config, true);
@@ -447,6 +453,7 @@ export class Agent {
       onRelease: (release) => void this.#driver.handle({ type: "release", release }),
       onTrouble: this.journal.warn,
       isolated: this.#isolation.now,
+      isOverloaded: () => this.#driver.inbox.isOverloaded,
     });
     const { dropIns } = this.parts;
     if (dropIns) {

@@ -79,10 +79,14 @@ export class Driver {
   #failed = false;
 
   #recorderFailed = false;
-  readonly inbox: Inbox = new Inbox(() => {
-    const earlier = this.inbox.take(), event = earlier.pop();
-    if (event !== undefined && !this.#stopped) this.#step(event, earlier);
-  }, () => this.ports.leaseLeftMs?.() ?? Infinity);
+  readonly inbox: Inbox = new Inbox(
+    () => {
+      const earlier = this.inbox.take(), event = earlier.pop();
+      if (event !== undefined && !this.#stopped) this.#step(event, earlier);
+    },
+    () => this.ports.leaseLeftMs?.() ?? Infinity,
+    () => this.engine.lags,
+  );
 
   constructor(private readonly engine: Engine, private readonly ports: DriverPorts) {}
 

@@ -15,8 +15,7 @@
  *
  * @module
  */
-import { clearImmediate, setImmediate } from "node:timers";
-import { later, runNamed, soon } from "../base/callbacks.ts";
+import { afterIo, later, soon } from "../base/callbacks.ts";
 import { elapsed } from "../base/deadline.ts";
 import { type Event, isFencingProgress } from "../cluster/events.ts";
 import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
@@ -35,9 +34,16 @@ const DECISION = 1 / 4;
 const CALM_MS = 2_000;
 /** The longest wait of other work for the end of an overload, in milliseconds. */
 const DEFER_MS = 60_000;
+/** A server counts as starved for this time after it was overloaded and its leases were confirmed late. */
+const STARVED_MS = 30_000;
+/** The longest wait of other work for the end of that, in milliseconds. */
+const STARVED_DEFER_MS = 600_000;
 
-/** Waits while the server is overloaded, but at most a minute. Never rejects. */
-export type Calm = (signal: AbortSignal) => Promise<void>;
+/**
+ * Waits while the server is overloaded, but at most `patienceMs` (a minute by default), and up to ten minutes while it
+ * is starved. Never rejects.
+ */
+export type Calm = (signal: AbortSignal, patienceMs?: number) => Promise<void>;
 
 /** The events that wait for one engine. */
 export class Inbox {
@@ -52,12 +58,20 @@ export class Inbox {
   /** When the steps so far will have taken only their share. */
   #restedMs = -Infinity;
   #overloadedUntilMs = -Infinity;
+  #starvedUntilMs = -Infinity;
   /** The number of events that were taken last. */
   #taken = 0;
   #cancel: (() => void) | undefined;
 
-  /** `due` is called when the waiting events should be taken. `leaseLeftMs` is about the lease that ends first. */
-  constructor(private readonly due: () => void, private readonly leaseLeftMs = (): number => Infinity) {}
+  /**
+   * `due` is called when the waiting events should be taken. `leaseLeftMs` is about the lease that ends first, and
+   * `lags` returns whether this server's heartbeats are confirmed late.
+   */
+  constructor(
+    private readonly due: () => void,
+    private readonly leaseLeftMs = (): number => Infinity,
+    private readonly lags = (): boolean => false,
+  ) {}
 
   /** Lets an event wait, at least until everything that has arrived at the sockets is read. */
   put(event: Event): void {
@@ -102,7 +116,9 @@ export class Inbox {
     const restedMs = Math.max(this.#restedMs, nowMs - BURST_MS / SHARE) + ms / SHARE;
     // One stall must not slow the server down for long.
     this.#restedMs = Math.min(restedMs, nowMs + this.intervalMs * OF_INTERVAL);
-    if (restedMs > nowMs) this.#overloadedUntilMs = nowMs + CALM_MS;
+    if (restedMs <= nowMs) return;
+    this.#overloadedUntilMs = nowMs + CALM_MS;
+    if (this.lags()) this.#starvedUntilMs = nowMs + STARVED_MS;
   }
 
   /** True if the steps have lately taken more than their share. */
@@ -110,9 +126,15 @@ export class Inbox {
     return performance.now() < this.#overloadedUntilMs;
   }
 
-  readonly calm: Calm = async (signal) => {
-    const untilMs = performance.now() + DEFER_MS;
-    while (this.isOverloaded && performance.now() < untilMs && await elapsed(CALM_MS, signal));
+  /** True if an overload has lately put the leases at risk. */
+  get isStarved(): boolean {
+    return performance.now() < this.#starvedUntilMs;
+  }
+
+  readonly calm: Calm = async (signal, patienceMs = DEFER_MS) => {
+    const startedMs = performance.now();
+    const limitMs = () => this.isStarved ? STARVED_DEFER_MS : this.isOverloaded ? patienceMs : 0;
+    while (performance.now() - startedMs < limitMs() && await elapsed(CALM_MS, signal));
   };
 
   #schedule(): () => void {
@@ -122,7 +144,6 @@ export class Inbox {
       const timer = later("events that waited", restMs, this.due);
       return () => clearTimeout(timer);
     }
-    const immediate = setImmediate(() => runNamed("events that waited", this.due));
-    return () => clearImmediate(immediate);
+    return afterIo("events that waited", this.due);
   }
 }

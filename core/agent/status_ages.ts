@@ -56,11 +56,15 @@ export class StatusAges<View extends Seen> {
   #rests = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  constructor(private readonly agent: { view(): View }, private readonly nowMs = () => performance.now()) {}
+  constructor(
+    private readonly agent: { view(): View; isStarved?: boolean },
+    private readonly nowMs = () => performance.now(),
+  ) {}
 
   /** Begins to look. */
   start(afterMs = LOOK_MS): void {
     this.#timer = later("the check for problems", afterMs, () => {
+      if (this.agent.isStarved) return this.start(MAX_LOOK_MS);
       const startedMs = performance.now();
       this.view();
       this.#costMs = Math.min(1.5 * this.#costMs, performance.now() - startedMs);

@@ -28,6 +28,7 @@ import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
 import { Gathering } from "./gathering.ts";
+import { SweepQueue } from "./sweep_queue.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
@@ -70,6 +71,7 @@ export interface GroupOrdersExtras extends SwitchExtras {
   readyPort?(resource: ResourceConfig): number | undefined;
   /** The sweeps of all groups. */
   sweeps?: Gathering;
+  sweepQueue?: SweepQueue;
 }
 
 /** Carries out the orders of one group. */
@@ -243,9 +245,9 @@ export class GroupOrders {
   async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayCarry) return undefined;
     const resources = this.#plan().map((one) => ({ ...one, timeoutMs: Math.min(one.timeoutMs, SWEEP_TIMEOUT_MS) }));
-    const { sweeps = new Gathering() } = this.extras;
+    const { sweeps = new Gathering(), sweepQueue = new SweepQueue() } = this.extras;
     const order = { mode: "sweep", reason: "sweep", resources, together: () => sweeps.arrive() } as const;
-    const left = await sweeps.during(() => this.#stops.run(order, signal));
+    const left = await sweepQueue.run(() => sweeps.during(() => this.#stops.run(order, signal)), mayBeUp);
     const unswept = await judgeSweep(left, {
       resources: this.group.resources,
       server: this.contexts.server,

@@ -19,6 +19,7 @@ import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { Gathering } from "./gathering.ts";
 import { GroupOrders } from "./group_orders.ts";
 import { markOf } from "./leftover_processes.ts";
+import { SweepQueue } from "./sweep_queue.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
 import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
@@ -55,6 +56,8 @@ export interface GroupsParts extends ReleaseParts {
   staysUp(group: string): number;
   /** Returns whether a group is not to be frozen any more. */
   thawed(group: string): boolean;
+  /** Returns whether the agent is short of processor time. If absent, it never is. */
+  isOverloaded?(): boolean;
   record(reasons: readonly Reason[]): void;
   /** Aborts when the agent stops. */
   signal: AbortSignal;
@@ -89,6 +92,7 @@ export class Groups {
   /** The groups that are swept only when the engine orders it, until their start-up. */
   readonly #deferred: Set<string>;
   readonly #sweeps = new Gathering();
+  readonly #sweepQueue = new SweepQueue(() => this.parts.isOverloaded?.() ?? false);
   #booted: Promise<boolean> | undefined;
   #expected: readonly string[] = [];
 
@@ -131,6 +135,7 @@ export class Groups {
         staysUp: () => this.parts.staysUp(group.name),
         hasStandby: () => this.parts.hasStandby(group.name),
         sweeps: this.#sweeps,
+        sweepQueue: this.#sweepQueue,
         mayEndMachine: !this.parts.noPower,
         report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
         ...(watchdog === undefined ? {} : { watchdog }),

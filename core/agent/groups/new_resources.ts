@@ -12,6 +12,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { atMost } from "../../base/deadline.ts";
 import { replaceSynced } from "../../base/synced_files.ts";
+import type { Heartbeat } from "../../cluster/protocol/message.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { VoteRecord } from "../../cluster/votes/vote_record.ts";
 import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
@@ -72,7 +73,8 @@ export class NewResources {
   observe(seen: Seen): boolean {
     if (this.#new.length === 0) return false;
     const groups = new Map(seen.groups.map((group) => [group.name, group]));
-    const online = this.#new.filter((resource) => this.#isOnline(resource, groups.get(resource.group), seen));
+    const heartbeats = [...seen.peers.values()].flatMap(({ heartbeat }) => heartbeat ?? []);
+    const online = this.#new.filter((resource) => this.#isOnline(resource, groups.get(resource.group), heartbeats));
     for (const resource of online) this.online.add(keyOf(resource));
     if (online.length > 0) this.change(this.config);
     return online.length > 0;
@@ -83,7 +85,11 @@ export class NewResources {
     await atMost(DISK_MS, this.#saving);
   }
 
-  #isOnline(resource: ResourceConfig, here: Seen["groups"][number] | undefined, { peers }: Seen): boolean {
+  #isOnline(
+    resource: ResourceConfig,
+    here: Seen["groups"][number] | undefined,
+    heartbeats: readonly Heartbeat[],
+  ): boolean {
     const { group, name } = resource;
     if (here?.phase === "online") {
       const index = this.config.groups.find((one) => one.name === group)!.resources.indexOf(resource);
@@ -92,8 +98,8 @@ export class NewResources {
     const isDoubtful = this.#doubtful.has(keyOf(resource));
     // What runs here of a resource that was just added is not Baton's, whatever another server has started since.
     if (here?.phase === "sweeping" && !isDoubtful) return false;
-    return peers.values().some(({ heartbeat }) =>
-      heartbeat?.groups[group]?.status === "online" &&
+    return heartbeats.some((heartbeat) =>
+      heartbeat.groups[group]?.status === "online" &&
       // With another configuration the group may be online without this resource.
       (isDoubtful || heartbeat.file?.running === this.config.digest) &&
       !heartbeat.troubles?.some((trouble) => trouble.kind === "resource-down" && trouble.name === name)

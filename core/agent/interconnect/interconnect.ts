@@ -6,7 +6,7 @@
  */
 import { setImmediate } from "node:timers";
 import { bind } from "../../base/bind.ts";
-import { later, runNamed } from "../../base/callbacks.ts";
+import { afterIo, later, runNamed } from "../../base/callbacks.ts";
 import { defined } from "../../base/defined.ts";
 import { BindError } from "../../base/http_server.ts";
 import { elapsed } from "../../base/deadline.ts";
@@ -55,6 +55,8 @@ export interface InterconnectSettings {
   onTrouble(happening: Happening): void;
   /** Returns whether a drill isolates this server: nothing is sent or taken in. If absent, none does. */
   isolated?: () => boolean;
+  /** Returns whether the agent is short of processor time. If absent, it never is. */
+  isOverloaded?: () => boolean;
 }
 
 /** One path to one server. */
@@ -120,6 +122,8 @@ export class Interconnect {
   #repeating: ReturnType<typeof setTimeout> | undefined;
   #channel: Channel | undefined;
   #unsent = 0;
+  /** The packets that have arrived in this turn of the event loop and are not read yet. */
+  readonly #backlog: [Uint8Array, Origin][] = [];
   /** The latest heartbeat that went out. Nothing later can have been acknowledged. */
   #sent: Pick<Heartbeat, "incarnation" | "sentMs"> | null = null;
   /**
@@ -239,6 +243,8 @@ export class Interconnect {
     const inMs = this.#repeats?.nextInMs(performance.now()) ?? Infinity;
     if (inMs === Infinity || this.#closed.signal.aborted) return;
     this.#repeating = later("the repeating of heartbeats", inMs, () => {
+      // Under overload, acknowledgements are late because of the load, to which copies would only add.
+      if (this.settings.isOverloaded?.()) return;
       for (const { server, packet } of this.#repeats!.due(performance.now())) this.#post(server, packet, "heartbeat");
       this.#repeatLater();
     });
@@ -322,13 +328,27 @@ export class Interconnect {
   #start(): void {
     for (const [path, socket] of this.#sockets.entries()) {
       const take = (packet: Uint8Array, { hostname: host, port }: Deno.NetAddr) =>
-        this.#receive(packet, { host, port, path });
+        this.#arrive(packet, { host, port, path });
       this.#reading.push(readAll(socket, take, this.#closed.signal));
     }
   }
 
+  /**
+   * An overloaded agent first empties its socket, and then reads the newest packets first, so that it can skip the
+   * heartbeats that they replace. In order of arrival, it would fall seconds behind and lose its leases.
+   */
+  #arrive(packet: Uint8Array, origin: Origin): void {
+    if (this.#backlog.length === 0 && !this.settings.isOverloaded?.()) return this.#receive(packet, origin);
+    if (this.#backlog.push([packet.slice(), origin]) > 1) return;
+    afterIo("the packets that waited", () => {
+      for (const waiting of this.#backlog.splice(0).reverse()) {
+        runNamed("a packet of the interconnect", () => this.#receive(...waiting));
+      }
+    });
+  }
+
   #receive(packet: Uint8Array, origin: Origin): void {
-    if (this.settings.isolated?.()) return;
+    if (this.settings.isolated?.() || this.#closed.signal.aborted) return;
     const { host: address, path } = origin;
     const cameMs = performance.now();
     const guest = this.#door.look(packet, path, cameMs);
@@ -348,7 +368,8 @@ export class Interconnect {
       if (this.#signs.takeSign(guest.body, guest.key, origin)) this.#door.admit(guest);
       return;
     }
-    const { reader } = this.#readers.get(guest.from ?? "") ?? {};
+    const { reader, kept } = this.#readers.get(guest.from ?? "") ?? {};
+    if (kept?.life === guest.life && kept.number > guest.number && this.settings.isOverloaded?.()) return;
     const heartbeat = unpack(guest.key, this.settings.cluster, this.settings.me, guest.body, reader);
     // Its sender soon misses the acknowledgement, and sends the news.
     if (heartbeat === undefined) return;

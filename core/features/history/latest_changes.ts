@@ -118,7 +118,7 @@ export class LatestChanges {
   async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
     for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
       // Otherwise a server that stays overloaded would summarize only a few groups in each minute.
-      if (!this.#isBehind) await calm?.(signal);
+      await calm?.(signal, this.#isBehind ? 0 : undefined);
       if (signal.aborted) return;
       // Without its file the history knows nothing; the list of problems says so.
       pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;

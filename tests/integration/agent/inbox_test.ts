@@ -102,6 +102,56 @@ timerTest("inbox: other work waits for the end of an overload, but not for ever"
   }
 });
 
+timerTest("inbox: other work waits longer while an overload puts the leases at risk", async () => {
+  const { signal } = new AbortController();
+  for (const [overloadMs, fromMs, toMs] of [[0, 0, 0], [100_000, 130_000, 134_000], [HOUR_MS, 600_000, 602_000]]) {
+    const box = new Inbox(() => {}, undefined, () => true);
+    box.intervalMs = 1_000;
+    box.worked(overloadMs > 0 ? 500 : 0);
+    const startedMs = performance.now();
+    const load = setInterval(() => performance.now() - startedMs <= overloadMs && box.worked(500), 1_000);
+    await box.calm(signal, 0);
+    clearInterval(load);
+    const waitedMs = performance.now() - startedMs;
+    assert.ok(waitedMs >= fromMs && waitedMs <= toMs, `${waitedMs} ms in an overload of ${overloadMs} ms`);
+  }
+});
+
+Deno.test("interconnect: an overloaded server does not parse the heartbeats that later ones replace", async () => {
+  const [one, two] = freePorts(2).map((port) => ({ host: "127.0.0.1", port }));
+  const common = { cluster: "c", keys, onUnclear: () => {}, onTrouble: () => {} };
+  const parsed = [];
+  const sender = await Interconnect.open({
+    ...common,
+    me: "server1",
+    own: [one],
+    peers: new Map([["server2", [two]]]),
+    onHeartbeat: () => {},
+  });
+  const receiver = await Interconnect.open({
+    ...common,
+    me: "server2",
+    own: [two],
+    peers: new Map([["server1", [one]]]),
+    onHeartbeat: ({ sequence }) => parsed.push(sequence),
+    isOverloaded: () => true,
+  });
+  try {
+    const own = heartbeatOf("server2", 1);
+    receiver.send(own);
+    const acks = { server2: { incarnation: own.incarnation, sentMs: own.sentMs, taken: true } };
+    // A new socket may reorder its first packets.
+    sender.send(heartbeatOf("server1", 1, { acks }));
+    await eventually("the first", () => parsed.length > 0);
+    for (let sequence = 2; sequence <= 40; sequence++) sender.send(heartbeatOf("server1", sequence, { acks }));
+    await eventually("the last", () => parsed.includes(40));
+    assert.ok(parsed.length <= 10, parsed.join());
+  } finally {
+    await sender.close();
+    await receiver.close();
+  }
+});
+
 Deno.test("inbox: of the heartbeats that pile up at the socket a slow server takes the latest", async () => {
   const [one, two] = freePorts(2).map((port) => ({ host: "127.0.0.1", port }));
   const common = { cluster: "c", keys, onUnclear: () => {}, onTrouble: () => {} };

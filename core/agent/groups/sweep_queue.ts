@@ -1,0 +1,53 @@
+/**
+ * Limits how many sweeps run at once. On an overloaded machine, a hundred at once would all exceed their timeouts and be
+ * repeated. A sweep's timeouts begin only with its turn.
+ *
+ * @module
+ */
+import { later } from "../../base/callbacks.ts";
+
+/** The number of sweeps that begin together, and so can share a scan of the machine (`gathering.ts`). */
+const ROUND = 8;
+/** The next round begins after this time even beside slow stop commands, unless the agent is overloaded. */
+const ROUND_MS = 500;
+
+/** The sweeps of one agent that wait for their turn. */
+export class SweepQueue {
+  #running = 0;
+  readonly #queued: (() => void)[] = [];
+  #nextRound: ReturnType<typeof setTimeout> | undefined;
+
+  constructor(private readonly isOverloaded = (): boolean => false) {}
+
+  /** Runs a sweep in its turn. An urgent one is not queued. */
+  async run<T>(sweep: () => Promise<T>, isUrgent: boolean): Promise<T> {
+    if (isUrgent || (this.#running < ROUND && this.#queued.length === 0)) this.#running += 1;
+    else await this.#turn();
+    try {
+      return await sweep();
+    } finally {
+      this.#running -= 1;
+      // One slow stop command must not hold up the queue.
+      if (this.#running <= ROUND / 4) this.#beginRound();
+    }
+  }
+
+  #turn(): Promise<void> {
+    if (this.#nextRound === undefined) this.#planRound();
+    return new Promise((resolve) => this.#queued.push(resolve));
+  }
+
+  #planRound(): void {
+    const next = () => this.isOverloaded() ? this.#planRound() : this.#beginRound();
+    this.#nextRound = later("the next startup cleanups", ROUND_MS, next);
+  }
+
+  #beginRound(): void {
+    clearTimeout(this.#nextRound);
+    this.#nextRound = undefined;
+    const round = this.#queued.splice(0, ROUND);
+    this.#running += round.length;
+    for (const begin of round) begin();
+    if (this.#queued.length > 0) this.#planRound();
+  }
+}

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { SweepQueue } from "../../../core/agent/groups/sweep_queue.ts";
+import { timerTest } from "../fake_clock.ts";
+import { sleep } from "./helpers.ts";
+
+/** Queues sweeps that take these times. Returns when each began. */
+function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
+  const [queue, startedMs] = [new SweepQueue(() => isOverloaded), performance.now()];
+  return Promise.all(sweepsMs.map((ms, index) =>
+    queue.run(async () => {
+      const beganMs = performance.now() - startedMs;
+      await sleep(ms);
+      return beganMs;
+    }, urgent.includes(index))
+  ));
+}
+
+const eight = (ms) => Array(8).fill(ms);
+
+timerTest("sweep queue: sweeps begin in rounds, and one slow sweep holds up no round", async () => {
+  assert.deepEqual(await begins([60_000, ...eight(10), ...eight(10)]), [...eight(0), ...eight(10), 20]);
+});
+
+timerTest("sweep queue: slow sweeps hold up the next round only while the agent is overloaded", async () => {
+  assert.deepEqual(await begins([...eight(9_000), 10]), [...eight(0), 500]);
+  assert.deepEqual(await begins([...eight(9_000), 10], { isOverloaded: true }), [...eight(0), 9_000]);
+});
+
+timerTest("sweep queue: the sweep of a group that may be running never waits", async () => {
+  assert.deepEqual(await begins([...eight(100), 10, 10], { urgent: [9] }), [...eight(0), 100, 0]);
+});
