@@ -16,6 +16,7 @@ import { Ground, HOSTS } from "./peers/ground.ts";
 import { PEER_TOOLS, peers, subsecond } from "./peers/part.ts";
 import { type Figure, tableOf } from "./report/figure.ts";
 import { addresses } from "./scale/addresses.ts";
+import { overload } from "./scale/overload.ts";
 import { groups, heap, scale } from "./scale/part.ts";
 import { agents } from "./scale/real_agents.ts";
 import { starved } from "./scale/starved.ts";
@@ -26,6 +27,7 @@ const PARTS: Readonly<Record<string, (bench: Bench) => Promise<void>>> = {
   groups,
   addresses,
   agents,
+  overload,
   starved,
   scale,
   heap,
@@ -45,6 +47,7 @@ and root; installs Debian packages. Run nothing else meanwhile.
                    groups     100 groups start and fail over (2 min)
                    addresses  round trips for 50 tables, and an EIP (1 min)
                    agents     the cost of 2, 3 and 16 real agents (8 min)
+                   overload   16 agents with 100 groups on one core (16 min)
                    starved    two servers with a tenth of a core (3 min)
                    scale      up to 32 servers and 500 monitors (10 min)
                    heap       who owns the heap of an agent (2 min)
@@ -59,7 +62,7 @@ BATON_EXECUTABLE names the executable; without it one is built.
 Exit status: 0 all was measured, 1 not all, 2 usage error.`;
 
 const options = taskOptions(USAGE, {
-  only: { type: "string", default: "peers,subsecond,groups,addresses,agents,starved,scale,heap" },
+  only: { type: "string", default: "peers,subsecond,groups,addresses,agents,overload,starved,scale,heap" },
   runs: { type: "string", default: "30" },
   minutes: { type: "string" },
   before: { type: "string" },

@@ -15,7 +15,7 @@ import type { Ground } from "../peers/ground.ts";
 import type { Figure } from "../report/figure.ts";
 
 /** A cluster. */
-interface Shape {
+export interface Shape {
   servers: number;
   groups: number;
   timing: "standard" | "fast";
@@ -28,7 +28,8 @@ const SMALL: readonly Shape[] = [
   { servers: 2, groups: 1, timing: "standard", aws: true },
   { servers: 3, groups: 1, timing: "fast" },
 ];
-const LARGE: Shape = { servers: 16, groups: 100, timing: "standard" };
+/** The largest cluster. */
+export const LARGE: Shape = { servers: 16, groups: 100, timing: "standard" };
 
 const LARGE_RUNS = 3;
 
@@ -68,15 +69,25 @@ export async function agents({ executable, before, ground, report }: Bench): Pro
   }
 }
 
-async function measure({ sandbox }: Ground, executable: string, { servers, groups, timing, aws }: Shape, when: string) {
-  const names = Array.from({ length: servers }, (_, index) => `server${index + 1}`);
-  let yaml = `timing: ${timing}\nservers:\n`;
-  for (const name of names) yaml += `  ${name}: { interconnect: "127.0.0.1:${freePort()}" }\n`;
+/** Returns the names of a cluster's servers. */
+export function serverNames({ servers }: Shape): string[] {
+  return Array.from({ length: servers }, (_, index) => `server${index + 1}`);
+}
+
+/** Returns the configuration of a cluster on free ports of the loopback address. */
+export function clusterFile(shape: Shape): string {
+  let yaml = `timing: ${shape.timing}\nservers:\n`;
+  for (const name of serverNames(shape)) yaml += `  ${name}: { interconnect: "127.0.0.1:${freePort()}" }\n`;
   yaml += "groups:\n";
-  for (let n = 0; n < groups; n++) {
+  for (let n = 0; n < shape.groups; n++) {
     yaml += `  group${n}: { resources: { app${n}: { type: script, start: ["true"], stop: ["true"] } } }\n`;
   }
-  if (aws) yaml += "monitors: { zone: { type: aws-az } }\n";
+  return shape.aws ? `${yaml}monitors: { zone: { type: aws-az } }\n` : yaml;
+}
+
+async function measure({ sandbox }: Ground, executable: string, shape: Shape, when: string) {
+  const { servers, groups, timing, aws } = shape;
+  const [names, yaml] = [serverNames(shape), clusterFile(shape)];
   await using stack = new AsyncDisposableStack();
   // They end together: one after the other, each would hand its groups to the next.
   const all = stack.adopt([] as LocalAgent[], async (all) => {
