@@ -150,7 +150,7 @@ timerTest("latest changes: a server that stays overloaded waits once, and then r
       return [];
     },
   });
-  await changes.watch(stop.signal, () => sleep(60_000));
+  await changes.watch(stop.signal, (_, patienceMs = 60_000) => sleep(patienceMs));
   const times = [...firstMs.values()];
   assert.ok(times[0] >= 60_000 && times[1] - times[0] >= 2_000 && times.at(-1) < 100_000, times.join());
 });
