@@ -1,0 +1,137 @@
+/** `deno task lab:route`: measures a switchover in which both the VPC route and the service's start take 2 s. */
+import { resolve } from "node:path";
+import { fileURLToPath } from "node:url";
+import { taskOptions } from "../../sandbox/demo/task_options.ts";
+import { type Sandbox, startSandbox, type Topology, vipTopology } from "../../sandbox/mod.ts";
+import { clusterFile, install, withJournal } from "../guests/baton.ts";
+import { startContainers } from "../guests/container.ts";
+import { containerImage } from "../guests/container_image.ts";
+import type { Guest } from "../guests/guest.ts";
+import type { Guests } from "../guests/guests.ts";
+import { inNamespace } from "../guests/namespace.ts";
+import { addressOf, hardwareAddress, OUTSIDE } from "../guests/network.ts";
+import { nowMs, run, sleep, until } from "../lab/commands.ts";
+import { EC2_LATENCY_MS } from "../lab/kinds.ts";
+import { Client, QUICK } from "./client.ts";
+import { outages } from "./measures.ts";
+import { executableOf, needRoot } from "./options.ts";
+import { HTTP } from "./protocols.ts";
+
+const USAGE = `deno task lab:route [--executable FILE] [--before FILE]
+
+Moves nginx with an aws-vip address between two containers, and prints how long
+its client waits. A route change takes effect after 2 s, and nginx takes 2 s to
+start. Needs what deno task lab:services needs.
+
+  --executable FILE  Baton; default: BATON_EXECUTABLE, or a new build
+  --before FILE      also measure this earlier executable
+
+Exit status: 0 measured, 1 not measured, 2 usage error.`;
+
+const options = taskOptions(USAGE, {
+  executable: { type: "string" },
+  before: { type: "string" },
+  inside: { type: "string" },
+});
+
+const VIP = "10.1.0.20";
+/** The delay of a route change and of the service's start, and the limit for anything else. In milliseconds. */
+const [DELAY_MS, WAIT_MS] = [2_000, 60_000];
+const MOVES = 5;
+
+const GROUP = `quorum: { witness: { type: s3, bucket: votes } }
+groups:
+  main:
+    resources:
+      app: { type: service, service: nginx, check: { type: http, url: "http://127.0.0.1/", interval: 1s } }
+      vip: { type: aws-vip, ip: ${VIP} }
+`;
+
+/** Returns the VPC of the guide, with the guests as its servers. */
+function topologyOf(guests: Guests): Topology {
+  const topology = vipTopology({ servers: [guests.guest(1).name, guests.guest(2).name] });
+  let text = JSON.stringify(topology);
+  for (const [index, { mac }] of topology.servers.entries()) {
+    text = text.replaceAll(mac, hardwareAddress("interconnect", index + 1));
+  }
+  return JSON.parse(text);
+}
+
+async function setUp(guests: Guests, guest: Guest, sandbox: Sandbox): Promise<void> {
+  const variables = Object.entries(sandbox.env(guest.name));
+  await guest.writeAll({
+    "/etc/systemd/system/nginx.service.d/slow.conf": `[Service]\nExecStartPre=/bin/sleep ${DELAY_MS / 1_000}\n`,
+    "/etc/systemd/system/baton.service.d/sandbox.conf": [
+      "[Service]",
+      ...variables.map(([name, value]) => `Environment=${name}=${value}`),
+      "",
+    ].join("\n"),
+  });
+  // Like an EC2 instance. A container inherits this setting, and with it Baton changes no route early.
+  await guest.run("echo 0 >/proc/sys/net/ipv4/ip_forward && systemctl daemon-reload");
+  await install(guests, guest, clusterFile(guests.all, GROUP, "10s"));
+  await guest.enable("baton");
+}
+
+/** Plays the VPC's router until `signal` aborts: this machine's route follows that of the sandbox, after the delay. */
+async function followRoute(sandbox: Sandbox, { servers }: Topology, signal: AbortSignal): Promise<void> {
+  for (let current; !signal.aborted; await sleep(2)) {
+    const routes = sandbox.region.routeTables.flatMap(({ routes }) => routes);
+    const { eniId } = routes.find(({ destination }) => destination === `${VIP}/32`)!;
+    if (eniId === current) continue;
+    current = eniId;
+    await sleep(DELAY_MS);
+    const guest = servers.findIndex((server) => server.eniId === eniId) + 1;
+    await run(["ip", "route", "replace", `${VIP}/32`, "via", addressOf(guest)]);
+  }
+}
+
+/** Returns the outage of each switchover, in milliseconds. */
+async function measure(): Promise<number[]> {
+  await using parts = new AsyncDisposableStack();
+  const guests = parts.use(await startContainers(2));
+  const topology = topologyOf(guests);
+  const started = await startSandbox(topology, { host: addressOf(OUTSIDE), buckets: ["votes"] });
+  const sandbox = parts.adopt(started, () => started.close());
+  sandbox.faults.add({ kind: "latency", ms: EC2_LATENCY_MS });
+  const stop = new AbortController();
+  const following = followRoute(sandbox, topology, stop.signal);
+  parts.defer(() => (stop.abort(), following));
+  await Promise.all(guests.all.map((guest) => setUp(guests, guest, sandbox)));
+  const client = parts.use(new Client(VIP, HTTP, QUICK));
+  const served = (guest: Guest) =>
+    withJournal(guest, async () => {
+      const fromMs = nowMs();
+      const isReady = async () => client.servedSince(fromMs) && (await guest.try("baton health")).status === 0;
+      if (!await until(WAIT_MS, isReady, 500)) throw new Error("the client is not served by a healthy cluster");
+    });
+  await served(guests.guest(1));
+  const outagesMs: number[] = [];
+  for (let move = 1; move <= MOVES; move++) {
+    const [to, fromMs] = [guests.guest(1 + move % 2), nowMs()];
+    await to.run(`baton move main ${to.name}`, WAIT_MS);
+    await served(to);
+    const gaps = outages(client.servedMs, fromMs, nowMs(), QUICK.outageMs);
+    outagesMs.push(gaps.reduce((sum, gap) => sum + gap.toMs - gap.fromMs, 0));
+  }
+  return outagesMs;
+}
+
+async function main(): Promise<number> {
+  if (options.inside !== undefined) {
+    const seconds = (await measure()).sort((a, b) => a - b).map((ms) => (ms / 1_000).toFixed(2));
+    console.log(`${options.inside}: ${seconds[MOVES >> 1]} s without service (${seconds[0]} to ${seconds.at(-1)})`);
+    return 0;
+  }
+  needRoot();
+  await containerImage(12);
+  await using parts = new AsyncDisposableStack();
+  const now = await executableOf(options.executable, parts);
+  for (const [who, path] of Object.entries({ now, ...options.before && { before: resolve(options.before) } })) {
+    const args = ["run", "-A", "-q", fileURLToPath(import.meta.url), `--inside=${who}`];
+    if ((await inNamespace(args, { BATON_EXECUTABLE: path }, "inherit")).code !== 0) return 1;
+  }
+  return 0;
+}
+
+Deno.exit(await main());
