@@ -75,7 +75,8 @@ async function setUp(guests: Guests, guest: Guest, sandbox: Sandbox): Promise<vo
 
 /** Plays the VPC's router until `signal` aborts: this machine's route follows that of the sandbox, after the delay. */
 async function followRoute(sandbox: Sandbox, { servers }: Topology, signal: AbortSignal): Promise<void> {
-  for (let current; !signal.aborted; await sleep(2)) {
+  let current: string | undefined;
+  for (; !signal.aborted; await sleep(2)) {
     const routes = sandbox.region.routeTables.flatMap(({ routes }) => routes);
     const { eniId } = routes.find(({ destination }) => destination === `${VIP}/32`)!;
     if (eniId === current) continue;

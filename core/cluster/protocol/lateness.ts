@@ -35,6 +35,12 @@ function promptMs({ intervalMs }: Pick<Timing, "intervalMs">): number {
   return 2 * intervalMs + ROUND_TRIP_MS;
 }
 
+/**
+ * A healthy confirmation is at most one interval old when it arrives, and is replaced after another one. A server lags
+ * if it exceeds one of these by so many intervals.
+ */
+const LAG_INTERVALS = 0.5;
+
 /** A lease that was held for fewer detection times than this was lost soon. */
 const SHORT_DETECTION_TIMES = 2;
 
@@ -53,7 +59,7 @@ export interface LatenessState {
   shortMs: number;
   /** When it began to be prompt without a break after that. */
   promptMs: number;
-  /** When a majority was last within reach, but had not confirmed a recent heartbeat. */
+  /** When a majority was last within reach, but lagged with its confirmations. */
   laggedMs: number;
 }
 
@@ -90,11 +96,10 @@ export class Lateness {
     if (byMs !== undefined && nowMs - this.state.sinceMs >= LOST_HEARTBEATS * timing.intervalMs) {
       this.#recordLateness(byMs);
     }
-    const { majority } = this.local;
-    const isPrompt = this.#votes((server) => this.#ageMs(server) <= promptMs(timing)) >= majority;
-    if (!isPrompt && this.#votes((server) => this.peers.mutual(server)) >= majority) this.state.laggedMs = nowMs;
+    if (this.#lags()) this.state.laggedMs = nowMs;
     if (!this.state.lost) return;
-    this.state.promptMs = isPrompt ? Math.min(this.state.promptMs, nowMs) : Infinity;
+    const prompt = this.#votes((server) => this.#ageMs(server) <= promptMs(timing));
+    this.state.promptMs = prompt < this.local.majority ? Infinity : Math.min(this.state.promptMs, nowMs);
     this.state.lost = nowMs - this.state.promptMs < timing.detectionMs;
   }
 
@@ -157,6 +162,14 @@ export class Lateness {
     return byMs === Infinity ? undefined : byMs;
   }
 
+  #lags(): boolean {
+    const { majority, spec: { timing: { intervalMs } } } = this.local;
+    const keepsUp = (server: string) =>
+      this.#ageMs(server) <= (2 + LAG_INTERVALS) * intervalMs &&
+      this.#ageMs(server) - this.peers.quietMs(server) <= (1 + LAG_INTERVALS) * intervalMs;
+    return this.#votes(keepsUp) < majority && this.#votes((server) => this.peers.mutual(server)) >= majority;
+  }
+
   /** Counts the votes of this server, of a third vote, and of the servers that `are`. */
   #votes(are: (server: string) => boolean): number {
     let votes = this.voteTransfer.votes.length + (this.furtherVote.visible() === undefined ? 0 : 1);
@@ -178,7 +191,7 @@ export class Lateness {
       this.peers.quietMs(server) <= timing.intervalMs * (1 + LOST_HEARTBEATS);
   }
 
-  /** The time since the confirmations last used up much of a lease. That shows long before the server is `slow`. */
+  /** The time since the confirmations last lagged. That shows long before the server is `slow`. */
   get laggedAgoMs(): number {
     return this.local.nowMs - this.state.laggedMs;
   }
