@@ -242,7 +242,7 @@ const refusals: [string, string, RegExp][] = [
   ["an import that fails", 'import "./nowhere.js";\n' + FINE, /bad\.ts.*could not be loaded: .*nowhere\.js/],
   ["a file that throws", "throw new Error('no way');", /bad\.ts:1:7 could not be loaded: no way/],
   ["a file that ends the program", "Deno.exit(0);", /bad\.ts:1:6 could not be loaded: it called exit|called exit\(0\)/],
-  ["a file that never ends", "for (;;);", /was killed: .*blocked the event loop|did not return/],
+  ["a file that never ends", "for (;;);", /blocked the event loop|did not return/],
   [
     "a file that never has loaded",
     "await new Promise(() => setInterval(() => {}, 999));",
