@@ -47,7 +47,7 @@ and root; installs Debian packages. Run nothing else meanwhile.
                    groups     100 groups start and fail over (2 min)
                    addresses  round trips for 50 tables, and an EIP (1 min)
                    agents     the cost of 2, 3 and 16 real agents (8 min)
-                   overload   16 agents with 100 groups on one core (16 min)
+                   overload   16 agents with 100 groups on one core (20 min)
                    starved    two servers with a tenth of a core (3 min)
                    scale      up to 32 servers and 500 monitors (10 min)
                    heap       who owns the heap of an agent (2 min)

@@ -12,7 +12,7 @@
  * When a large cluster starts, all agents are busy with their startup cleanups, and a lease that is won meanwhile is soon
  * lost. So a new agent whose heartbeats were confirmed late within the detection time claims no group that it has never
  * seen running, and afterwards only a few at a time. This wait ends too, half a detection time per group after the
- * agent's start. It never applies to a failover.
+ * agent's start.
  *
  * A lease that rests on the witness costs requests for each group, which share the processor with the starts. While an
  * overloaded server is slow with them, it starts one group at a time.
