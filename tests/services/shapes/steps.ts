@@ -71,7 +71,8 @@ export class Steps {
         return await this.everywhere(`systemctl try-restart ${unitOf(cluster.group(group))}`);
       case "manual-start": {
         const start = filled(cluster.group(group), "systemctl stop NAME && su - svc -c 'DAEMON --fork'");
-        return await this.everywhere(`pgrep ${app} && baton suspend ${group} && ${start}; baton resume ${group}`);
+        // Only the active server may resume: a standby would end the suspension too early.
+        return await this.everywhere(`pgrep ${app} && { baton suspend ${group} && ${start}; baton resume ${group}; }`);
       }
       default:
         this.commands.push({ step, ...await this.type(step.on ?? server, commandOf(step, place)) });
