@@ -43,6 +43,9 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     await exposeAgent(guest);
     await follow(yaml, "On all servers", guest);
     await install(guests, guest, yaml);
+    // A kernel guest can't link a file of /host. The agent would copy itself, and lock its code in memory twice.
+    await guest.run("cp --remove-destination /host/baton-executable /usr/local/bin/baton");
+    await guest.sync();
   }));
   const first = guests.guest(1);
   await follow(yaml, "On the first server", first);

@@ -40,6 +40,11 @@ export interface LabEvent {
 
 /** The length of a condition that should have no effect. */
 const LASTS_MS = 2 * DETECTION_MS;
+/**
+ * The memory that `pressure` leaves available, the same under every manager. It is close to what PostgreSQL needs: with
+ * 24 MB, a server without any cluster manager usually stalls for the whole event.
+ */
+const SPARE_MEMORY_KB = 35_000;
 const HEARTBEAT_PORT = 7710;
 const CONFIGURATION = "/etc/baton/cluster.yaml";
 
@@ -188,7 +193,7 @@ export const EVENTS: Readonly<Record<string, LabEvent>> = {
         "/opt/lab/pressure",
         `set -e
 mount -t tmpfs -o size=100% none /mnt
-fallocate -l $(awk '/MemAvailable/ { print int($2 * 0.9) }' /proc/meminfo)K /mnt/ballast
+fallocate -l $(awk '/MemAvailable/ { print $2 - ${SPARE_MEMORY_KB} }' /proc/meminfo)K /mnt/ballast
 for _ in 1 2 3 4; do timeout ${LASTS_MS / 1_000} sh -c 'while :; do :; done' & done
 wait
 umount /mnt`,
