@@ -204,14 +204,16 @@ Deno.test("a heartbeat that acknowledges what was not sent yet is the engine's t
     assert.notEqual(heardMs(), null);
   }));
 
-Deno.test("a heartbeat that is not acknowledged is sent again within its interval", async () => {
+Deno.test("a heartbeat that is not acknowledged is sent again within its interval, unless overloaded", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   // Hears what goes to server2, and every copy of it.
   const tap = createSocket("udp4");
   let packets = 0;
   tap.on("message", () => packets++);
   await new Promise<void>((resolve) => tap.bind(0, "127.0.0.1", () => resolve()));
-  const one = await open("server1", [a], "server2", [b, at(tap.address().port)], KEY, { intervalMs: 200 });
+  let overloaded = false;
+  const settings = { intervalMs: 200, isOverloaded: () => overloaded };
+  const one = await open("server1", [a], "server2", [b, at(tap.address().port)], KEY, settings);
   const two = await open("server2", [b], "server1", [a]);
   const ack = (server: string, sentMs: number) => ({ [server]: { incarnation: `${server}-1`, sentMs, taken: true } });
   try {
@@ -221,6 +223,12 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
     one.wire.send(heartbeatOf("server1", 2, { sentMs: 1_000, acks: ack("server2", 7) }));
     await eventually("its copies", () => packets === 1 + COPIES);
     assert.deepEqual(two.heard.map(({ sequence }) => sequence), [1, 2], "a copy is no news");
+
+    overloaded = true;
+    one.wire.send(heartbeatOf("server1", 3, { sentMs: 1_200, acks: ack("server2", 7) }));
+    await eventually("the third heartbeat", () => packets > 1 + COPIES);
+    await sleep(2 * settings.intervalMs);
+    assert.equal(packets, 2 + COPIES);
   } finally {
     tap.close();
     await one.wire.close();

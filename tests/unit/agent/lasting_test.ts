@@ -4,6 +4,8 @@ import { StatusAges } from "../../../core/agent/status_ages.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
+import { timerTest } from "../fake_clock.ts";
+import { sleep } from "./helpers.ts";
 
 Deno.test("lasting: problems, the verdict and the places of groups say how long they have been so", () => {
   let world: World | undefined;
@@ -33,4 +35,26 @@ Deno.test("lasting: problems, the verdict and the places of groups say how long 
   const silentMs = after.problems["server-silent server server1 "]!;
   assert.ok(silentMs > forMs && silentMs <= 10_000, `${silentMs}`);
   assert.equal(after.verdict.forMs, forMs, "down was critical, and no reserve is a warning");
+});
+
+timerTest("lasting: a starved agent skips the periodic check for problems, and resumes it afterwards", async () => {
+  let world;
+  const stage = new Stage((last) => world = last);
+  for (const command of ["cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s"]) {
+    stage.perform(command);
+  }
+  let checks = 0;
+  const view = () => {
+    checks++;
+    return { view: toldView(world.machine("server2").engine.view()) };
+  };
+  const agent = { view, isStarved: true };
+  const lasting = new StatusAges(agent);
+  lasting.start();
+  await sleep(30_000);
+  assert.equal(checks, 0);
+  agent.isStarved = false;
+  await sleep(5_000);
+  lasting.close();
+  assert.ok(checks > 0);
 });
