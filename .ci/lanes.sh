@@ -21,7 +21,7 @@ begin() {
   lane "Deno" deno --version
 }
 
-# Installs those of these packages that are missing: Debian's, and PowerShell, which Debian does not have.
+# Installs those of these packages that are missing: Debian's, and PowerShell and MySQL, which Debian does not have.
 needs() {
   local package missing=()
   for package in $(printf '%s\n' "$@" | sort -u); do
@@ -29,6 +29,12 @@ needs() {
       command -v pwsh >/dev/null && continue
       lane "install PowerShell" micromamba create -y -p "$scratch/powershell" -c conda-forge powershell=7.6.6
       PATH="$PATH:$scratch/powershell/bin"
+    elif [ "$package" = mysql ]; then
+      [ -n "${BATON_TEST_MYSQL:-}" ] && continue
+      lane "install MySQL" micromamba create -y -p "$scratch/mysql" -c conda-forge mysql-server=9.6.0 mysql-client=9.6.0
+      # The server refuses to run as root.
+      chmod o+x "$scratch"
+      export BATON_TEST_MYSQL=$scratch/mysql/bin
     elif [ "$(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null)" != installed ]; then
       missing+=("$package")
     fi

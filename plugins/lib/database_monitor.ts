@@ -16,7 +16,7 @@ import { hostAndPort } from "../../core/plugin/tcp.ts";
 import { faultVerdict, normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { ClientCache } from "./aws_store_options.ts";
 import { readCa } from "./ca_file.ts";
-import { Session } from "./database_session.ts";
+import { LoginDelayed, Session } from "./database_session.ts";
 import { PASSWORD, Password, passwordPermissions } from "./password.ts";
 import { serviceVerdict } from "./service_verdict.ts";
 
@@ -44,6 +44,8 @@ export interface Request {
   login: Login | undefined;
   /** The server has to cancel a query after this time. Otherwise every check that gives up would leave one behind. */
   timeoutMs: number;
+  /** The same object for all requests of one monitor. */
+  monitor: object;
 }
 
 interface Login extends Pick<DatabaseOptions, "database" | "query"> {
@@ -61,9 +63,12 @@ export interface Database {
   defaultDatabase: string;
   /** Connects, and returns the role if the request has a login. Rejects with an error of the driver. */
   ask(request: Request, session: Session): Promise<Role | undefined>;
-  /** Returns the meaning of an error of the server or the driver, if it has a known one. */
-  symptomOf(error: Error): Symptom | undefined;
+  /** Returns the meaning of an error of the server or the driver. Undefined for any other error. */
+  symptomOf(error: Error): Meaning | undefined;
 }
+
+/** `unclassified`: a well-formed error reply of the server that Baton does not know. */
+export type Meaning = Symptom | "unclassified";
 
 /** The pause before a rejected password is tried again. The server logs every attempt. */
 const RETRY_LOGIN_MS = 10_000;
@@ -199,7 +204,7 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
     state.password?.forget();
   }
   // A query that writes fails on a replica, which must not look like a broken check.
-  if (verdict.symptom === "answer-wrong" && role !== undefined && options.query !== undefined) {
+  if (isWrongAnswer(verdict) && role !== undefined && options.query !== undefined) {
     const { query: _, ...login } = { ...options, user, password };
     await attempt(database, context, login);
   }
@@ -218,8 +223,12 @@ function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Ve
   if (state.role === role) return verdict;
   if (state.role) return serviceVerdict("role-wrong", `${message}; expected a ${role}, found a ${state.role}`);
   // A wrong answer needs a recovery, and `role-unknown` starts none.
-  if (symptom === "answer-wrong") return verdict;
+  if (isWrongAnswer(verdict)) return verdict;
   return { ...verdict, symptom: "role-unknown", message: `${message}; can't confirm that the database is a ${role}` };
+}
+
+function isWrongAnswer({ status, symptom }: Verdict): boolean {
+  return status === "error" && symptom === "answer-wrong";
 }
 
 /** Makes one connection, and records the role if it learns it. */
@@ -228,21 +237,25 @@ async function attempt(database: Database, context: PluginContext<DatabaseOption
   const place = `${database.name} at ${host.startsWith("/") ? host : hostAndPort(host, port)}`;
   const ca = caFile === undefined ? {} : { ca: await readCa(caFile) };
   const tls = mode === "none" ? undefined : { rejectUnauthorized: mode === "verify", ...ca };
-  const startedMs = performance.now();
+  const [startedMs, monitor] = [performance.now(), stateOf(context)];
+  let session: Session | undefined;
   try {
     const role = await withDeadline(signal, requestTimeout, async (within) => {
       within.throwIfAborted();
-      using session = new Session(within);
+      using own = session = new Session(within);
       const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));
-      return await database.ask({ host, port, tls, login, timeoutMs }, session);
+      return await database.ask({ host, port, tls, login, timeoutMs, monitor }, own);
     });
-    if (role !== undefined) Object.assign(stateOf(context), { role, answeredMs: performance.now() });
+    if (role !== undefined) Object.assign(monitor, { role, answeredMs: performance.now() });
   } catch (thrown) {
     signal.throwIfAborted();
     if (isTimeout(thrown)) {
       return serviceVerdict("silent", `${place} did not respond within ${duration(requestTimeout)}`);
     }
-    const verdict = failure(database, place, thrown as Error, login?.password ?? "");
+    if (thrown instanceof LoginDelayed) {
+      return { ...serviceVerdict("login-refused", `${place} ${thrown.message}`), status: login ? "error" : "warning" };
+    }
+    const verdict = failure(database, place, thrown as Error, login?.password ?? "", session?.isLoggedIn === true);
     // A server that asks for credentials has completed the handshake.
     if (login || verdict.symptom !== "login-refused") return verdict;
   }
@@ -250,10 +263,18 @@ async function attempt(database: Database, context: PluginContext<DatabaseOption
   return normal(`${place} ${login ? "answers queries" : "accepts connections"}`, { answerMs });
 }
 
-function failure(database: Database, place: string, error: Error & { code?: unknown }, password: string): Verdict {
+function failure(
+  database: Database,
+  place: string,
+  error: Error & { code?: unknown },
+  password: string,
+  isLoggedIn: boolean,
+): Verdict {
   // A server that has stopped leaves no Unix socket.
   const symptom = error.code === "ENOENT" ? "connection-refused" : database.symptomOf(error);
   if (symptom === undefined && typeof error.code === "string") return faultVerdict(socketFault(place, error));
   const said = password === "" ? error.message : error.message.replaceAll(password, "(secret)");
-  return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${said}`);
+  if (symptom !== "unclassified") return serviceVerdict(symptom ?? "answer-wrong", `${place}: ${said}`);
+  // The reply may concern only this user, so it is no reason to restart the database.
+  return { ...serviceVerdict("answer-wrong", `${place}: ${said}`), status: isLoggedIn ? "error" : "unknown" };
 }

@@ -1,5 +1,5 @@
 /**
- * One connection of a database check. It owns the sockets, so that none outlives the check, whatever the driver does.
+ * One connection of a database check. It owns the sockets, so that no driver can leave one open.
  *
  * @module
  */
@@ -10,7 +10,12 @@ import { sharedLookup } from "../../core/base/resolver.ts";
 /** How long the server gets to close the connection after a logout. */
 const LOGOUT_MS = 200;
 
+/** The server has greeted, and then holds back its answer to the login on purpose. */
+export class LoginDelayed extends Error {}
+
 export class Session implements Disposable {
+  /** Errors after the login are those of a query. */
+  isLoggedIn = false;
   /** Not yet connected. Its `connect` takes a path, or a port and a host. */
   readonly socket: Socket = new Socket();
   readonly #sockets = new Set<Socket>();
@@ -59,7 +64,15 @@ export class Session implements Disposable {
     await atMost(LOGOUT_MS, this.wait(this.#closed.promise));
   }
 
+  /** Passes the ownership of the sockets to the caller. They no longer keep the process alive. */
+  detach(): Disposable {
+    const sockets = [...this.#sockets].reverse();
+    this.#sockets.clear();
+    for (const socket of sockets) socket.unref();
+    return { [Symbol.dispose]: () => sockets.forEach((socket) => socket.destroy()) };
+  }
+
   [Symbol.dispose](): void {
-    for (const socket of [...this.#sockets].reverse()) socket.destroy();
+    this.detach()[Symbol.dispose]();
   }
 }

@@ -7,26 +7,37 @@
 import type { Socket } from "node:net";
 import mysql from "mysql2";
 import { defined } from "../../core/base/defined.ts";
+import { isLoopback } from "../../core/base/ip_address.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type Request, type Role } from "../lib/database_monitor.ts";
+import { databaseMonitor, type Meaning, type Request, type Role } from "../lib/database_monitor.ts";
 import type { Session } from "../lib/database_session.ts";
+import { accountOf } from "./connection_control.ts";
 
 /**
  * The user of a handshake. Hanging up after the greeting would count towards `max_connect_errors`, so the check goes on
- * until it is rejected. MariaDB logs every unknown user, but not this account, which it installs locked.
+ * until it is rejected. Both servers can log an unknown user, but not these accounts, which they install locked.
  */
-const HANDSHAKE_USER = "mariadb.sys";
+const HANDSHAKE_USER = { mariadb: "mariadb.sys", mysql: "mysql.sys" };
 
-async function ask({ host, port, tls, login, timeoutMs }: Request, session: Session): Promise<Role | undefined> {
-  const stream = (host.startsWith("/") ? session.socket.connect(host) : session.socket.connect(port, host))
-    .setNoDelay();
+const NEEDS_TLS = "PUBLIC_KEY_RETRIEVAL_NOT_ALLOWED";
+
+async function ask(request: Request, session: Session): Promise<Role | undefined> {
+  const { host, port, tls, login, timeoutMs, monitor } = request;
+  const account = accountOf(monitor, login !== undefined);
+  account.throwIfDelayed();
+  const isSocket = host.startsWith("/");
+  const stream = (isSocket ? session.socket.connect(host) : session.socket.connect(port, host)).setNoDelay();
   // The driver passes no IP address to TLS, which then verifies this name, or else "localhost".
   Object.assign(stream, { _host: host });
   const connection = mysql.createConnection({
     host,
     port,
     stream,
-    user: login?.user ?? HANDSHAKE_USER,
+    // MySQL expects the password without RSA on a Unix socket, which the driver can't tell from the stream.
+    ...isSocket && { socketPath: host },
+    // On a network, an attacker could replace the key, and then read the password.
+    allowPublicKeyRetrieval: !login?.password || isLoopback(host),
+    user: login?.user ?? HANDSHAKE_USER.mariadb,
     ...defined({ password: login?.password, database: login?.database }),
     ...tls && { ssl: { ...tls, verifyIdentity: tls.rejectUnauthorized } },
     connectTimeout: 0,
@@ -34,11 +45,32 @@ async function ask({ host, port, tls, login, timeoutMs }: Request, session: Sess
     flags: ["-LOCAL_FILES"],
   });
   connection.on("error", session.fail);
+  const answered = new Promise<void>((resolve, reject) => connection.once("connect", resolve).once("error", reject));
+  const greetedByMysql = new Promise<void>((resolve) =>
+    // Ahead of the driver, which answers the greeting at once.
+    stream.prependOnceListener("data", (greeting) => {
+      if (greeting.includes("MariaDB")) return;
+      if (!login) connection.config.user = HANDSHAKE_USER.mysql;
+      resolve();
+    })
+  );
+  const adopt = (): void => session.adopt((connection as unknown as { stream: Socket }).stream);
   try {
-    await session.wait(new Promise((resolve) => connection.once("connect", resolve)));
+    await session.wait(Promise.race([answered, greetedByMysql]));
+    if (await session.wait(account.isDelaying(answered))) {
+      adopt();
+      account.hold(answered.then(() => connection.end(() => {})), session.detach());
+      account.throwIfDelayed();
+    }
+    await session.wait(answered);
+  } catch (error) {
+    if (symptomOf(error as Error) === "login-refused") account.wasRejected = true;
+    throw explained(error as Error);
   } finally {
-    session.adopt((connection as unknown as { stream: Socket }).stream);
+    if (!account.isHeld) adopt();
   }
+  account.wasRejected = false;
+  session.isLoggedIn = true;
   /** Returns the first row, and discards the others. */
   const run = (sql: string): Promise<unknown> =>
     session.wait(
@@ -60,6 +92,13 @@ async function ask({ host, port, tls, login, timeoutMs }: Request, session: Sess
     connection.end(() => {});
     await session.closed();
   }
+}
+
+/** Replaces the driver's advice, which names options that Baton does not have. */
+function explained(error: Error & { code?: string }): Error {
+  if (error.code !== NEEDS_TLS) return error;
+  const message = "the account's authentication method needs TLS for a login from another host; set `tls` or `caFile`";
+  return Object.assign(new Error(message), { code: NEEDS_TLS });
 }
 
 /** Only MariaDB executes the first comment, and only MySQL the second. */
@@ -84,17 +123,20 @@ const BY_NUMBER: readonly (readonly [Symptom, readonly number[]])[] = [
   ["silent", [1205, 1969, 3024]],
   // A shutdown.
   ["connection-refused", [1053]],
+  // A missing database, a failed storage engine, no memory.
+  ["answer-wrong", [1049, 1030, 1037, 1041]],
 ];
 
 const BY_DRIVER_CODE: Readonly<Record<string, Symptom>> = {
   AUTH_SWITCH_PLUGIN_ERROR: "login-refused",
   MYSQL_CLEAR_PASSWORD_NOT_ENABLED: "login-refused",
+  [NEEDS_TLS]: "login-refused",
   PROTOCOL_CONNECTION_LOST: "connection-refused",
 };
 
-function symptomOf(error: Error & { code?: string; errno?: number }): Symptom | undefined {
+function symptomOf(error: Error & { code?: string; errno?: number }): Meaning | undefined {
   const { code = "", errno = 0, message } = error;
-  if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "answer-wrong";
+  if ("sqlState" in error) return BY_NUMBER.find(([, numbers]) => numbers.includes(errno))?.[0] ?? "unclassified";
   // The driver gives this code also to a server that dies during the TLS handshake.
   if (code === "HANDSHAKE_SSL_ERROR" && /ECONNRESET|EPIPE|disconnected/.test(message)) return "connection-refused";
   if (code === "HANDSHAKE_SSL_ERROR" && /certificate|UnknownCA/i.test(message)) return "certificate-invalid";

@@ -5,7 +5,7 @@
  */
 import pg from "pg";
 import type { Symptom } from "../../core/base/symptom.ts";
-import { databaseMonitor, type Request, type Role } from "../lib/database_monitor.ts";
+import { databaseMonitor, type Meaning, type Request, type Role } from "../lib/database_monitor.ts";
 import type { Session } from "../lib/database_session.ts";
 
 /** The user and the database that a standard installation has. */
@@ -36,9 +36,11 @@ async function ask({ host, port, tls, login, timeoutMs }: Request, session: Sess
     client.connection.stream.end();
     await session.closed();
     // The handshake only guesses the name of the database.
-    if (!login && (error as { code?: string }).code === "3D000") return undefined;
+    const { code, message } = error as Error & { code?: string };
+    if (!login && (code === "3D000" || message.startsWith("no such database"))) return undefined;
     throw error;
   }
+  session.isLoggedIn = true;
   try {
     if (!login) return undefined;
     // LOCAL, so that the limit does not stay on a connection of a pooler.
@@ -68,13 +70,29 @@ const BY_SQLSTATE: Readonly<Record<string, Symptom>> = {
   "57P03": "starting", // cannot_connect_now
 };
 
-function symptomOf(error: Error & { code?: string }): Symptom | undefined {
+/** A missing database, exhausted resources, a crash, an I/O error, a bad configuration file, corruption. */
+const BROKEN = /^(?:3D|53|57|58|F0|XX)/;
+
+/** PgBouncer gives its own errors this SQLSTATE, and does not translate their messages. The first match counts. */
+const POOLER_SQLSTATE = "08P01";
+const BY_POOLER_MESSAGE: readonly (readonly [Symptom, RegExp])[] = [
+  ["overloaded", /^(?:no more connections allowed|client connections exceeded)/],
+  ["login-refused", /authentication failed|login rejected|^no such user|^no authentication method|^SSL required/],
+  ["starting", /database system is starting up/],
+  ["connection-refused", /shutting down|server down|cannot connect to server|^server login has been failing/],
+  ["answer-wrong", /^no such database|^database .* (?:is disabled|does not exist)/],
+];
+
+function symptomOf(error: Error & { code?: string }): Meaning | undefined {
   const { code = "", message } = error;
   if (error instanceof PasswordNeeded) return "login-refused";
   if (error instanceof pg.DatabaseError) {
     // A shutdown has the same SQLSTATE as a start.
     if (code === "57P03" && message.includes("shutting down")) return "connection-refused";
-    return BY_SQLSTATE[code] ?? "answer-wrong";
+    if (code === POOLER_SQLSTATE) {
+      return BY_POOLER_MESSAGE.find(([, text]) => text.test(message))?.[0] ?? "unclassified";
+    }
+    return BY_SQLSTATE[code] ?? (BROKEN.test(code) ? "answer-wrong" : "unclassified");
   }
   // The driver's own errors have no codes. The first is for a method that it lacks, such as GSSAPI.
   if (/^(?:Unknown authenticationOk|SASL: )/.test(message)) return "login-refused";

@@ -1,6 +1,9 @@
 /** Real servers on loopback, each in a temporary folder, and checks with options as they are written in YAML. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer } from "node:net";
 import { join } from "node:path";
+import { pipeline } from "node:stream";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import { parseOptions } from "../../core/plugin/option_values.ts";
 import type { Verdict } from "../../core/plugin/verdict.ts";
@@ -135,4 +138,16 @@ export class ServerBench<Options> implements AsyncDisposable {
 
 function outcomeOf({ status, symptom = "" }: Verdict): string {
   return `${status} ${symptom}`.trim();
+}
+
+/** Forwards connections from another address, because the server counts no errors for 127.0.0.1. */
+export async function relayFrom(localAddress: string, port: number): Promise<{ port: number } & AsyncDisposable> {
+  const server = createServer((client) => {
+    pipeline(client, connect({ host: "127.0.0.1", port, localAddress }), client, () => {});
+  }).listen(0, "127.0.0.1");
+  await once(server, "listening");
+  return {
+    port: (server.address() as AddressInfo).port,
+    [Symbol.asyncDispose]: async () => void await once(server.close(), "close"),
+  };
 }

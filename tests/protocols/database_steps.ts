@@ -14,6 +14,8 @@ interface Subject {
   socket: string;
   slowQuery: string;
   forbiddenQuery: string;
+  /** False if the server's default settings log no rejected login. */
+  logsRejections?: boolean;
   /** Returns the number of connections of `checker`. */
   connections(): Promise<string>;
   setPassword(password: string): Promise<unknown>;
@@ -49,7 +51,7 @@ export async function databaseSteps(t: Deno.TestContext, subject: Subject): Prom
   await t.step("a wrong password is not retried at every check, but a new one is", async () => {
     const wrong = { ...login, password: await db.secret("rotated", `${PASSWORD}-old`) };
     const logged = await db.loggedBy("error login-refused", wrong);
-    assert.ok(logged.length > 0 && logged.length < 10, logged.join("\n"));
+    assert.ok((logged.length > 0 || subject.logsRejections === false) && logged.length < 10, logged.join("\n"));
     await db.secret("rotated", PASSWORD);
     await db.expect("normal", wrong);
   });

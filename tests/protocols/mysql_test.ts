@@ -1,90 +1,129 @@
-/** The monitor `mysql` against Debian's MariaDB. */
+/** The monitor `mysql` against Oracle's MySQL with its default authentication. */
 import assert from "node:assert/strict";
-import { once } from "node:events";
-import { type AddressInfo, connect, createServer } from "node:net";
-import { pipeline } from "node:stream";
-import mysql from "../../plugins/mysql/monitor.ts";
-import { AS_NOBODY, PASSWORD, ServerBench } from "./bench.ts";
+import { join } from "node:path";
+import monitor from "../../plugins/mysql/monitor.ts";
+import { eventually, sleep } from "../unit/agent/helpers.ts";
+import { AS_NOBODY, PASSWORD, relayFrom, ServerBench } from "./bench.ts";
 import { databaseSteps } from "./database_steps.ts";
 
-const MAX_CONNECTIONS = 10;
-
-Deno.test("mysql", async (t) => {
-  await using db = await ServerBench.create(mysql);
+Deno.test("mysql: MySQL", async (t) => {
+  const bin = Deno.env.get("BATON_TEST_MYSQL");
+  assert.ok(bin, "set BATON_TEST_MYSQL to the directory with MySQL's mysqld and mysql, or run `.ci/labs protocols`");
+  await using db = await ServerBench.create(monitor);
   const { folder, port } = db;
   const caFile = await db.certificate();
-  const socket = `${folder}/socket`;
-  const common = ["--no-defaults", `--datadir=${folder}/data`, "--innodb-log-file-size=4M"];
-  const sql = (text: string): Promise<string> =>
-    db.run("mariadb", "--no-defaults", "-S", socket, "-uroot", "-Ne", text);
-  const login = { user: "checker", password: await db.secret("password", PASSWORD) };
-  await db.run("chown", "-R", "nobody", ".");
-  await db.run(...AS_NOBODY, "mariadb-install-db", ...common, "--skip-test-db", "--skip-name-resolve");
-
-  await db.expect("error connection-refused");
-  db.start(
+  const socket = join(folder, "socket");
+  const server = [
     ...AS_NOBODY,
-    "/usr/sbin/mariadbd",
-    ...common,
-    `--port=${port}`,
-    "--bind-address=127.0.0.1",
-    `--socket=${socket}`,
-    `--max-connections=${MAX_CONNECTIONS}`,
-    "--max-connect-errors=3",
-    "--performance-schema",
-    `--ssl-cert=${caFile}`,
-    `--ssl-key=${folder}/tls.key`,
-  );
-  await db.until("normal");
+    `${bin}/mysqld`,
+    "--no-defaults",
+    `--datadir=${folder}/data`,
+    "--innodb-redo-log-capacity=8M",
+  ];
+  const sql = (text: string) => db.run(`${bin}/mysql`, "--no-defaults", "-S", socket, "-uroot", "-Ne", text);
+  const login = { user: "checker", password: await db.secret("password", PASSWORD) };
+  const start = async () => {
+    db.start(
+      ...server,
+      `--port=${port}`,
+      "--bind-address=127.0.0.1",
+      `--socket=${socket}`,
+      "--mysqlx=off",
+      "--max-connect-errors=3",
+      `--ssl-cert=${caFile}`,
+      `--ssl-key=${folder}/tls.key`,
+    );
+    await db.until("normal");
+  };
+  await db.run("chown", "-R", "nobody", ".");
+  await db.run(...server, "--initialize-insecure");
+  await start();
   await sql(`CREATE USER checker IDENTIFIED BY '${PASSWORD}'`);
+
+  await t.step("the first login after a restart passes, when the server has not cached the password", async () => {
+    await db.stop();
+    await start();
+    await db.expect("normal", { ...login, role: "primary" });
+    for (const host of [socket, "localhost"]) {
+      await sql("FLUSH PRIVILEGES");
+      await db.expect("normal", { ...login, role: "primary", host });
+    }
+  });
+  await t.step("a login from another host needs TLS, and says so", async () => {
+    // This address leads to this machine, but is no loopback address.
+    const remote = { ...login, host: "0.0.0.0" };
+    await sql("FLUSH PRIVILEGES");
+    await db.expect("error login-refused", remote);
+    assert.match((await db.check(remote)).message, /set `tls` or `caFile`$/);
+    await db.expect("normal", { ...remote, tls: "unverified" });
+  });
+  await t.step("handshakes from another host pass, and don't get it blocked", async () => {
+    await using other = await relayFrom("127.0.0.2", port);
+    await db.loggedBy("normal", { port: other.port });
+    await db.expect("normal", { ...login, port: other.port });
+  });
+  await t.step("an account with sha256_password logs in", async () => {
+    await sql(`CREATE USER older IDENTIFIED WITH sha256_password BY '${PASSWORD}'`);
+    for (const host of ["127.0.0.1", socket]) await db.expect("normal", { ...login, user: "older", host });
+  });
   await databaseSteps(t, {
     type: "mysql",
     db,
     login,
     caFile,
     socket,
-    slowQuery: "SELECT SLEEP(60)",
-    forbiddenQuery: "SELECT * FROM mysql.global_priv",
-    connections: () => sql("SELECT count(*) FROM information_schema.processlist WHERE user = 'checker'"),
+    slowQuery: "SELECT 1 FROM (SELECT 1 UNION SELECT 2) AS two WHERE SLEEP(60)",
+    forbiddenQuery: "SELECT * FROM mysql.user",
+    logsRejections: false,
+    connections: () => sql("SELECT count(*) FROM performance_schema.processlist WHERE user = 'checker'"),
     setPassword: (password) => sql(`ALTER USER checker IDENTIFIED BY '${password}'`),
   });
-  await t.step("handshakes from another host don't get it blocked", async () => {
-    await using other = await relayFrom("127.0.0.2", port);
-    await db.loggedBy("normal", { port: other.port });
-    const errors = await sql("SELECT sum_connect_errors FROM performance_schema.host_cache WHERE ip = '127.0.0.2'");
-    assert.equal(errors, "0");
-    await db.expect("normal", { ...login, port: other.port });
-  });
-  await t.step("a read-only server is a replica", async () => {
-    await sql("SET GLOBAL read_only = ON");
-    await db.expect("normal", { ...login, role: "replica" });
-    await db.expect("error role-wrong", { ...login, role: "primary" });
-  });
-  await t.step(
-    "the error of a Galera node that is not ready means starting",
-    () => db.expect("error starting", { ...login, query: "SIGNAL SQLSTATE '08S01' SET MYSQL_ERRNO = 1047" }),
-  );
   await t.step("an expired password is a rejected login", async () => {
-    await sql("CREATE USER expired PASSWORD EXPIRE");
-    await db.expect("error login-refused", { user: "expired" });
+    await sql(`CREATE USER expired IDENTIFIED BY '${PASSWORD}' PASSWORD EXPIRE`);
+    await db.expect("error login-refused", { ...login, user: "expired" });
   });
-  await t.step("overload is a warning", async () => {
-    using clients = new DisposableStack();
-    for (let count = 0; count <= MAX_CONNECTIONS; count++) {
-      clients.use(await Deno.connect({ hostname: "127.0.0.1", port }));
+  await t.step("an unknown reply to the login is no failure, but a missing database is", async () => {
+    await sql("SET GLOBAL offline_mode = ON");
+    await db.expect("unknown answer-wrong", login);
+    await db.expect("unknown role-unknown", { ...login, role: "primary", requestTimeout: "4s" });
+    await sql("SET GLOBAL offline_mode = OFF; GRANT SELECT ON missing.* TO checker");
+    await db.expect("error answer-wrong", { ...login, database: "missing" });
+  });
+
+  await sql("INSTALL COMPONENT 'file://component_connection_control'");
+  const delayed = async () =>
+    Number(await sql("SELECT count(*) FROM performance_schema.processlist WHERE state LIKE '%connection_control%'"));
+  await t.step("connection control: a delayed handshake is a warning, and takes one connection", async () => {
+    await db.until("warning login-refused");
+    assert.match((await db.check({})).message, /give the check a `user`/);
+    for (let count = 0; count < 40; count++) {
+      await sleep(200).then(() => db.expect("warning login-refused"));
+      assert.ok(await delayed() <= 1);
     }
-    for (const written of [{}, login]) await db.expect("warning overloaded", written);
+    await db.expect("normal", login);
+  });
+  await t.step("connection control: a check without a usable password finds no hang, and recovers", async () => {
+    const wrong = { ...login, password: "file:changing", requestTimeout: "900ms" };
+    await db.expect("error login-refused", wrong);
+    for (let count = 0; count < 6; count++) {
+      await db.secret("changing", `wrong-${count}`);
+      for (let again = 0; again < 2; again++) await db.expect("error login-refused", wrong);
+    }
+    await db.secret("changing", PASSWORD);
+    await db.until("normal", wrong);
+  });
+  await t.step("connection control: a hang is still noticed, and a restart at once", async () => {
+    const quick = { requestTimeout: "1s" };
+    await db.expect("warning login-refused", quick);
+    {
+      using _ = db.freeze();
+      await db.until("error silent", quick);
+    }
+    await db.until("warning login-refused", quick);
+    await db.stop();
+    await db.expect("error connection-refused", quick);
+    await start();
+    await eventually("no delay", async () => await delayed() === 0, 5_000);
+    await db.expect("normal", quick);
   });
 });
-
-/** Forwards connections from another address, because the server counts no errors for 127.0.0.1. */
-async function relayFrom(localAddress: string, port: number): Promise<{ port: number } & AsyncDisposable> {
-  const server = createServer((client) => {
-    pipeline(client, connect({ host: "127.0.0.1", port, localAddress }), client, () => {});
-  }).listen(0, "127.0.0.1");
-  await once(server, "listening");
-  return {
-    port: (server.address() as AddressInfo).port,
-    [Symbol.asyncDispose]: async () => void await once(server.close(), "close"),
-  };
-}
