@@ -10,10 +10,11 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict } from "../../core/plugin/verdict.ts";
 import { together } from "../../core/base/deadline.ts";
 import { ClientCache } from "../lib/aws_store_options.ts";
-import { localAddress } from "../lib/local_address.ts";
+import { addressLosses, localAddress } from "../lib/local_address.ts";
 import { EIP_READS, eipPreflight } from "./preflight.ts";
 import { placeVerdict } from "../lib/own_eni.ts";
 import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
+import { nicLackingPrivateIp } from "./private_ip.ts";
 import { isInPlace } from "./resource.ts";
 
 /** The allocation of an EIP -> the private address that it leads to, if the latest check found it on this server. */
@@ -21,7 +22,8 @@ const LEADS_TO = new ClientCache<Map<string, string>>();
 
 const awsEip: MonitorPlugin<AwsEipOptions> = {
   kind: "monitor",
-  description: "Checks that the Elastic IP is associated with this server's network interface.",
+  description:
+    "Checks that the Elastic IP is associated with this server's network interface, and that `privateIp` is configured.",
   options: EIP_OPTIONS,
   // Shorter than the guide's 60 s and 180 s, for the reason given in aws-vip.ts.
   defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
@@ -38,9 +40,15 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
       : localAddress({ ...context, options: { ip } });
   },
 
+  async *events(context) {
+    const { privateIp: ip } = context.options;
+    if (ip !== undefined) yield* addressLosses({ ...context, options: { ip } });
+  },
+
   async check({ options, signal, ...context }) {
     let eip: ElasticIp;
     let nics: Nic[];
+    let lacking: Nic | undefined;
     try {
       const ec2 = await context.ec2();
       const asking = { options, signal, ...context };
@@ -49,6 +57,7 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
       const [here, found] = await together([place, ec2.elasticIp(options.allocation, { signal })]);
       if (here.status !== "normal") return here;
       [eip, nics] = [found, await listed];
+      lacking = await nicLackingPrivateIp(asking, nics);
     } catch (error) {
       signal.throwIfAborted();
       return unknownVerdict(error);
@@ -57,6 +66,10 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
     const isHere = nics.some(({ addresses }) => addresses.some(({ ip }) => ip === privateIp));
     if (privateIp !== undefined && isHere) leadsTo(context).set(options.allocation, privateIp);
     else leadsTo(context).delete(options.allocation);
+    if (isInPlace(eip, options) && lacking) {
+      const message = `${eip.publicIp} leads to ${privateIp}, which is not configured on ${lacking.name}`;
+      return { status: "error", code: FAULT_CODES.address, symptom: "address-gone", message };
+    }
     if (isInPlace(eip, options)) return normal(`${eip.publicIp} is associated with ${options.eni}`);
     return {
       status: "error",

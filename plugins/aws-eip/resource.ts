@@ -11,6 +11,8 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
 import { persist, persistUntilSeen } from "../lib/retry.ts";
 import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
+import { eniLinkFault } from "../lib/eni_waiting.ts";
+import { configurePrivateIp } from "./private_ip.ts";
 import { targetOf } from "./plan.ts";
 import { ownInterface, placeOf } from "../lib/own_eni.ts";
 import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
@@ -46,7 +48,11 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
     ]);
   },
 
-  activate: associate,
+  async activate(context) {
+    await associate(context);
+    // Only now has EC2 confirmed that the address is this server's.
+    await configurePrivateIp(context);
+  },
 
   repair: { symptoms: ["elastic-ip-elsewhere"], run: associate },
 
@@ -57,6 +63,8 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
   },
 
   stopTraits: () => ({ fencedBy: "cloud", needsAgent: true }),
+
+  standbyFault: eniLinkFault,
 
   preflight: (context) => eipPreflight(context, true),
 

@@ -8,7 +8,7 @@ import type { Ec2, NetworkInterface } from "../../core/aws/ec2.ts";
 import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { cidrContains, unusable } from "../../core/base/ip_address.ts";
-import { candidateNics, localNic, subnetCidrs } from "../lib/eni_waiting.ts";
+import { candidateNics, eniLinkFault, localNic, subnetCidrs } from "../lib/eni_waiting.ts";
 import { releaseInCloud } from "../lib/cloud_release.ts";
 import { persist, persistUntilSeen } from "../lib/retry.ts";
 import { type AwsSecondaryIpOptions, ENI, NIC, SECONDARY_IP } from "../lib/aws_options.ts";
@@ -74,6 +74,8 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     const nics = await candidateNics(context);
     return { stop: nics.map((nic) => context.os.removeAddressCommand(nic, context.options.ip)) };
   },
+
+  standbyFault: eniLinkFault,
 
   preflight: (context) => secondaryIpPreflight(context),
 

@@ -9,15 +9,12 @@ import type { Nic } from "../../core/os/machine_state.ts";
 import type { ActivateContext, PluginContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
-import { broken, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { unusable } from "../../core/base/ip_address.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { nicOfSubnet } from "../lib/local_address.ts";
 import { removeLocalAddress } from "../lib/client_connections.ts";
-import { ClientCache } from "../lib/aws_store_options.ts";
-
-/** The interface of each address, so that a standby need not list all interfaces every few seconds. */
-const CHOSEN = new ClientCache<{ nic?: string }>();
+import { linkFinding, standbyLinkFault } from "../lib/link.ts";
 
 /** Options of `floating-ip`. */
 export interface FloatingIpOptions {
@@ -125,13 +122,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
     return { stop: [os.removeAddressCommand(nic.name, options.ip)] };
   },
 
-  async standbyFault({ options, os, memory, signal }) {
-    const known = CHOSEN.of(memory, options, () => ({}));
-    if (known.nic !== undefined && await os.isLinkUp?.(known.nic)) return undefined;
-    const nic = chosenNic(await os.nics(signal), options);
-    known.nic = nic.name;
-    return linkFault(nic);
-  },
+  standbyFault: (context) => standbyLinkFault(context, (nics) => chosenNic(nics, context.options)),
 
   preflight: async (context) => {
     const { name, options, os, signal } = context;
@@ -140,8 +131,8 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       const nic = chosenNic(nics, options);
       refuseStatic(nics, options.ip);
       await refuseOnEc2(context, nic.name);
-      const unlinked = linkFault(nic);
-      if (unlinked) return [broken(name, FAULT_CODES.nicAddress, unlinked, `connect ${nic.name}, and bring it up`)];
+      const unlinked = linkFinding(name, nic);
+      if (unlinked) return [unlinked];
       // ARP needs a right of its own. Somebody who only types the command may lack it, so this is no error.
       const usesArp = os.name === "linux" && !options.ip.includes(":");
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
@@ -244,8 +235,4 @@ async function announce(context: ActivateContext<FloatingIpOptions>, nic: string
     );
     return true;
   }
-}
-
-function linkFault({ name, link }: Nic): string | undefined {
-  return link === false ? `the network interface ${name} has no link` : undefined;
 }

@@ -8,6 +8,8 @@ import type { InspectedInterface, InspectedTable, TrialCall } from "../../core/a
 import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
+import { nicOfEni, type NicOptions } from "./eni_waiting.ts";
+import { linkFinding } from "./link.ts";
 import { hasItsMac, whereabouts } from "./own_eni.ts";
 
 /**
@@ -56,14 +58,15 @@ export async function inspectEni(context: Inspecting, eni: string): Promise<Insp
  * Uses the same criteria as an activation, so that the two agree.
  */
 export async function ownershipFinding(
-  context: PreflightContext<{ eni: string }>,
+  context: PreflightContext<NicOptions>,
   eni: InspectedInterface,
 ): Promise<Finding> {
-  const { name } = context;
-  const found = await whereabouts(eni, await context.os.nics(context.signal), context);
+  const { name, options } = context;
+  const nics = await context.os.nics(context.signal);
+  const found = await whereabouts(eni, nics, context);
   if (found.here === undefined) return thrownFinding(name, found.thrown);
   if (!found.here) return broken(name, FAULT_CODES.requestFailed, found.said, found.remedy, "interface-elsewhere");
-  return fine(name, `${eni.id} is attached to this server`);
+  return linkFinding(name, nicOfEni(nics, options, eni)) ?? fine(name, `${eni.id} is attached to this server`);
 }
 
 /**

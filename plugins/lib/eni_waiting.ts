@@ -10,6 +10,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { ClientCache } from "./aws_store_options.ts";
+import { standbyLinkFault } from "./link.ts";
 
 /** The remembered answers. */
 interface Known {
@@ -66,16 +67,14 @@ export interface NicOptions {
 /** Returns the NIC of this machine that the options mean. `eni` is only needed when they don't name it. */
 export function localNic(nics: readonly Nic[], options: NicOptions, eni: NetworkInterface): Nic {
   const names = nics.map((nic) => nic.name).join(", ") || "none";
+  const found = nicOfEni(nics, options, eni);
+  if (found !== undefined) return found;
   if (options.nic !== undefined) {
-    const named = nics.find((nic) => nic.name === options.nic);
-    if (named !== undefined) return named;
     throw new Fault(FAULT_CODES.requestFailed, `this server has no network interface ${options.nic}`, {
       symptom: "interface-elsewhere",
       remedy: `set the option \`nic\` to one of ${names}, or remove the option`,
     });
   }
-  const found = nics.find((nic) => nic.mac !== "" && nic.mac === eni.mac);
-  if (found !== undefined) return found;
   const instance = eni.instanceId === undefined
     ? "not attached to any instance"
     : `attached to the instance ${eni.instanceId}`;
@@ -88,6 +87,17 @@ export function localNic(nics: readonly Nic[], options: NicOptions, eni: Network
       remedy: `set \`eni\` to an ENI of the local server, or set \`nic\` to a local interface (${names})`,
     },
   );
+}
+
+/** Returns the NIC that the options name, or else the one with the ENI's hardware address. */
+export function nicOfEni(nics: readonly Nic[], { nic }: NicOptions, { mac }: { mac: string }): Nic | undefined {
+  return nics.find((one) => nic === undefined ? one.mac !== "" && one.mac === mac : one.name === nic);
+}
+
+/** Returns the fault of a standby whose ENI has no link. It never asks EC2. */
+export async function eniLinkFault(context: PluginContext<NicOptions>): Promise<string | undefined> {
+  const eni = known(context.memory).enis.get(context.options.eni);
+  return eni && await standbyLinkFault(context, (nics) => nicOfEni(nics, context.options, eni));
 }
 
 /**

@@ -3,18 +3,7 @@ import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { lacks } from "../../needs.ts";
-
-/** Namespaces that end with their only process; a `/run` of their own, so that no name of them is left behind. */
-const ALONE = ["unshare", "-n", "-m", "sh", "-c", 'mount -t tmpfs none /run && exec "$@"', "alone"] as const;
-
-async function canUnshare(): Promise<boolean> {
-  try {
-    const build = "ip netns add x && ip -n x link add br0 type bridge && ip link add v type veth peer name w netns x";
-    return (await exec([...ALONE, "sh", "-c", build], { signal: AbortSignal.timeout(5_000) })).status === 0;
-  } catch {
-    return false;
-  }
-}
+import { ALONE, canUnshare } from "./own_network.ts";
 
 const NAME = "floating-ip: a failover on a real network, with real ARP and neighbour discovery";
 

@@ -59,3 +59,19 @@ Deno.test("preflight of a floating address finds a server without its subnet", (
       JSON.stringify(found),
     );
   }));
+
+const ADDRESSES: Record<string, [Parameters<typeof onBench>[0], Break]> = {
+  "aws-vip": ["vip", {}],
+  "aws-eip": ["eip", {}],
+  "aws-secondary-ip": ["vip", secondary("10.0.120.50")],
+};
+for (const [type, [kind, change]] of Object.entries(ADDRESSES)) {
+  Deno.test(`preflight of ${type}: a missing link is only a warning`, () =>
+    onBench(kind, {
+      ...change,
+      world: ({ folder }) => Deno.writeTextFile(join(folder, "machine/nics/eth0/link"), "down"),
+    }, async (bench) => {
+      const found = notWell(await bench.run()).map(({ status, symptom }) => `${status} ${symptom}`);
+      assert.deepEqual([...new Set(found)], ["warning no-link"]);
+    }));
+}

@@ -1,0 +1,21 @@
+import { exec } from "../../../core/os/exec.ts";
+
+/** Namespaces that end with their only process; their own `/run` and `/sys`, so that no name is left behind. */
+export const ALONE = [
+  "unshare",
+  "-n",
+  "-m",
+  "sh",
+  "-c",
+  'mount -t tmpfs none /run && mount -t sysfs none /sys && exec "$@"',
+  "alone",
+] as const;
+
+export async function canUnshare(): Promise<boolean> {
+  try {
+    const build = "ip netns add x && ip -n x link add br0 type bridge && ip link add v type veth peer name w netns x";
+    return (await exec([...ALONE, "sh", "-c", build], { signal: AbortSignal.timeout(5_000) })).status === 0;
+  } catch {
+    return false;
+  }
+}
