@@ -35,11 +35,15 @@ Deno.test("npm: baton install makes a service of the package, and baton restart 
   );
   await guest.write("/root/baton.key", crypto.randomUUID());
   await withJournal(guest, async () => {
+    // The unit of a machine with SELinux starts the runtime through another program.
+    await guest.write("/etc/selinux/config", "SELINUX=enforcing\n");
     await guest.run(`cd /root && ${BATON} install --now`, SLOW_MS);
+    assert.match(await guest.run("systemctl cat baton"), /^ExecStart=\/usr\/bin\/env \/host\/deno /m);
     await guest.up("systemctl -q is-active app", SLOW_MS);
     const pid = () => guest.run("systemctl show -p MainPID --value app");
     const before = await pid();
     assert.match(await guest.run(`${BATON} restart --wait 180`, SLOW_MS), /main kept running/);
+    await guest.run("systemctl reload baton", SLOW_MS);
     assert.equal(await pid(), before);
   });
 });

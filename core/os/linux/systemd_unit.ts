@@ -21,8 +21,18 @@ const PATH = `/etc/systemd/system/${SERVICE_NAME}.service`;
 const HELPERS = ["baton-mirror-*.service", "held-for-baton-*.service"];
 const FIRST_LINE = "# Written by baton install, which replaces this file. For your own settings: systemctl edit baton";
 
-/** Returns the text of a unit that runs `command`. */
-export function unitText(command: readonly string[]): string {
+/** SELinux gives the programs in these directories the type `bin_t`. */
+const BIN_PROGRAM = /^\/usr\/(?:local\/)?s?bin\/[^/]+$/;
+
+/**
+ * Returns the text of a unit that runs `command`. Under SELinux, systemd runs only a `bin_t` unconfined. Any other
+ * program, such as the runtime in npm's `lib`, would stay in systemd's own domain, where V8 can't make memory
+ * executable. `env` is a `bin_t`, and passes its domain and its process ID on.
+ */
+export function unitText(command: readonly string[], hasSelinux = false): string {
+  const needsEnv = hasSelinux && !BIN_PROGRAM.test(command[0]!);
+  const line = (words: readonly string[]): string =>
+    [...needsEnv ? ["/usr/bin/env"] : [], ...words].map(quoted).join(" ");
   return `${FIRST_LINE}
 [Unit]
 Description=Baton
@@ -34,8 +44,8 @@ StartLimitIntervalSec=0
 
 [Service]
 Type=notify
-ExecStart=${command.map(quoted).join(" ")}
-ExecReload=${reloadCommand(command).map(quoted).join(" ")}
+ExecStart=${line(command)}
+ExecReload=${line(reloadCommand(command))}${needsEnv ? `\nSyslogIdentifier=${SERVICE_NAME}` : ""}
 TimeoutStartSec=5min
 # Restart a hung agent, so that the server rejoins as a standby. The dead man's switch stops its groups much earlier.
 WatchdogSec=2min
@@ -77,7 +87,9 @@ export const SYSTEMD: ServiceInstaller = {
   startCommand: `systemctl start ${SERVICE_NAME}`,
   async install(command, signal) {
     await isInstalled();
-    await Deno.writeTextFile(`${PATH}.new`, unitText(command), { mode: 0o644 });
+    // The file also exists while SELinux is turned off, which may change after the installation.
+    const hasSelinux = await readIfThere("/etc/selinux/config") !== undefined;
+    await Deno.writeTextFile(`${PATH}.new`, unitText(command, hasSelinux), { mode: 0o644 });
     await rename(`${PATH}.new`, PATH);
     // This also lets systemd read its units again.
     await checked(["systemctl", "enable", SERVICE_NAME], { signal });

@@ -131,3 +131,12 @@ Deno.test("preflight: only an agent checks the unit in which it runs", async () 
   await unitFindings({ ...parts, peers: {} }, ".");
   assert.deepEqual(asked, ["baton.service", "own.service"]);
 });
+
+Deno.test("unit: under SELinux, a program outside the bin directories is started through env", () => {
+  const runtime = "/usr/lib/node_modules/baton-ha/node_modules/@deno/linux-x64-glibc/deno";
+  const text = unitText([runtime, "run", "main.js", "run", "-c", "/etc/baton/cluster.yaml"], true);
+  assert.ok(text.includes(`\nExecStart=/usr/bin/env "${runtime}" run main.js run -c`), text);
+  assert.ok(text.includes(`\nExecReload=/usr/bin/env "${runtime}" run main.js reload -c`), text);
+  const installed = ["/usr/local/bin/baton", "run"];
+  assert.equal(unitText(installed, true), unitText(installed));
+});
