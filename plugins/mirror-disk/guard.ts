@@ -50,9 +50,17 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   if (consent.keepData) guardKept(context, disks);
   const lost = consent.keepData ? all.slice(1) : all;
   const filled = lost.find(({ signatures }) => signatures.length > 0);
+  // While Windows has a file system mounted, DRBD can't reach the end of the partition. WinDRBD would also hide an old
+  // NTFS boot sector behind a virtual partition table, and drop the writes to that table.
+  if (filled && context.os.name === "windows") {
+    refuse(
+      `${described(filled)} contains a file system, which Baton can't erase on Windows`,
+      "check that this is the right partition. If its data may be DESTROYED, delete the partition, and create it " +
+        "again without formatting it. It then has a new GUID",
+    );
+  }
   if (filled && !consent.overwrite) {
-    const keeps = context.os.name !== "windows" && filled === data &&
-      data.signatures.join() === context.options.fileSystem;
+    const keeps = filled === data && data.signatures.join() === context.options.fileSystem;
     refuse(
       `${described(filled)} contains data`,
       "check that this is the right partition. " +
@@ -93,7 +101,7 @@ async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, other
 function guardKept({ options: { fileSystem }, os }: VolumeContext, { data, cluster }: Disks): void {
   if (os.name === "windows") {
     refuse(
-      "WinDRBD presents the partition as a whole disk, so an existing file system on it can't be kept",
+      "Baton does not support --keep-data on Windows",
       "create the mirror on a blank partition, then copy the data into it",
     );
   }

@@ -67,6 +67,7 @@ export const WINDOWS: DrbdSystem = {
   checkFormat: () => Promise.resolve(),
   copyId: () => Promise.resolve(null),
   nodeId: () => Promise.resolve(undefined),
+  // The guard accepts only partitions without a file system.
   erase: () => Promise.resolve(),
   nameCopy: () => Promise.resolve(),
   format,

@@ -117,12 +117,13 @@ Deno.test("windrbd: its file asks for no algorithm that the driver lacks", async
 Deno.test("windrbd: create refuses a partition with a file system, and can't keep it", async () => {
   const { server, context } = windows({}, "running", "NTFS");
   server.does["drbdadm dump-md md/0"] = () => ({ status: 255, stderr: "No valid meta data found" });
-  await assert.rejects(guard(context, {}), {
-    message: /ntfs\) contains data/,
-    remedy: /partition\. --overwrite DESTROYS/,
-  });
-  await assert.rejects(guard(context, { keepData: true }), /as a whole disk/);
-  assert.match(await guard(context, { overwrite: true }), /ALL DATA ON .*ntfs\) WILL BE LOST/);
+  for (const consent of [{}, { overwrite: true }]) {
+    await assert.rejects(guard(context, consent), {
+      message: /ntfs\) contains a file system/,
+      remedy: /delete the partition, and create it again without formatting/,
+    });
+  }
+  await assert.rejects(guard(context, { keepData: true }), /does not support --keep-data on Windows/);
 });
 
 Deno.test("windrbd: as in the guide, the data partition gives its letter to the mirror", async () => {
