@@ -6,7 +6,7 @@ import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_me
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
 import { ENVIRONMENT_KEY, setInPath } from "../../../core/os/windows/search_path.ts";
 import { readTexts, readUnexpanded, writeValue } from "../../../core/win32/registry.ts";
-import { eventually, os, signal, test, wineTest } from "./on_windows.ts";
+import { eventually, IS_WINE, os, signal, test, wineTest } from "./on_windows.ts";
 import { connectTcp } from "../../../core/base/connect.ts";
 import { connectionsIn, readTable } from "../../../core/os/windows/connections.ts";
 
@@ -128,8 +128,8 @@ test("the machine and its boot have ids that stay", async (folder) => {
 
 test("a client that has connected by name is found in the table of connections", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  // The lab has neither a hosts file nor DNS. This spelling goes through the resolver all the same.
-  using client = await connectTcp("127.1", listener.addr.port, signal);
+  // The Wine lab has neither a hosts file nor DNS. Its resolver accepts a short address, which that of Windows rejects.
+  using client = await connectTcp(IS_WINE ? "127.1" : "localhost", listener.addr.port, signal);
   using _accepted = await listener.accept();
   const ports = connectionsIn(await readTable(signal), client.remoteAddr.hostname, []).map((row) =>
     row.field("dwLocalPort")

@@ -30,7 +30,9 @@ const addresses = async () => (await os.nics(signal)).flatMap((nic) => nic.addre
 test("the executable is installed, adopts a service, fails over, comes back, and is removed", async (folder) => {
   using gateway = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const nic = (await os.nics(signal)).find(({ link, addresses }) => link && addresses.length > 0)!.name;
-  const vip = `vip: { type: floating-ip, ip: ${ADDRESS}, nic: eth0, individually: { real: { nic: "${nic}" } } }`;
+  // The network of a hosted runner answers ARP for every address.
+  const own = `{ real: { nic: "${nic}" } }`;
+  const vip = `vip: { type: floating-ip, ip: ${ADDRESS}, force: true, nic: eth0, individually: ${own} }`;
   const statusPort = freePort();
   const other = await Machine.make({
     ...{ name: "other", folder: `${folder}\\other`, mac: "", reachable: [], statusPort, env: {} },
