@@ -7,7 +7,7 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { type Bootstrap, STACK_WORD } from "./bootstrap.ts";
 import { launched } from "./launch.ts";
 import { servicesOn, type System } from "./systems.ts";
-import { userData } from "./user_data.ts";
+import { READY_S, userData } from "./user_data.ts";
 import type { PolicyStatement } from "./iam_policy.ts";
 import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.ts";
 import type { Layout, Subnet } from "./layout.ts";
@@ -183,8 +183,6 @@ const SESSION_POLICY: Value = {
 
 /** The parameters with which servers are launched. */
 export const SERVER_LAUNCH = { image: "ImageId", type: "InstanceType" } as const;
-/** How long the stack waits for a server to report that the service is served, in seconds. */
-const READY_S = 1_800;
 
 /** Returns the instances, for users who want the template to create them. */
 export function instances(
@@ -223,7 +221,7 @@ export function instances(
     entries[`${id}Ready`] = {
       Type: "AWS::CloudFormation::WaitCondition",
       DependsOn: [id],
-      Properties: { Handle: ref(`${id}Signal`), Timeout: String(READY_S) },
+      Properties: { Handle: ref(`${id}Signal`), Timeout: String(READY_S[system === "windows" ? "windows" : "linux"]) },
     };
   }
   return { comment: "The servers. A stack update does not restart or replace them", entries };

@@ -23,6 +23,14 @@ export interface FirstBoot extends Bootstrap {
 /** EC2 takes 16 KiB of user data, and the script needs its part. */
 const MAX_FILE = 12_500;
 
+/**
+ * How long the stack waits for a server's report, in seconds. Windows needs many minutes for its first boot, its
+ * features and the AWS module.
+ */
+export const READY_S = { linux: 1_800, windows: 3_600 } as const;
+/** A Windows server that is still not ready reports where it is. The rest of the wait is for the boot. */
+const WINDOWS_REPORT_S = READY_S.windows - 900;
+
 /** Debian's images lack the agent of Session Manager. */
 const SESSION_AGENT =
   `again curl -fsSL -o ssm.deb https://s3.\${AWS::Region}.\${AWS::URLSuffix}/amazon-ssm-\${AWS::Region}/latest/debian_amd64/amazon-ssm-agent.deb
@@ -100,23 +108,45 @@ $log = "$env:ProgramData\\baton-setup.log"
 # At the first boot, the network or the role may not be ready yet.
 function Invoke-Again($work, $tries = 30) {
   for ($try = 1; $true; $try++) {
-    try { return & $work } catch { if ($try -ge $tries) { throw }; Start-Sleep 10 }
+    try { return & $work } catch { if ($try -ge $tries) { throw }; "$_" | Add-Content $log; Start-Sleep 10 }
   }
 }
 # Throws the output if the exit status is above $most.
 function Invoke-Baton($most, $words) {
   $ErrorActionPreference = 'Continue'
+  "baton $words" | Add-Content $log
   $said = & "$folder\\baton.exe" @words 2>&1 | ForEach-Object { "$_" }
   $said | Add-Content $log
   if ($LASTEXITCODE -lt 0 -or $LASTEXITCODE -gt $most) { throw "baton $words ended with $($LASTEXITCODE): $said" }
 }
-$signal = @{ Status = 'SUCCESS'; UniqueId = '${name}'; Data = ''; Reason = 'served' }
+$report = {
+  param($status, $reason)
+  $reason = $reason -replace '\\s+', ' '
+  $signal = @{ Status = $status; UniqueId = '${name}'; Data = ''; Reason = $reason.Substring(0, [Math]::Min(600, $reason.Length)) }
+  $body = [Text.Encoding]::UTF8.GetBytes((ConvertTo-Json $signal))
+  foreach ($try in 1..30) {
+    # The address is signed for a request without a content type.
+    try { return [void][Net.WebClient]::new().UploadData('\${${id}Signal}', 'PUT', $body) } catch { Start-Sleep 10 }
+  }
+}
+$result = 'SUCCESS', 'served'
+# If a step hangs, this job names it before the stack stops waiting.
+try {
+  Start-Job -Name overdue -ArgumentList "$report", $log {
+    param($report, $log)
+    Start-Sleep ${WINDOWS_REPORT_S}
+    & ([scriptblock]::Create($report)) 'FAILURE' "$log timed out after: $(Get-Content $log -Tail 1)"
+  } | Out-Null
+} catch { "$_" | Add-Content $log }
 try {
   New-Item -ItemType Directory -Force $folder | Set-Location
+  'installing Windows features' | Add-Content $log
   foreach ($feature in -split '\${Packages}') { Install-WindowsFeature $feature | Out-Null }
   New-NetFirewallRule -DisplayName 'Service of Baton' -Protocol TCP -LocalPort \${ServicePort} | Out-Null
+  'downloading Baton' | Add-Content $log
   Invoke-Again { ${download} } | Out-Null
   if ((Get-FileHash "$folder\\baton.exe").Hash -ne '${sha256}') { throw 'the executable has another SHA-256' }
+  'reading the cluster key' | Add-Content $log
   $key = Invoke-Again { (Get-SECSecretValue -Region \${AWS::Region} -SecretId '\${ClusterKey}').SecretString }
   [IO.File]::WriteAllText("$folder\\baton.key", $key)
   $packed = [IO.MemoryStream]::new([Convert]::FromBase64String('${packed}'))
@@ -128,15 +158,12 @@ ${lines.map((line) => `  ${line}\n`).join("")}\
   Invoke-Baton 1 @('check', '--here')
 } catch {
   "$_" | Add-Content $log
-  $reason = "$log $_" -replace '\\s+', ' '
-  $signal.Status = 'FAILURE'
-  $signal.Reason = $reason.Substring(0, [Math]::Min(600, $reason.Length))
+  $result = 'FAILURE', "$log $_"
 }
+Remove-Job -Name overdue -Force -ErrorAction SilentlyContinue
 Set-Location $env:SystemRoot
 Remove-Item -Recurse -Force -ErrorAction Continue $folder
-# The address is signed for a request without a content type.
-$body = [Text.Encoding]::UTF8.GetBytes((ConvertTo-Json $signal))
-Invoke-Again { [Net.WebClient]::new().UploadData('\${${id}Signal}', 'PUT', $body) } | Out-Null
+& $report @result
 </powershell>
 `;
 }

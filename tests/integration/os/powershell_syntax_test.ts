@@ -68,13 +68,14 @@ Deno.test(parses, { ignore: lacks(parses, "PowerShell", hasShell) }, async () =>
   assert.equal((await pwsh(`Write-Output ${powerShellWord(ODD_PATH)}`)).trim(), ODD_PATH);
 });
 
-const boots = "powershell: the user data writes the file and reports success, or the reason of a failure";
+const boots = "powershell: the user data writes the file and reports success, or the reason of a failure or a hang";
 Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
-  for (const status of [0, 2]) {
+  for (const [status, hangs] of [[0, false], [2, false], [0, true]] as const) {
     const folder = await Deno.makeTempDir();
     const signal = Promise.withResolvers<Request & { said: Record<string, string> }>();
     await using stack = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
       signal.resolve({ headers: new Headers(request.headers), said: await request.json() } as never);
+      await Deno.writeTextFile(`${folder}/go`, "");
       return new Response();
     });
     const program = `#!/bin/sh\necho "$@" >>${folder}/did; cp cluster.yaml ${folder}
@@ -82,20 +83,22 @@ Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
     await Deno.writeTextFile(`${folder}/baton`, program, { mode: 0o755 });
     // Stand-ins for what only Windows and AWS have.
     const played = `$env:SystemRoot = $env:ProgramData = '${folder}'
-function Install-WindowsFeature {}; function New-NetFirewallRule {}
+function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${folder}/go)` : "$false"}) { Start-Sleep 1 } }
+function New-NetFirewallRule {}
 function Set-Service($Name) { $Name | Add-Content ${folder}/did }
 function Read-S3Object($File) { Copy-Item ${folder}/baton $File }
 function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ SecretString = 'key' } }\n`;
     const script = firstBoot("s3://b/baton.exe").replaceAll("$folder\\", "$folder/")
       .replace(/\\System32\\config\\/, "/").replace("Server1Signal", `http://127.0.0.1:${stack.addr.port}/`);
-    await Deno.writeTextFile(`${folder}/boot.ps1`, played + script);
+    await Deno.writeTextFile(`${folder}/boot.ps1`, played + (hangs ? script.replace("Sleep 2700", "Sleep 2") : script));
     await pwsh(`${folder}/boot.ps1`);
     const { headers, said } = await signal.promise;
     assert.deepEqual(
       [said.Status, headers.get("content-type")],
-      [status === 0 ? "SUCCESS" : "FAILURE", null],
+      [status === 0 && !hangs ? "SUCCESS" : "FAILURE", null],
       said.Reason,
     );
+    if (hangs) assert.match(said.Reason, /timed out after: installing Windows features$/);
     if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
     assert.equal(await Deno.readTextFile(`${folder}/cluster.yaml`), "größe: Address # '$(x)");
     assert.match(await Deno.readTextFile(`${folder}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
