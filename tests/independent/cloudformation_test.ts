@@ -29,6 +29,14 @@ const MIRRORED = VIP.replaceAll('"E:"', "/dev/vdb").replace(/mountPoint: \S+/, "
 );
 
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
+/** The recipes that a stack installs. The last is that of the quick start for an Elastic IP on Windows. */
+const INSTALLED = {
+  ...RECIPES,
+  "iis-eip": RECIPES.iis!.replace(
+    "aws-vip, ip: 10.1.0.20",
+    "aws-eip, allocation: eipalloc-0, privateIp: 10.0.1.11, individually: { b: { privateIp: 10.0.2.11 } }",
+  ),
+};
 
 /** The time limit of cfn-lint. In milliseconds. */
 const LINT_MS = 120_000;
@@ -81,6 +89,7 @@ Deno.test("cloudformation: cfn-lint has nothing to say about any of the template
       template(folder, "debian", RECIPES.nginx!, "--os", "debian", ...INSTALL),
       template(folder, "postgresql", RECIPES.postgresql!, "--instances"),
       template(folder, "iis", RECIPES.iis!, ...INSTALL.with(1, "s3://my-votes/baton.exe")),
+      template(folder, "iis-eip", INSTALLED["iis-eip"], ...INSTALL.with(1, "s3://my-votes/baton.exe")),
       template(folder, "sql-server", RECIPES["sql-server"]!, "--instances"),
       template(folder, "fenced-existing", FENCED, "--network", "existing"),
       template(folder, "eip-topic", eipFile(TOPIC)),
@@ -245,10 +254,15 @@ for (const isThere of [false, true]) {
     }));
 }
 
-for (const [recipe, url] of [["nginx", "s3://programs/baton"], ["iis", "s3://programs/baton.exe"]]) {
+for (
+  const [recipe, url] of [["nginx", "s3://programs/baton"], ["iis", "s3://programs/baton.exe"], [
+    "iis-eip",
+    "s3://programs/baton.exe",
+  ]]
+) {
   Deno.test(`cloudformation: moto deploys the recipe ${recipe}, whose instances install it`, () =>
     inFolder(async (folder) => {
-      const path = await template(folder, recipe, RECIPES[recipe], ...INSTALL.with(1, url));
+      const path = await template(folder, recipe, INSTALLED[recipe], ...INSTALL.with(1, url));
       // Moto makes no secret from a template. On AWS a reference to one is its ARN.
       const arn = "arn:aws:secretsmanager:us-east-1:123456789012:secret:ClusterKey-a1b2c3";
       await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("Ref: ClusterKey", arn));
@@ -258,7 +272,10 @@ for (const [recipe, url] of [["nginx", "s3://programs/baton"], ["iis", "s3://pro
         );
         assert.ok(LaunchTemplateData.UserData.length > 1_000);
         const allowed = await policy(cli, id("ServerRole"));
-        assert.match(allowed, new RegExp(`ec2:ReplaceRoute.*vpc/${outputs.Vpc}`));
+        const moves = recipe === "iis-eip"
+          ? "ec2:AssociateAddress.*elastic-ip/"
+          : `ec2:ReplaceRoute.*vpc/${outputs.Vpc}`;
+        assert.match(allowed, new RegExp(moves));
         assert.ok(allowed.includes(`my-votes/baton/${id("ServerSecurityGroup")}/*`), allowed);
         assert.match(outputs.Status!, new RegExp(`--target ${outputs.Server1Instance} .*baton(.exe)? status`));
         assert.equal(outputs.Server2Shell, `aws ssm start-session --target ${outputs.Server2Instance}`);

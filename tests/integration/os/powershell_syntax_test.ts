@@ -9,6 +9,7 @@ import { RECIPES } from "../../../core/features/setup/init/recipes.ts";
 import { manualStartCommand, noRecoveryCommand } from "../../../core/base/windows_commands.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
 import * as volumeScripts from "../../../core/os/windows/volume_scripts.ts";
+import { BATON } from "../../baton.ts";
 import { lacks, succeeds } from "../../needs.ts";
 import { pages, ROOT } from "../../unit/docs_pages.ts";
 
@@ -102,6 +103,31 @@ function Get-FileHash { @{ Hash = 'AB' } }; function Get-SECSecretValue { @{ Sec
     if (status > 0) assert.match(said.Reason, /check --here ended with 2: error: no route/);
     assert.equal(await Deno.readTextFile(`${folder}/cluster.yaml`), "größe: Address # '$(x)");
     assert.match(await Deno.readTextFile(`${folder}/did`), /^MSSQL\$A\ninstall --now --server a\nhealth/);
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+const generates = "powershell: the quick start generates the template for a virtual IP and for an Elastic IP";
+Deno.test(generates, { ignore: lacks(generates, "PowerShell", hasShell) }, async () => {
+  const page = await Deno.readTextFile(join(ROOT, "docs", "quick-start.md"));
+  const [upload, vip, eip, deploy] = page.match(/(?<=```powershell\n)[^]*?(?=```)/g)!;
+  for (
+    const [init, expected] of [[vip, /DestinationCidrBlock: "10\.1\.0\.20\/32"/], [eip, /"10\.0\.2\.11"/]] as const
+  ) {
+    const folder = await Deno.makeTempDir();
+    const program = `#!/bin/sh\nAWS_EC2_METADATA_DISABLED=true exec ${
+      BATON.map((word) => `'${word}'`).join(" ")
+    } "$@"\n`;
+    await Deno.writeTextFile(`${folder}/baton.exe`, program, { mode: 0o755 });
+    const aws = `function aws { "$args" | Add-Content calls; '123456789012' }`;
+    await Deno.writeTextFile(`${folder}/steps.ps1`, [`Set-Location ${folder}`, aws, upload, init, deploy].join("\n"));
+    await pwsh(`${folder}/steps.ps1`);
+    const template = await Deno.readTextFile(`${folder}/stack.yaml`);
+    assert.match(template, expected);
+    assert.match(template, /Read-S3Object .* -BucketName 'baton-123456789012' -Key 'baton\.exe'/);
+    // PowerShell 5.1 writes the ANSI code page.
+    assert.doesNotMatch(template, /[^\n -~]/);
+    assert.match(await Deno.readTextFile(`${folder}/calls`), /deploy .* Packages=Web-Server$/m);
     await Deno.remove(folder, { recursive: true });
   }
 });
