@@ -1,7 +1,11 @@
 # SQL Server on a mirror disk, behind a floating address. Neither SQL Server nor WinDRBD has been
 # tested with Baton. Each of the two servers needs WinDRBD, sqlcmd, and an unformatted partition E:
 # of the same size. Keep your databases on E:, attach them once on each server while that server is
-# active, and create the same logins on both servers. Open TCP port 1433 in the firewall.
+# active, and create the same logins on both servers. Enable TCP/IP in SQL Server Configuration
+# Manager (the Developer and Express editions install with it off), and open TCP port 1433 in the
+# firewall. In the check, replace "orders" with a database on E:. The check runs as the login
+# NT AUTHORITY\SYSTEM, which needs a user in that database:
+#   sqlcmd -E -d orders -Q 'CREATE USER [NT AUTHORITY\SYSTEM]'
 # On all servers, in PowerShell as administrator:
 #   Set-Service SQLSERVERAGENT -StartupType Disabled
 #   Set-Service MSSQLSERVER -StartupType Manual
@@ -21,8 +25,8 @@ groups:
         type: service
         service: MSSQLSERVER
         check:
-          type: script # a real query, because the port stays open when the server hangs
-          command: [sqlcmd, -S, "tcp:127.0.0.1", -E, -b, -Q, SELECT 1] # sqlcmd 18 also needs -C
+          type: script # fails while the database is recovering; sqlcmd 18 also needs -C
+          command: [sqlcmd, -S, "tcp:127.0.0.1", -E, -b, -d, orders, -Q, SELECT 1]
           interval: 1s
           timeout: 3500ms # a hung service fails two consecutive checks within 8 s
           retries: 1
