@@ -16,7 +16,7 @@ function recipeOf(release: Release): Recipe {
   return {
     packages: [
       ...["libpam-systemd", "sudo", "perl", "curl", "busybox-static", "crun"],
-      ...[postgresql, "nginx", "samba", "redis-server", "patroni", "python3-etcd"],
+      ...[postgresql, "nginx", "samba", "redis-server", "patroni", "python3-etcd", "mariadb-server", "haproxy"],
       ...["pacemaker", "pacemaker-cli-utils", "corosync", "resource-agents"],
     ],
     // Every address of a container is static.
@@ -24,6 +24,7 @@ function recipeOf(release: Release): Recipe {
     archives: ["nginx", postgresql],
     disabled: [
       ...["postgresql", "nginx", "smbd", "nmbd", "patroni", "corosync", "pacemaker", "redis-server", "logd"],
+      ...["mariadb", "haproxy"],
       ...release === 12 ? ["samba-ad-dc"] : [],
     ],
   };

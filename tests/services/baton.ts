@@ -24,7 +24,9 @@ function fileOf({ recipe, resource, group = "" }: Service, guests: readonly Gues
   const quorum = `{ third: { type: etcd, endpoints: ["http://${WITNESS_NAME}:${etcd.port}"] } }`;
   const vip = `{ type: floating-ip, ip: ${ADDRESS}, nic: vec0 }`;
   const servers = `{ ${guests.map(({ name, ip }) => `${name}: ${ip}`).join(", ")} }`;
-  if (recipe !== undefined) return cooked(recipe, { cluster: "lab", servers, quorum, vip, volume: "/dev/ubdb" });
+  if (recipe !== undefined) {
+    return cooked(recipe, { cluster: "lab", servers, quorum, vip, address: ADDRESS, volume: "/dev/ubdb" });
+  }
   const rest = `quorum: ${quorum}
 groups:
   main:

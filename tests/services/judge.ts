@@ -82,8 +82,8 @@ export function find(results: readonly Result[], cell: Cell): Result | undefined
 /** Returns whether this combination can be played. */
 export function exists({ service, column, event }: Cell): boolean {
   const { basic = false, columns } = EVENTS[event]!;
-  const { scored, mirrorMb } = SERVICES[service]!;
-  if (!scored) return basic && column === "baton";
+  const { scored, mirrorMb, events = [] } = SERVICES[service]!;
+  if (!scored) return (basic || events.includes(event)) && column === "baton";
   if (mirrorMb !== undefined && (column === "single" || column === "pacemaker")) return false;
   return columns?.includes(column) ?? true;
 }

@@ -1,5 +1,5 @@
 /**
- * As much of three protocols as a client needs to learn that it is served.
+ * As much of each protocol as a client needs to learn that it is served.
  *
  * @module
  */
@@ -48,6 +48,25 @@ export const SQL_WRITES: Protocol = {
   request: (count) => query(INSERT, count === 0),
   served: /(INSERT 0 1|COMMIT|SELECT 1)\0Z.{4}[IT]$/s,
   refused: /ERROR|FATAL|PANIC|ROLLBACK/,
+};
+
+/** Returns a packet of MySQL. */
+function packet(sequence: number, body: string): Buffer {
+  return Buffer.from(`${String.fromCharCode(body.length, 0, 0, sequence)}${body}`, "latin1");
+}
+
+/** Commits, as the user `lab`. It has no password, so the login need not wait for the greeting. */
+export const MYSQL: Protocol = {
+  port: 3306,
+  request: (count) =>
+    Buffer.concat([
+      // The flags of protocol 4.1, the largest packet, the character set, filler, the user, an empty password.
+      ...count === 0 ? [packet(1, `\x01\x82\0\0\0\0\0\x01\x21${"\0".repeat(23)}lab\0\0`)] : [],
+      packet(0, "\x03insert into lab.orders values (now())"),
+    ]),
+  // An OK packet with one affected row.
+  served: new RegExp(`${packet(1, "\0\x01\0\x02\0\0\0").toString("latin1")}$`),
+  refused: /\xff..#\w{5}/s,
 };
 
 /** Requests for the first page. */

@@ -7,7 +7,7 @@ import { RECIPES } from "../../core/features/setup/init/recipes.ts";
 import type { Guest } from "../guests/guest.ts";
 import { RELEASE, RELEASES } from "../guests/image.ts";
 import { addressOf } from "../guests/network.ts";
-import { HTTP, INSERT, type Protocol, query, SMB, SQL, SQL_WRITES } from "./protocols.ts";
+import { HTTP, INSERT, MYSQL, type Protocol, query, SMB, SQL, SQL_WRITES } from "./protocols.ts";
 import { SESSIONS, type Workload } from "./sessions.ts";
 
 /** The address that moves. */
@@ -39,6 +39,8 @@ export interface Service {
   elects?: { isReady: string; takeOver: string };
   /** The size of its mirror disk, which needs guests with kernels of their own. */
   mirrorMb?: number;
+  /** The events that it goes through besides the basic ones. */
+  events?: readonly string[];
   /** Present if it goes through all events of the scorecard. */
   scored?: Scored;
 }
@@ -294,5 +296,33 @@ export const SERVICES: Readonly<Record<string, Service>> = {
     },
   },
   "samba": { ...unit("smbd", SMB), recipe: RECIPES.samba, processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
+  "mariadb": {
+    ...unit("mariadb", MYSQL),
+    // Each server has a database of its own, so the recipe loses its mirror and the commands that prepare it.
+    recipe: RECIPES.mysql!.replace(/^.*(?:\/var\/lib\/mysql|mirror create).*\n/gm, "").replace(" drbd-utils", ""),
+    processes: /^\/usr\/sbin\/mariadbd/,
+    events: ["hang"],
+    prepare: (guest) =>
+      guest.run(
+        `systemctl start mariadb && mariadb -e 'create database lab; create table lab.orders (placed datetime);
+        create user lab; grant all on lab.* to lab'`,
+        300_000,
+      ),
+  },
+  "haproxy": {
+    ...unit("haproxy", HTTP),
+    recipe: RECIPES.haproxy!.replace("10.0.3.10:8080", "127.0.0.1:8080"),
+    processes: /^\/usr\/sbin\/haproxy /,
+    events: ["hang"],
+    async prepare(guest) {
+      const backend =
+        "[Service]\nExecStart=busybox httpd -f -p 8080 -h /srv/web\n[Install]\nWantedBy=multi-user.target\n";
+      await guest.write(`${UNITS}/backend.service`, backend);
+      // The probe for an overlap asks each server at its own address.
+      const probe = `frontend probe\n  bind ${addressOf(guest.number, "shell")}:80\n  default_backend app`;
+      await guest.run(`${PAGE} && echo '${probe}' >>/etc/haproxy/haproxy.cfg`);
+      await guest.enable("backend");
+    },
+  },
   "nginx": scoredNginx,
 };

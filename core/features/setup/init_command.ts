@@ -66,8 +66,8 @@ A recipe accepts these options: --name, --servers, --ip, --quorum (also
 etcd:URL), --bucket, --mirror (also a single device), and --topology (also
 subnet, for servers in one subnet of a VPC; or lan, outside EC2).
 
-  --recipe NAME           postgresql, patroni, redis, nginx, samba, container;
-                          for Windows: iis or sql-server
+  --recipe NAME           postgresql, patroni, mysql, redis, nginx, haproxy,
+                          samba, container; for Windows: iis or sql-server
   --topology vip|eip      vip: a virtual IP for clients in the VPC; eip: an
                           Elastic IP for clients on the Internet
   --name NAME             name of the cluster

@@ -4,7 +4,9 @@
  * @module
  */
 import container from "../../../../examples/recipes/container.yaml" with { type: "text" };
+import haproxy from "../../../../examples/recipes/haproxy.yaml" with { type: "text" };
 import iis from "../../../../examples/recipes/iis.yaml" with { type: "text" };
+import mysql from "../../../../examples/recipes/mysql.yaml" with { type: "text" };
 import nginx from "../../../../examples/recipes/nginx.yaml" with { type: "text" };
 import patroni from "../../../../examples/recipes/patroni.yaml" with { type: "text" };
 import postgresql from "../../../../examples/recipes/postgresql.yaml" with { type: "text" };
@@ -16,8 +18,10 @@ import sqlServer from "../../../../examples/recipes/sql-server.yaml" with { type
 export const RECIPES: Readonly<Record<string, string>> = {
   postgresql,
   patroni,
+  mysql,
   redis,
   nginx,
+  haproxy,
   samba,
   container,
   iis,
