@@ -72,6 +72,8 @@ export type Meaning = Symptom | "unclassified";
 
 /** The pause before a rejected password is tried again. The server logs every attempt. */
 const RETRY_LOGIN_MS = 10_000;
+/** The time that is kept for a handshake after a login. */
+const HANDSHAKE_MS = 1_000;
 /** A server that was not seen for this long may have been rebuilt with another role. */
 const ROLE_KEPT_MS = 300_000;
 /** The errors of a server that is up. */
@@ -195,10 +197,16 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
     return await ifAlive(serviceVerdict("login-refused", `the check can't log in: ${read.problem}`));
   }
   const password = read.text;
-  if (state.rejected?.password === password && performance.now() < state.rejected.untilMs) {
-    return await ifAlive(state.rejected.verdict);
+  const rejected = state.rejected?.password === password ? state.rejected : undefined;
+  if (rejected && performance.now() < rejected.untilMs) return await ifAlive(rejected.verdict);
+  const verdict = await attempt(database, context, { ...options, user, password }, rejected && retryMs(signal));
+  // After the database has rejected a user, a pooler holds or drops its logins. Only the handshake can show a failure.
+  if (rejected && (verdict.symptom === "silent" || verdict.symptom === "connection-refused")) {
+    const confirmed = await ifAlive(rejected.verdict);
+    if (confirmed === rejected.verdict) rejected.untilMs = performance.now() + RETRY_LOGIN_MS;
+    return confirmed;
   }
-  const verdict = await attempt(database, context, { ...options, user, password });
+  delete state.rejected;
   if (verdict.symptom === "login-refused") {
     state.rejected = { password, verdict, untilMs: performance.now() + RETRY_LOGIN_MS };
     state.password?.forget();
@@ -209,6 +217,12 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
     await attempt(database, context, login);
   }
   return verdict;
+}
+
+/** Returns the time for a login that was rejected before. A handshake may have to follow it. */
+function retryMs(signal: AbortSignal): number {
+  const leftMs = remainingMs(signal) ?? Infinity;
+  return Math.ceil(Math.max(leftMs / 2, leftMs - HANDSHAKE_MS));
 }
 
 /** Applies the required role. A server that is up but does not tell its role keeps the last known one. */
@@ -232,7 +246,12 @@ function isWrongAnswer({ status, symptom }: Verdict): boolean {
 }
 
 /** Makes one connection, and records the role if it learns it. */
-async function attempt(database: Database, context: PluginContext<DatabaseOptions>, login?: Login): Promise<Verdict> {
+async function attempt(
+  database: Database,
+  context: PluginContext<DatabaseOptions>,
+  login?: Login,
+  limitMs = Infinity,
+): Promise<Verdict> {
   const { signal, options: { host, port, requestTimeout, caFile, tls: mode = caFile ? "verify" : "none" } } = context;
   const place = `${database.name} at ${host.startsWith("/") ? host : hostAndPort(host, port)}`;
   const ca = caFile === undefined ? {} : { ca: await readCa(caFile) };
@@ -240,7 +259,7 @@ async function attempt(database: Database, context: PluginContext<DatabaseOption
   const [startedMs, monitor] = [performance.now(), stateOf(context)];
   let session: Session | undefined;
   try {
-    const role = await withDeadline(signal, requestTimeout, async (within) => {
+    const role = await withDeadline(signal, Math.min(requestTimeout, limitMs), async (within) => {
       within.throwIfAborted();
       using own = session = new Session(within);
       const timeoutMs = Math.max(1, Math.ceil(remainingMs(within) ?? requestTimeout));

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import pg from "pg";
 import postgresql from "../../plugins/postgresql/monitor.ts";
+import { sleep } from "../unit/agent/helpers.ts";
 import { AS_NOBODY, PASSWORD, ServerBench } from "./bench.ts";
 
 const MAX_CLIENTS = 4;
@@ -45,6 +46,14 @@ max_client_conn = ${MAX_CLIENTS}
     await pooler.expect("error login-refused", { ...login, password: await pooler.secret("wrong", "wrong") });
     for (const user of ["expired", "listed", "unknown"]) await pooler.expect("error login-refused", { ...login, user });
   });
+  await t.step(
+    "a password that PostgreSQL rejects stays a rejected login while the pooler holds its logins",
+    async () => {
+      // PgBouncer makes no new attempt for 15 s, and the check makes its next one after 10 s.
+      await sleep(10_100);
+      await pooler.expect("error login-refused", { ...login, user: "listed" });
+    },
+  );
   await t.step("a failed query and a wrong role need a recovery", async () => {
     await pooler.expect("error answer-wrong", { ...login, query: "SELEC" });
     await pooler.expect("error role-wrong", { ...login, role: "replica" });
