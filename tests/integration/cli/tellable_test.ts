@@ -52,6 +52,7 @@ const CAUGHT: Readonly<Record<string, string>> = {
   DeadlineExceeded: "the EC2 client, which makes a Fault of it",
   ImdsStatus: "the metadata client, which makes a Fault of it",
   EtcdFault: "nobody; it is a Fault",
+  LoginDelayed: "the database monitors, which make a verdict of it",
   PasswordNeeded: "the postgresql monitor, which makes a verdict of it",
   Refused: "the status endpoint, which answers with it",
   TooLarge: "the client of the channel, which makes an Answered of it",
