@@ -12,7 +12,7 @@ import { isShared, parseMounts } from "./mount_table.ts";
 export async function networkLockOf(pids: readonly number[]): Promise<string | undefined> {
   if (pids.length === 0) return undefined;
   // A unit may have mounts of its own.
-  const mounts = parseMounts(await read(`${pids[0]}/mountinfo`) + await read("self/mountinfo"));
+  const mounts = parseMounts(await mountTableOf(pids) + await read("self/mountinfo"));
   const shared = new Map(mounts.filter(isShared).map(({ number, path }) => [number, path]));
   if (shared.size === 0) return undefined;
   const locksIn = (text: string) =>
@@ -31,6 +31,17 @@ export async function networkLockOf(pids: readonly number[]): Promise<string | u
     }
   }
   return undefined;
+}
+
+/** Returns the mount table of the first process that has one. For an exiting process, the kernel answers EINVAL. */
+async function mountTableOf(pids: readonly number[]): Promise<string> {
+  for (const pid of pids) {
+    const table = await read(`${pid}/mountinfo`).catch((error: Error) => {
+      if (!/\(os error 22\)/.test(error.message)) throw error;
+    });
+    if (table) return table;
+  }
+  return "";
 }
 
 async function read(path: string): Promise<string> {
