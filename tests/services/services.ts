@@ -298,6 +298,8 @@ export const SERVICES: Readonly<Record<string, Service>> = {
   "samba": { ...unit("smbd", SMB), recipe: RECIPES.samba, processes: /^(\/usr\/sbin\/smbd|smbd: )/ },
   "mariadb": {
     ...unit("mariadb", MYSQL),
+    // It can't serve before the commands of its recipe have run.
+    byHand: undefined,
     // Each server has a database of its own, so the recipe loses its mirror and the commands that prepare it.
     recipe: RECIPES.mysql!.replace(/^.*(?:\/var\/lib\/mysql|mirror create).*\n/gm, "").replace(" drbd-utils", ""),
     processes: /^\/usr\/sbin\/mariadbd/,
@@ -311,6 +313,8 @@ export const SERVICES: Readonly<Record<string, Service>> = {
   },
   "haproxy": {
     ...unit("haproxy", HTTP),
+    // It can't serve before the commands of its recipe have run.
+    byHand: undefined,
     recipe: RECIPES.haproxy!.replace("10.0.3.10:8080", "127.0.0.1:8080"),
     processes: /^\/usr\/sbin\/haproxy /,
     events: ["hang"],
