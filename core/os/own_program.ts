@@ -9,9 +9,10 @@
  *
  * @module
  */
+import { createHash } from "node:crypto";
 import { constants } from "node:fs";
 import { access, cp, rm } from "node:fs/promises";
-import { dirname, join } from "node:path";
+import { basename, dirname, join, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { FORM, useScriptsIn } from "../base/own_command.ts";
 import { secondName } from "./windows/second_name.ts";
@@ -35,7 +36,7 @@ export function ownProgram(): string {
 
 /**
  * Keeps the running program under a name in `folder`, or else in its own folder, until {@linkcode letGoOfOwnProgram}.
- * Removes the leftovers of earlier runs from `folder`. Returns the reason when that failed, without a full stop.
+ * Removes the leftovers of earlier runs from both. Returns the reason when that failed, without a full stop.
  */
 export async function keepOwnProgram(
   folder: string,
@@ -46,14 +47,17 @@ export async function keepOwnProgram(
     if (kept !== undefined || !needed) return undefined;
     if (Deno.build.os === "windows") return void (kept = await secondName(folder, "running"));
     const { dev, ino } = await Deno.stat(exe);
-    const name = `${PREFIX}${dev}-${ino}`;
-    await removeOthers(folder, name);
     const path = await Deno.readLink(exe);
-    const beside = join(dirname(path), `.baton-${name}`);
+    const inFolder = join(folder, `${PREFIX}${dev}-${ino}`);
+    await removeOthers(inFolder, PREFIX);
+    // Several agents may run one executable, and each removes its name when it stops.
+    const ownPrefix = `.baton-${PREFIX}${createHash("sha256").update(resolve(folder)).digest("hex").slice(0, 16)}-`;
+    const beside = join(dirname(path), `${ownPrefix}${dev}-${ino}`);
+    await removeOthers(beside, ownPrefix).catch(() => {});
     const ways: (readonly [place: string, make: () => Promise<void>])[] = [
-      [join(folder, name), () => Deno.link(path, join(folder, name))],
+      [inFolder, () => Deno.link(path, inFolder)],
       [beside, () => Deno.link(path, beside)],
-      [join(folder, name), () => Deno.copyFile(exe, join(folder, name))],
+      [inFolder, () => Deno.copyFile(exe, inFolder)],
     ];
     let failure: string | undefined;
     for (const [place, make] of ways) {
@@ -103,8 +107,9 @@ async function made(place: string, make: () => Promise<void>, exe: string): Prom
   }
 }
 
-async function removeOthers(folder: string, but: string): Promise<void> {
-  for await (const { name } of Deno.readDir(folder)) {
-    if (name.startsWith(PREFIX) && name !== but) await Deno.remove(join(folder, name)).catch(() => {});
+/** Removes the names beside `own` that begin with `prefix`. */
+async function removeOthers(own: string, prefix: string): Promise<void> {
+  for await (const { name } of Deno.readDir(dirname(own))) {
+    if (name.startsWith(prefix) && name !== basename(own)) await Deno.remove(join(dirname(own), name)).catch(() => {});
   }
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { join } from "node:path";
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/os/own_program.ts";
 
 /** A folder with a program, and a link to it as the kernel has one for what runs. */
@@ -42,4 +43,40 @@ Deno.test("where nothing can be kept it is said", () =>
   withProgram(async (_folder, state, exe) => {
     await Deno.remove(state);
     assert.match(await keepOwnProgram(state, { exe, needed: true }) ?? "", /No such file/);
+  }));
+
+/** Runs `body` with state folders on another file system than the program, and a module instance per agent. */
+const withAgents = (body) =>
+  withProgram(async (folder, _state, exe) => {
+    const states = await Deno.makeTempDir({ dir: "/dev/shm", prefix: "baton-own-" });
+    try {
+      assert.notEqual(Deno.statSync(states).dev, Deno.statSync(folder).dev);
+      const start = async (name) => {
+        const agent = await import(`../../../core/os/own_program.ts?${crypto.randomUUID()}`);
+        await Deno.mkdir(join(states, name), { recursive: true });
+        assert.equal(await agent.keepOwnProgram(join(states, name), { exe, needed: true }), undefined);
+        assert.equal(dirname(agent.ownProgram()), folder);
+        return agent;
+      };
+      await body(start, folder);
+    } finally {
+      await Deno.remove(states, { recursive: true });
+    }
+  });
+
+Deno.test("an agent that stops leaves another agent of the same executable able to start its helpers", () =>
+  withAgents(async (start) => {
+    const [stopping, running] = [await start("one"), await start("two")];
+    await stopping.letGoOfOwnProgram();
+    assert.equal(await run(running.ownProgram()), "first");
+  }));
+
+Deno.test("after a crash and an upgrade, an agent removes only its own link to the old executable", () =>
+  withAgents(async (start, folder) => {
+    const [crashed, running] = [await start("one"), await start("two")];
+    await Deno.writeTextFile(join(folder, "new"), "#!/bin/sh\necho second\n", { mode: 0o755 });
+    await Deno.rename(join(folder, "new"), join(folder, "baton"));
+    assert.equal(await run((await start("one")).ownProgram()), "second");
+    assert.equal(existsSync(crashed.ownProgram()), false);
+    assert.equal(await run(running.ownProgram()), "first");
   }));
