@@ -126,3 +126,15 @@ Deno.test("stack: the system fits the service, each server has a way in, and no 
       assert.equal((await run(RECIPES.iis, ...wrong)).status, 2, String(wrong));
     }
   }));
+
+Deno.test("recipes: the check of SQL Server queries a mirrored database over TCP, and the setup allows both", () => {
+  const text = RECIPES["sql-server"];
+  const { command } = parse(text).groups.main.resources.app.check;
+  const valueOf = (option) => command.includes(option) ? command[command.indexOf(option) + 1] : undefined;
+  // Without -d it queries master, which is on the system drive. Without -b, a failed query exits with 0.
+  assert.notEqual(valueOf("-d") ?? "master", "master");
+  assert.ok(command.includes("-b"));
+  assert.match(valueOf("-S"), /^tcp:/);
+  assert.match(text, /^#.*Enable TCP\/IP/m);
+  assert.match(text, new RegExp(`^# +sqlcmd .*-d ${valueOf("-d")} .*CREATE USER`, "m"));
+});
