@@ -40,7 +40,7 @@ export function ownProgram(): string {
  */
 export async function keepOwnProgram(
   folder: string,
-  { exe = EXE, needed = Deno.build.standalone } = {},
+  { exe = EXE, needed = Deno.build.standalone, hostname = Deno.hostname() } = {},
 ): Promise<string | undefined> {
   try {
     if (FORM === "package") await keepScripts(join(folder, SCRIPTS));
@@ -50,8 +50,9 @@ export async function keepOwnProgram(
     const path = await Deno.readLink(exe);
     const inFolder = join(folder, `${PREFIX}${dev}-${ino}`);
     await removeOthers(inFolder, PREFIX);
-    // Several agents may run one executable, and each removes its name when it stops.
-    const ownPrefix = `.baton-${PREFIX}${createHash("sha256").update(resolve(folder)).digest("hex").slice(0, 16)}-`;
+    // Several agents, also of other machines, may share the executable's folder. Each removes only its own names.
+    const owner = createHash("sha256").update(`${hostname}:${resolve(folder)}`).digest("hex").slice(0, 16);
+    const ownPrefix = `.baton-${PREFIX}${owner}-`;
     const beside = join(dirname(path), `${ownPrefix}${dev}-${ino}`);
     await removeOthers(beside, ownPrefix).catch(() => {});
     const ways: (readonly [place: string, make: () => Promise<void>])[] = [

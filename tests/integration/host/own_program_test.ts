@@ -51,10 +51,10 @@ const withAgents = (body) =>
     const states = await Deno.makeTempDir({ dir: "/dev/shm", prefix: "baton-own-" });
     try {
       assert.notEqual(Deno.statSync(states).dev, Deno.statSync(folder).dev);
-      const start = async (name) => {
+      const start = async (name, hostname = "a") => {
         const agent = await import(`../../../core/os/own_program.ts?${crypto.randomUUID()}`);
         await Deno.mkdir(join(states, name), { recursive: true });
-        assert.equal(await agent.keepOwnProgram(join(states, name), { exe, needed: true }), undefined);
+        assert.equal(await agent.keepOwnProgram(join(states, name), { exe, needed: true, hostname }), undefined);
         assert.equal(dirname(agent.ownProgram()), folder);
         return agent;
       };
@@ -67,6 +67,13 @@ const withAgents = (body) =>
 Deno.test("an agent that stops leaves another agent of the same executable able to start its helpers", () =>
   withAgents(async (start) => {
     const [stopping, running] = [await start("one"), await start("two")];
+    await stopping.letGoOfOwnProgram();
+    assert.equal(await run(running.ownProgram()), "first");
+  }));
+
+Deno.test("servers that share the folder of the executable keep their own links", () =>
+  withAgents(async (start) => {
+    const [stopping, running] = [await start("state", "a"), await start("state", "b")];
     await stopping.letGoOfOwnProgram();
     assert.equal(await run(running.ownProgram()), "first");
   }));
