@@ -251,7 +251,9 @@ export class Recorder {
     const anew = this.#silent.delete(peer);
     if (groups === before && !anew) return;
     for (const [group, news] of Object.entries(groups)) {
-      const { status } = news;
+      const { status, why } = news;
+      // The engine has written this after a release by the dead man's switch. The server never reported it.
+      if (why?.kind === "died") continue;
       if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;
       this.#add({ type: "peer-group", peer, incarnation, sentMs, group, epoch: decided(news).epoch, status });
     }

@@ -185,6 +185,27 @@ Deno.test("story: the agent of the carrier is killed, and can't be asked", () =>
   );
 });
 
+Deno.test("story: a killed agent has not stopped its group, also if its last heartbeat and the release share a step", () => {
+  const cluster = new Recorded();
+  cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
+  const { engine } = cluster.world.machine("server2");
+  const step = engine.step;
+  // A busy agent lets heartbeats wait for the next event that is urgent.
+  const waiting = [];
+  engine.step = (event, nowMs) => {
+    if (event.type === "release") return step(event, nowMs, waiting.splice(0));
+    if (event.type !== "heartbeat" || event.heartbeat.from !== "server1") return step(event, nowMs);
+    waiting.push(event);
+    return step({ type: "tick" }, nowMs);
+  };
+  cluster.play("run 1100ms", "kill server1");
+  assert.notEqual(waiting.length, 0);
+  cluster.recorders.get("server2").connectionClosed("server1");
+  cluster.play("run 2s");
+  assert.deepEqual(waiting, []);
+  assert.equal(storyOf({ records: cluster.without("server1"), world: cluster.world }).began.how, "agent-ended");
+});
+
 Deno.test("story: a machine that lost its power ended before its next heartbeat; nobody knows it until it is back", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "run 130ms", "crash server1", "run 5s");
