@@ -206,6 +206,18 @@ Deno.test("story: a killed agent has not stopped its group, also if its last hea
   assert.equal(storyOf({ records: cluster.without("server1"), world: cluster.world }).began.how, "agent-ended");
 });
 
+Deno.test("story: a killed agent ended before its switch's release, however late its closed connection is noticed", () => {
+  const cluster = new Recorded();
+  cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
+  cluster.play("kill server1", "run 750ms");
+  assert.ok(cluster.records.some(({ event }) => event.reason?.kind === "peer-died"));
+  cluster.recorders.get("server2").connectionClosed("server1");
+  cluster.play("run 2s");
+  const story = storyOf({ records: cluster.without("server1"), world: cluster.world });
+  assert.equal(story.began.how, "agent-ended");
+  assert.deepEqual(story.phases.slice(0, 2).map(({ reason }) => reason.kind), ["peer-died", "won"]);
+});
+
 Deno.test("story: a machine that lost its power ended before its next heartbeat; nobody knows it until it is back", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "run 130ms", "crash server1", "run 5s");

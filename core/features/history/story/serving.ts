@@ -425,7 +425,14 @@ function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | un
     event.type === "connection-closed" && event.peer === life.server &&
     ms >= last.ms - intervalMs && ms <= last.ms + SOON * intervalMs
   );
-  if (closed) return { ms: closed.ms, laterMs: 0, how: "agent-ended", record: closed.record };
+  if (closed) {
+    // A busy server may notice the closed connection only after the release by the dead man's switch.
+    const released = timeline.placed.find(({ record, ms }) => {
+      const reason = reasonIn(record);
+      return reason?.kind === "peer-died" && reason.peer === life.server && ms >= last.ms;
+    });
+    return { ms: Math.min(closed.ms, released?.ms ?? Infinity), laterMs: 0, how: "agent-ended", record: closed.record };
+  }
   // A sign after the time of the next heartbeat means that heartbeats did not arrive any more, and so does this reason.
   const nextMs = silence === undefined ? -Infinity : silence.ms + intervalMs;
   const unclear = timeline.placed.some(({ record: { event }, ms }) =>

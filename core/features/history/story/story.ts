@@ -172,7 +172,9 @@ function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
   const phases: Phase[] = [];
   let fromMs = beganMs;
   for (const step of steps) {
-    if (step.toMs <= beganMs || step.toMs > (servedMs ?? Infinity)) continue;
+    // A release by the dead man's switch can be the first evidence of the outage, and still explains the takeover.
+    const isFirstEvidence = end !== undefined && step.toMs === beganMs && step.reason?.kind === "peer-died";
+    if ((step.toMs <= beganMs && !isFirstEvidence) || step.toMs > (servedMs ?? Infinity)) continue;
     phases.push({ ...step, fromMs });
     fromMs = step.toMs;
   }
