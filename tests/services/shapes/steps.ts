@@ -14,6 +14,8 @@ import { OUTAGE_MS, type Step } from "./plan.ts";
 import type { Command } from "./record.ts";
 
 export const CONFIGURATION = "/etc/baton/cluster.yaml";
+/** `sed -i` replaces the file, and would lose what a simultaneous step writes to it. The reloads still overlap. */
+const EXCLUSIVELY = "flock /run/lab-edit.lock";
 const WAIT = "--wait 40";
 /** Far longer than the commands are told to wait. */
 const COMMAND_MS = 120_000;
@@ -141,11 +143,11 @@ export function commandOf({ verb, group, server }: Step, place = 0): string {
     case "baton-restart":
       return `baton restart ${WAIT}`;
     case "edit":
-      return `sed -i -E '/ ${group}-app:/s/timeout: [0-9]+ms/${
+      return `${EXCLUSIVELY} sed -i -E '/ ${group}-app:/s/timeout: [0-9]+ms/${
         editedText(place)
       }/' ${CONFIGURATION} && baton reload ${WAIT}`;
     case "typo":
-      return `echo 'grops: 1' >>${CONFIGURATION} && baton reload ${WAIT}`;
+      return `${EXCLUSIVELY} sh -c "echo 'grops: 1' >>${CONFIGURATION}" && baton reload ${WAIT}`;
     case "undrain":
     case "suspend":
     case "resume":
