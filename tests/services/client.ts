@@ -5,6 +5,7 @@
  * @module
  */
 import { Buffer } from "node:buffer";
+import { connectTcp } from "../../core/base/connect.ts";
 import { nowMs, sleep } from "../lab/commands.ts";
 import { PROMPT_MS } from "./measures.ts";
 import type { Protocol } from "./protocols.ts";
@@ -55,7 +56,7 @@ export class Client implements AsyncDisposable {
   }
 
   #connect(port: number, withinMs: number): Promise<Deno.TcpConn> {
-    return Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(withinMs) });
+    return connectTcp(this.address, port, AbortSignal.timeout(withinMs));
   }
 
   async #watchAddress(): Promise<void> {

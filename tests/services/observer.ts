@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../core/base/connect.ts";
 import { nowMs, sleep } from "../lab/commands.ts";
 import type { Interval } from "../lab/intervals.ts";
 import type { Guest } from "../guests/guest.ts";
@@ -98,7 +99,7 @@ export class Observer implements AsyncDisposable {
 
   async #watch(): Promise<void> {
     const hostname = addressOf(this.guest.number, "shell");
-    using connection = await Deno.connect({ hostname, port: PORT, signal: AbortSignal.timeout(1_000) });
+    using connection = await connectTcp(hostname, PORT, AbortSignal.timeout(1_000));
     for (; !this.#ended; await sleep(PAUSE_MS)) {
       const askedMs = nowMs();
       const answer = await ask(connection, Uint8Array.of(10), [/\n/], LOOK_MS);

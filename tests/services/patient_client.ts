@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../core/base/connect.ts";
 import { ask, type Pace } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
@@ -36,7 +37,7 @@ export class PatientClient implements Disposable {
     const { port, request, served, refused } = this.protocol;
     const untilMs = performance.now() + PATIENCE_MS;
     const signal = AbortSignal.any([this.#ended.signal, AbortSignal.timeout(PATIENCE_MS)]);
-    using connection = await Deno.connect({ hostname: this.address, port, signal });
+    using connection = await connectTcp(this.address, port, signal);
     return served.test(await ask(connection, request(0), [served, refused], untilMs - performance.now()));
   }
 }

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../core/base/connect.ts";
 import { sleep, until } from "../lab/commands.ts";
 import { ask, PATIENCE_MS } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
@@ -37,7 +38,7 @@ export class Sessions implements Disposable {
       if (!this.#open.has(index)) {
         this.#open.set(
           index,
-          await Deno.connect({ hostname: this.address, port, signal: AbortSignal.timeout(OPEN_MS) }),
+          await connectTcp(this.address, port, AbortSignal.timeout(OPEN_MS)),
         );
         await this.#ask(index, open(index), OPEN_MS);
       }

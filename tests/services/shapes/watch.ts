@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { connectTcp } from "../../../core/base/connect.ts";
 import type { Brief } from "../../../core/status/brief.ts";
 import type { Guests } from "../../guests/guests.ts";
 import { nowMs, sleep } from "../../lab/commands.ts";
@@ -104,7 +105,7 @@ async function answers<Asked extends { name: string }, Answer>(
 }
 
 async function responder({ address, port }: Group): Promise<string | undefined> {
-  using connection = await Deno.connect({ hostname: address, port, signal: AbortSignal.timeout(ANSWER_MS) });
+  using connection = await connectTcp(address, port, AbortSignal.timeout(ANSWER_MS));
   const answer = await ask(connection, new TextEncoder().encode("GET / HTTP/1.0\r\n\r\n"), [/n\d\n$/], ANSWER_MS);
   return /^HTTP\/1.0 200 .*(n\d)\n$/s.exec(answer)?.[1];
 }
