@@ -15,7 +15,7 @@ import type { Command } from "./record.ts";
 
 export const CONFIGURATION = "/etc/baton/cluster.yaml";
 /** `sed -i` replaces the file, and would lose what a simultaneous step writes to it. The reloads still overlap. */
-const EXCLUSIVELY = "flock /run/lab-edit.lock";
+const EXCLUSIVELY = "flock /etc";
 const WAIT = "--wait 40";
 /** Far longer than the commands are told to wait. */
 const COMMAND_MS = 120_000;
