@@ -19,15 +19,15 @@ interface FakeClock {
 }
 
 /** Declares a test in which `setTimeout`, `setInterval`, `Date` and `performance.now` are the fake clock's. */
-export function timerTest(name: string, test: (clock: FakeClock) => unknown): void {
-  Deno.test(name, async () => {
+export function timerTest(name: string, test: (clock: FakeClock, t: Deno.TestContext) => unknown): void {
+  Deno.test(name, async (t) => {
     const clock = FakeTimers.install({
       now: Date.UTC(2026, 0, 1),
       toFake: ["setTimeout", "clearTimeout", "setInterval", "clearInterval", "Date", "performance"],
     });
     try {
       let ended = false;
-      const running = (async () => await test(clock))();
+      const running = (async () => await test(clock, t))();
       void running.catch(() => {}).finally(() => ended = true);
       for (let fired = 0; await settled(), !ended; fired++) {
         assert.ok(clock.countTimers() > 0, "the test waits, but for no timer");
