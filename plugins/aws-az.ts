@@ -18,6 +18,7 @@ export interface AwsAzOptions {
 
 const awsAz: MonitorPlugin<AwsAzOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description:
     "Checks that AWS reports the availability zone as available. This also tests whether the EC2 API is reachable.",
   options: {

@@ -48,6 +48,7 @@ const READERS: Readonly<Record<string, Reader>> = {
 
 const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks for AWS notices that this instance will be interrupted: Spot interruptions, scheduled " +
     "maintenance and Auto Scaling.",
   options: {

@@ -30,6 +30,7 @@ const UNITS = new Map<string, readonly [string, number]>([
 
 const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
   kind: "monitor",
+  observes: "service",
   description: "Runs a Nagios plugin. Exit status 0 means healthy, 1 a warning, 2 an error, and any other status an " +
     "unknown result. The plugin's performance data is recorded as measurements.",
   options: {

@@ -1,23 +1,32 @@
 /**
- * Relates monitors to the resources whose downtime makes them fail. Those monitors have to hold still during work on a
- * resource, whether Baton notices the work by itself or is told by `baton suspend`.
+ * Relates monitors to what they check: the service of a group, and the resources whose downtime makes them fail. Those
+ * monitors must not act during work on a resource, whether Baton notices the work by itself or `baton suspend` announces
+ * it.
  *
  * @module
  */
 import type { MonitorSpec } from "../cluster/spec.ts";
+import { impliedSubject } from "../compat/monitor_subjects.ts";
+import type { MonitorSubject } from "../plugin/contract.ts";
+import { SUBJECTS, type SubjectTraits } from "../plugin/observes.ts";
 import type { ClusterConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
-/** The types of monitors that look at one thing only, and don't ask a service. */
-const NARROW = /^(?:aws-.*|bgp|filesystem|floating-ip|ip|mirror-disk)$/;
-
 type Config = Pick<ClusterConfig, "groups" | "monitors">;
+
+/** Returns what the type of a monitor observes, and what follows from that. */
+export function observedBy(
+  { type, plugin }: Pick<MonitorConfig, "type" | "plugin">,
+): SubjectTraits & { subject: MonitorSubject } {
+  const subject = plugin.observes ?? impliedSubject(type) ?? "service";
+  return { subject, ...SUBJECTS[subject] };
+}
 
 /**
  * Returns the resources that a monitor covers: its own, and if it asks a service, those that start earlier. A monitor
  * of a whole group covers all but the addresses.
  */
 export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): ResourceConfig[] {
-  const units = monitor.type === "service" ? groups.flatMap(({ resources }) => resources) : [];
+  const units = observedBy(monitor).subject === "service-manager" ? groups.flatMap(({ resources }) => resources) : [];
   const named = units.filter((resource) => watchesUnit(monitor, resource));
   if (named.length > 0) return named;
   const { target } = monitor.recovery;
@@ -28,14 +37,14 @@ export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "grou
 }
 
 /** Returns whether a monitor may ask a service. One under `healthy` decides the placement instead. */
-export function asksService({ name, type }: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
-  return !NARROW.test(type) && !groups.some(({ healthy }) => healthy?.monitors.includes(name));
+export function asksService(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
+  return observedBy(monitor).needsService && !groups.some(({ healthy }) => healthy?.monitors.includes(monitor.name));
 }
 
 /** Returns what the engine needs to know for the suspension of a monitor. */
 export function coverageOf(monitor: MonitorConfig, config: Config): Pick<MonitorSpec, "covers" | "suspendedWith"> {
   const covers = coveredBy(monitor, config).map(({ name }) => name);
-  const watched = monitor.type === "service" ? monitor.companionOf : undefined;
+  const watched = observedBy(monitor).subject === "service-manager" ? monitor.companionOf : undefined;
   const suspendedWith = config.monitors.filter((other) =>
     watched !== undefined && !other.companion && (resourceOf(other) ?? watched) === watched &&
     coveredBy(other, config).some(({ name }) => name === watched)

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { isScriptType } from "../plugin/script_types.ts";
 import { defined } from "../base/defined.ts";
 import { FAULT_CODES } from "../base/fault.ts";
 import type { MonitorDefaults, MonitorPlugin } from "../plugin/contract.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
+import { observedBy } from "./coverage.ts";
 import type { FileContext } from "./context.ts";
 import type { Cursor } from "./document.ts";
 import { INDIVIDUALLY_SHAPE, readPerServer, rulesOf } from "./per_server.ts";
@@ -182,15 +182,12 @@ export function monitorTimes(
 
 // Finds the monitors that a start waits for, and for how long (`core/cluster/recovery/grace.ts`).
 
-/** The types of monitors that see a fault directly, so that a failure is never the check's own. */
-const DIRECT = /^(?:aws-.*|bgp|floating-ip|mirror-disk|service)$/;
-
 /**
  * Returns the monitor with its grace (the time-out of its target's activation, for a group the longest one), and with
  * the parts of its recovery that no explicit value fixes.
  */
 export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]): MonitorConfig {
-  const { name, type, checks, companion, graceless, startDelayMs, recovery } = monitor;
+  const { name, checks, companion, graceless, startDelayMs, recovery } = monitor;
   const target = checks ?? recovery.target;
   const group = groups.find((one) => "group" in target && one.name === target.group);
   if (group === undefined || graceless || !(checks || recovers(recovery))) return monitor;
@@ -205,7 +202,7 @@ export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]
   const adaptive = {
     shortRestart: !actsOnFailedStart && !resources.some(({ explicitTimeout }) => explicitTimeout),
     oneRestart: !monitor.explicitReactivations,
-    keepsService: recovery.finalAction === "none" && !actsOnFailedStart && !checksStorage && !DIRECT.test(type),
+    keepsService: recovery.finalAction === "none" && !actsOnFailedStart && !checksStorage && !observedBy(monitor).isConclusive,
   };
   if (checks || startDelayMs > 0) return { ...monitor, adaptive };
   return { ...monitor, adaptive, graceMs: Math.max(...resources.map(({ activateTimeoutMs }) => activateTimeoutMs)) };
@@ -214,9 +211,7 @@ export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]
 // Warns of monitors of a service for which a default does what hardly anybody means. The defaults stay, because files
 // rely on them. To write the key, with any value, ends the warning.
 
-/** Built-in types that take a service that does not answer for an error by themselves. */
-const PROBES: readonly string[] = ["tcp", "http", "postgresql", "mysql"];
-/** The options with the time after which they do. */
+/** The options with the time after which a type that connects reports a hang as an error. */
 const PROBE_TIMEOUTS: readonly string[] = ["connectTimeout", "requestTimeout"];
 
 /** Returns the warnings about the monitors under `at`, the key `monitors`. */
@@ -224,7 +219,7 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
   return monitors.flatMap((monitor) => {
     const { name, timing, recovery: { target, onTimeout, onUnknown } } = monitor;
     const written = at?.get(name);
-    if (written === undefined || !("group" in target) || !asksService(monitor)) return [];
+    if (written === undefined || !("group" in target) || !queriesService(monitor)) return [];
     const what = target.kind === "resource" ? target.resource : target.group;
     const path = written.place.keyPath;
     const found: string[] = [];
@@ -245,14 +240,15 @@ export function monitorTraps(at: Cursor | undefined, { monitors, groups }: Clust
   });
 }
 
-/** Returns whether the type may ask the service itself, and not the network or the cloud. */
-function asksService({ type, plugin }: MonitorConfig): boolean {
-  return [...PROBES, "script", "exec"].includes(type) || type.startsWith("ocf:") || plugin.remote !== undefined ||
-    isScriptType(plugin);
+/** Returns whether the type may query the service itself, and not its manager, the network or the cloud. */
+function queriesService(monitor: MonitorConfig): boolean {
+  const { needsService, isConclusive } = observedBy(monitor);
+  return needsService && !isConclusive;
 }
 
 /** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */
-function waitsForHang({ type, plugin, options, timeoutMs }: MonitorConfig): boolean {
-  return !PROBES.includes(type) || plugin.remote !== undefined ||
+function waitsForHang(monitor: MonitorConfig): boolean {
+  const { plugin, options, timeoutMs } = monitor;
+  return !observedBy(monitor).connects || plugin.remote !== undefined ||
     [...options.values()].some((values) => PROBE_TIMEOUTS.some((option) => Number(values[option]) >= timeoutMs));
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Claim, MonitorDefaults, Plugin, PluginKind } from "../plugin/contract.ts";
+import type { Claim, MonitorDefaults, MonitorSubject, Plugin, PluginKind } from "../plugin/contract.ts";
 import { parseOption } from "../plugin/option_values.ts";
 import type { OptionSpec, OptionSpecs } from "../plugin/options.ts";
 
@@ -16,6 +16,7 @@ export interface Declaration {
   description: string;
   options: Record<string, OptionData>;
   defaults?: MonitorDefaults;
+  observes?: MonitorSubject;
   address?: boolean;
   claims?: readonly Claim[];
   vote?: "weak" | "sound";
@@ -27,7 +28,7 @@ export interface Declaration {
 
 /** Returns the declaration of a plugin whose shape has been checked. `baseDir` is the base of relative paths. */
 export function declarationOf(plugin: Plugin, baseDir: string): Declaration {
-  const { kind, description, options, defaults, address, claims, vote } = plugin as unknown as Declaration & {
+  const { kind, description, options, defaults, observes, address, claims, vote } = plugin as unknown as Declaration & {
     options: OptionSpecs;
   };
   const fallback: Record<string, unknown> = {};
@@ -40,6 +41,7 @@ export function declarationOf(plugin: Plugin, baseDir: string): Declaration {
     description,
     options: Object.fromEntries(Object.entries(options).map(([name, spec]) => [name, optionData(spec)])),
     ...(defaults === undefined ? {} : { defaults }),
+    ...(observes === undefined ? {} : { observes }),
     ...(address === undefined ? {} : { address }),
     ...(claims === undefined ? {} : { claims }),
     ...(vote === undefined ? {} : { vote }),
@@ -72,7 +74,7 @@ export function hasOwnRules({ functions, options }: Declaration): boolean {
  * compatible.
  */
 export function incompatibility(before: Declaration, now: Declaration): string | undefined {
-  for (const member of ["kind", "vote", "address", "claims"] as const) {
+  for (const member of ["kind", "vote", "observes", "address", "claims"] as const) {
     if (show(before[member]) !== show(now[member])) {
       return `the property \`${member}\` is now ${show(now[member])} instead of ${show(before[member])}`;
     }

@@ -30,7 +30,7 @@ const MAX_MESSAGE = 2_000;
 
 /** Returns the plugin for a declaration. */
 export function proxyOf(type: string, declaration: Declaration, call: CallDropIn): Plugin {
-  const { kind, description, defaults, address, claims, vote, functions } = declaration;
+  const { kind, description, defaults, observes, address, claims, vote, functions } = declaration;
   const has = (name: string) => functions.includes(name);
   const only = <T>(name: string, member: T): T | undefined => has(name) ? member : undefined;
   const ask = (method: string, context?: PluginContext, ...args: unknown[]) => call(method, context, args);
@@ -57,6 +57,7 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
     description: plainText(description, MAX_MESSAGE),
     options: optionSpecs(declaration),
     defaults,
+    observes,
     address,
     claims: claims?.map((claim) => ({ ...claim, what: plainText(claim.what, 64) })),
     vote,

@@ -14,15 +14,39 @@ export const AREAS: Readonly<Record<Area, string>> = {
   machine: "This server",
 };
 
-/** The areas that each type can meet. A type that is not here, such as a user's own program, may meet any cause. */
-const MET: readonly (readonly [RegExp, readonly Area[]])[] = [
-  [/^aws-/, ["aws", "machine"]],
-  [/^(?:s3|dynamodb)$/, ["aws", "stores"]],
-  [/^etcd$/, ["network", "stores"]],
-  [/^(?:tcp|http|postgresql|mysql|ping|ip)$/, ["network"]],
-  [/^floating-ip$/, ["network", "machine"]],
-  [/^(?:service|filesystem)$/, ["machine"]],
-];
+const AWS: readonly Area[] = ["aws", "machine"];
+
+/**
+ * The areas in which the failures of each built-in type can have their cause. Null: in any, as for a drop-in. The table
+ * is here because `baton explain` knows only the name of a type, which may come from another server.
+ */
+export const AREAS_OF_TYPES: Readonly<Record<string, readonly Area[] | null>> = {
+  "aws-az": AWS,
+  "aws-dns": AWS,
+  "aws-ebs": AWS,
+  "aws-eip": AWS,
+  "aws-instance-event": AWS,
+  "aws-secondary-ip": AWS,
+  "aws-stop": AWS,
+  "aws-vip": AWS,
+  "bgp": null,
+  "dynamodb": ["aws", "stores"],
+  "etcd": ["network", "stores"],
+  "exec": null,
+  "filesystem": ["machine"],
+  "floating-ip": ["network", "machine"],
+  "http": ["network"],
+  "ip": ["network"],
+  "mirror-disk": null,
+  "mysql": ["network"],
+  "nagios": null,
+  "ping": ["network"],
+  "postgresql": ["network"],
+  "s3": ["aws", "stores"],
+  "script": null,
+  "service": ["machine"],
+  "tcp": ["network"],
+};
 
 /** Puts causes into an area. A cause that names its own keeps it. */
 export function inArea(area: Area, causes: readonly Cause[]): Cause[] {
@@ -35,8 +59,7 @@ export function inArea(area: Area, causes: readonly Cause[]): Cause[] {
  */
 export function canMeet(type: string | undefined, { area }: Cause): boolean {
   if (type === undefined || area === undefined) return true;
-  const areas = MET.find(([types]) => types.test(type))?.[1];
-  return areas === undefined || areas.includes(area);
+  return !Object.hasOwn(AREAS_OF_TYPES, type) || (AREAS_OF_TYPES[type]?.includes(area) ?? true);
 }
 
 /**

@@ -360,6 +360,25 @@ export interface ResourcePlugin<Options = Record<string, unknown>> extends Prefl
   mirrored?: MirroredData<PluginContext<Options>>;
 }
 
+/**
+ * The thing that the checks of a monitor type observe.
+ *
+ * - `service`: the application, in any way.
+ * - `port`, `database`: the application, over a connection to the option `url`, or to `host` and `port`.
+ * - `service-manager`: the state that systemd or Windows reports for the service.
+ * - `storage`: a file system that the application needs.
+ * - `network`: other hosts.
+ * - `infrastructure`: the state of an address, a route, a volume or the cloud.
+ */
+export type MonitorSubject =
+  | "service"
+  | "port"
+  | "database"
+  | "service-manager"
+  | "storage"
+  | "network"
+  | "infrastructure";
+
 /** A monitor type: a periodic health check. */
 export interface MonitorPlugin<Options = Record<string, unknown>> extends Preflight<Options> {
   kind: "monitor";
@@ -369,6 +388,11 @@ export interface MonitorPlugin<Options = Record<string, unknown>> extends Prefli
   description: string;
   options: OptionSpecs;
   defaults?: MonitorDefaults;
+  /**
+   * Default: `service`. A failed check of `network` or `infrastructure` does not mark the group as not serving. A failed
+   * check of those or of `storage` does not wait for an administrator's restart of the service.
+   */
+  observes?: MonitorSubject;
   validate?(options: Options): string[];
   /** Runs one check. Return `error` only for an observed failure, and `unknown` if the state can't be determined. */
   check(context: PluginContext<Options>): Promise<Verdict>;

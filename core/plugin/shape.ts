@@ -1,6 +1,7 @@
 import type { PluginKind } from "./contract.ts";
 import type { OptionSpec } from "./options.ts";
 import { PluginError } from "./loader.ts";
+import { SUBJECTS } from "./observes.ts";
 
 const KINDS: readonly PluginKind[] = ["resource", "monitor", "quorum", "fence"];
 
@@ -30,7 +31,7 @@ const FUNCTIONS: Readonly<Record<PluginKind, Readonly<Record<string, boolean>>>>
 
 const DATA: Readonly<Record<PluginKind, readonly string[]>> = {
   resource: ["kind", "api", "description", "options", "defaults", "address", "cloudOnly", "claims"],
-  monitor: ["kind", "api", "description", "options", "defaults"],
+  monitor: ["kind", "api", "description", "options", "defaults", "observes"],
   quorum: ["kind", "api", "description", "options", "defaults", "vote"],
   fence: ["kind", "api", "description", "options", "defaults"],
 };
@@ -93,6 +94,10 @@ function shapeProblem(type: string, kind: PluginKind, plugin: unknown): string |
   if (kind === "quorum") {
     const problem = voteProblem(plugin);
     if (problem !== undefined) return problem;
+  }
+  if (plugin.observes !== undefined && !Object.keys(SUBJECTS).includes(plugin.observes as string)) {
+    return `the property \`observes\` is ${show(plugin.observes)}: it must be one of ` +
+      Object.keys(SUBJECTS).map(show).join(", ");
   }
   for (const flag of ["address", "cloudOnly"]) {
     const value = plugin[flag];

@@ -30,6 +30,7 @@ export interface AwsDnsMonitorOptions extends DnsRecordOptions {
 
 const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description:
     "Checks that the Route 53 record points to this server, and optionally that a DNS query returns the same value.",
   options: {

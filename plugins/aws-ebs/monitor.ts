@@ -13,6 +13,7 @@ import { diskOf, goneFault } from "./disk.ts";
 
 const awsEbs: MonitorPlugin<AwsEbsOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks that the EBS volume is attached to this server.",
   options: EBS_OPTIONS,
   defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },

@@ -22,6 +22,7 @@ const LEADS_TO = new ClientCache<Map<string, string>>();
 
 const awsEip: MonitorPlugin<AwsEipOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description:
     "Checks that the Elastic IP is associated with this server's network interface, and that `privateIp` is configured.",
   options: EIP_OPTIONS,

@@ -15,6 +15,7 @@ import { SECONDARY_IP_READS, secondaryIpPreflight } from "./preflight.ts";
 
 const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks that the secondary private address is on this server and assigned to its network interface.",
   options: { ip: SECONDARY_IP, eni: ENI, nic: NIC },
   defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },

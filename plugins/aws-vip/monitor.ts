@@ -17,6 +17,7 @@ import { lostRoutes, rememberRoutes } from "./lost_routes.ts";
 
 const awsVip: MonitorPlugin<AwsVipOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description:
     "Checks that the virtual IP is on this server, that all its routes point to this server, and that the network " +
     "interface accepts its traffic.",

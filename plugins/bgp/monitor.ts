@@ -18,6 +18,7 @@ import { monitorPermissions } from "./route_server_preflight.ts";
 
 const bgp: MonitorPlugin<AnnouncementOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks that the virtual IP address is on this server, and that BIRD announces it to the BGP peers.",
   options: ANNOUNCEMENT_OPTIONS,
   // Most checks ask only this machine.

@@ -11,6 +11,7 @@ import { programVerdict } from "../lib/program_verdict.ts";
 
 const exec: MonitorPlugin<ExecOptions> = {
   kind: "monitor",
+  observes: "service",
   description:
     "Runs a program with `monitor` as its last argument. Exit status 0 means healthy; 126, 127 or death by " +
     "a signal means that the result is unknown; any other status is an error.",

@@ -20,6 +20,7 @@ export interface FilesystemMonitorOptions extends MountedOptions {
 
 const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
   kind: "monitor",
+  observes: "storage",
   description: "Checks that a file system is mounted, is writable, and responds in time.",
   options: {
     ...MOUNTED_OPTIONS,

@@ -16,6 +16,7 @@ export interface FloatingIpMonitorOptions {
 
 const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks that the floating IP address is on this server, and that its network interface has a link.",
   options: {
     ...FLOATING_IP_OPTIONS,

@@ -12,6 +12,7 @@ function below(limit = 400): Expectation {
 
 const http: MonitorPlugin<HttpOptions> = {
   kind: "monitor",
+  observes: "port",
   description: "Sends an HTTP request to a web server, without a proxy. Reports an error if the connection is " +
     "refused, the request times out or the response is not as expected.",
   options: {

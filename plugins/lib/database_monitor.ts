@@ -95,6 +95,7 @@ const STATES = new ClientCache<State>();
 export function databaseMonitor(database: Database): MonitorPlugin<DatabaseOptions> {
   return {
     kind: "monitor",
+    observes: "database",
     description:
       `Checks that ${database.name} accepts connections. If \`user\` is set, the check also logs in, runs a query ` +
       "and can verify the replication role.",

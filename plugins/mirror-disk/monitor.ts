@@ -43,6 +43,7 @@ const COLOUR_WORDS = {
 
 const mirror: MonitorPlugin<MirrorOptions> = {
   kind: "monitor",
+  observes: "infrastructure",
   description: "Checks the state of both replicas of a mirror disk, and how much data remains to be synchronized.",
   options: {
     mirror: { type: "string", required: true, description: "name of the mirror-disk resource to monitor" },

@@ -14,6 +14,7 @@ export function ocfMonitor(agent: OcfAgent): MonitorPlugin {
   const { intervalMs = 10_000, timeoutMs = 20_000 } = actions.get("monitor") ?? {};
   return {
     kind: "monitor",
+    observes: "service",
     description: `Runs the monitor action of the OCF agent ${agent.name}: ${description}.`,
     options: {
       ...optionsOf(parameters),

@@ -8,6 +8,7 @@ import { pingAny, type PingOptions } from "./probe.ts";
 
 const ip: MonitorPlugin<PingOptions> = {
   kind: "monitor",
+  observes: "network",
   description: "Pings IP addresses. Reports an error if none of them responds or, with `need: all`, if any of them " +
     "does not respond.",
   options: {

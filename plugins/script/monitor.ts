@@ -22,6 +22,7 @@ export interface ScriptOptions extends StatusLists {
 
 const script: MonitorPlugin<ScriptOptions> = {
   kind: "monitor",
+  observes: "service",
   description:
     "Runs a program as a health check. Exit status 0 means healthy; 126, 127 or death by a signal means that the " +
     "result is unknown; any other status is an error.",

@@ -22,6 +22,7 @@ const REMEMBERED_MS = 300_000;
 
 const service: MonitorPlugin<ServiceMonitorOptions> = {
   kind: "monitor",
+  observes: "service-manager",
   description:
     "Checks that a systemd unit or Windows service is running, with the units that it requires and that stop with " +
     "it. For a target or oneshot unit, also checks the units that it wants and that declare PartOf= on it.",

@@ -9,6 +9,7 @@ import { tcpOptions, tcpProbe } from "./probe.ts";
 
 const tcp: MonitorPlugin<ExchangeOptions> = {
   kind: "monitor",
+  observes: "port",
   description: "Connects to a TCP port. Reports an error if the connection is refused or times out. To detect a hung " +
     "service, also set the option `expect`.",
   options: {

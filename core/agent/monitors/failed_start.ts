@@ -9,6 +9,7 @@
  */
 import { bounded } from "../../base/deadline.ts";
 import type { MonitorConfig } from "../../config/config.ts";
+import { observedBy } from "../../config/coverage.ts";
 import { startingFor } from "../../os/programs.ts";
 import { soundVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
@@ -34,7 +35,7 @@ export async function findDeath(
   const { group, resource } = target;
   const own = parts.monitors().find(({ companionOf }) => companionOf === resource);
   if (own === undefined || parts.isSuspended(own.name)) return undefined;
-  const asksManager = own.type === "service";
+  const asksManager = observedBy(own).subject === "service-manager";
   if (!asksManager && !(own.trustsStart && parts.hasExited(group, resource))) return undefined;
   const ask = (within: AbortSignal): Promise<unknown> =>
     startingFor(

@@ -6,6 +6,11 @@ import { loopbackPort } from "../../../core/config/checked_ports.ts";
 import { pause } from "../../../core/base/deadline.ts";
 import { hasRedirect, type Listener } from "../../../core/os/linux/listeners.ts";
 import { timerTest } from "../fake_clock.ts";
+import http from "../../../plugins/http/monitor.ts";
+import postgresql from "../../../plugins/postgresql/monitor.ts";
+import tcpMonitor from "../../../plugins/tcp/monitor.ts";
+
+const PLUGINS = { http, postgresql, tcp: tcpMonitor };
 
 const VIP = "10.1.0.20";
 const tcp = (ip: string, port: number): Listener => ({ protocol: "tcp", ip, port });
@@ -39,7 +44,7 @@ Deno.test("listening: a redirection counts unless it is for another address", ()
 
 Deno.test("listening: only checks of a loopback port count", () => {
   const port = (type: string, options: Record<string, unknown>) =>
-    loopbackPort({ type, options: new Map([["a", options]]) }, "a");
+    loopbackPort({ type, plugin: PLUGINS[type] ?? {}, options: new Map([["a", options]]) }, "a");
   assert.equal(port("http", { url: "https://localhost/up" }), 443);
   assert.equal(port("http", { url: "http://[::1]:8080" }), 8080);
   assert.equal(port("mysql", { host: "127.0.0.1", port: 3306 }), 3306);
@@ -50,7 +55,7 @@ Deno.test("listening: only checks of a loopback port count", () => {
 timerTest("listening: a finding is reported the second time, and ends with a fix or a restart", async () => {
   const options = new Map([["a", { host: "127.0.0.1", port: 80 }]]);
   const vip = { options, plugin: { stopTraits: () => ({ occupies: { kind: "address", name: VIP } }) } };
-  const monitors = [{ name: "up", type: "tcp", options, recovery: { target: { group: "g" } } }];
+  const monitors = [{ name: "up", type: "tcp", plugin: tcpMonitor, options, recovery: { target: { group: "g" } } }];
   const group = { name: "g", phase: "online" as const, awaited: null, sinceMs: 0 };
   let found: number | undefined = 80;
   const watch = new ListenWatch({

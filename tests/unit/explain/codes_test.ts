@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { COMMANDS } from "../../../core/app/commands.ts";
+import { AREAS_OF_TYPES } from "../../../core/explain/areas.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
@@ -154,4 +155,9 @@ Deno.test("a type is told the causes that it can meet, and a type of one's own a
       }
     }
   }
+});
+
+Deno.test("every built-in type lists the areas of its causes", () => {
+  const types = new Set(Object.values(builtIns).flatMap((table) => Object.keys(table)));
+  assert.deepEqual(Object.keys(AREAS_OF_TYPES), [...types].sort());
 });

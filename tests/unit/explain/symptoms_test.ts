@@ -57,11 +57,11 @@ Deno.test("symptoms: no pattern for text from outside matches a sentence of our 
   assert.deepEqual(read, []);
 });
 
-Deno.test("symptoms: core/explain has no pattern but those for the names of types", () => {
+Deno.test("symptoms: core/explain matches no text by a pattern", () => {
   const having = [...sources].filter(([path, source]) =>
     path.startsWith("core/explain/") && /[=:(,[&|?]\s*\/(?![/*])|\bRegExp\b/.test(bareCode(source))
   );
-  assert.deepEqual(having.map(([path]) => path), ["core/explain/areas.ts"]);
+  assert.deepEqual(having.map(([path]) => path), []);
 });
 
 Deno.test("symptoms: text from outside shows its cause, and that of a drop-in's own word too", () => {

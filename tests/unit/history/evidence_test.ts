@@ -14,7 +14,7 @@ const recovery = { target: { group: "g" }, maxReactivations: 1, maxFailovers: 1 
 const CONFIG = {
   groups: [{ name: "g", resources: [{ type: "aws-vip", plugin: { address: true } }] }],
   monitors: Object.entries({ up: "tcp", route: "aws-vip", zone: "aws-az" })
-    .map(([name, type]) => ({ name, type, timing: "active", recovery })),
+    .map(([name, type]) => ({ name, type, plugin: {}, timing: "active", recovery })),
 };
 
 /** One server whose group is online from the first second on, and whose checks pass at second 99. */
