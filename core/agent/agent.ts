@@ -12,15 +12,14 @@ import { resolver } from "../base/resolver.ts";
 import { Engine, type EngineStart } from "../cluster/engine.ts";
 import type { Event, OperatorRequest } from "../cluster/events.ts";
 import { isOn, NO_PIN } from "../cluster/freeze/pin.ts";
+import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import { toldTroubles, type Trouble } from "../cluster/protocol/trouble.ts";
-import { error, type Reason, warning } from "../cluster/reasons.ts";
+import { error, warning } from "../cluster/reasons.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { stateNow } from "../cluster/state_text.ts";
 import { endpointText, withAddressesOf } from "../config/servers.ts";
 import { toSpec } from "../config/spec.ts";
-import { inCgroup } from "../os/linux/cgroups.ts";
-import { resourceMark } from "../os/marked_processes.ts";
 import { toldView } from "../sentences/view.ts";
 import { clause } from "../sentences/why.ts";
 import { Arbiters } from "./arbiters.ts";
@@ -44,8 +43,7 @@ import { Isolation } from "./interconnect/isolation.ts";
 import { Journal } from "./journal.ts";
 import { watchKeys } from "./keys/key_ring.ts";
 import { ListenWatch, portFinder } from "./listen_watch.ts";
-import { MaintenanceWatch } from "./maintenance_watch.ts";
-import { Readiness } from "./readiness/readiness.ts";
+import { Readiness, type ReadinessParts } from "./readiness/readiness.ts";
 import { StandbyFaults } from "./readiness/standby_faults.ts";
 import { OnlineTimes } from "./groups/online_times.ts";
 import {
@@ -57,10 +55,7 @@ import {
   troubleViews,
   unguardedGroups,
 } from "./view.ts";
-import { CheckLeftovers } from "./monitors/monitor_runner.ts";
-import { groupOf } from "../cluster/recovery/grace.ts";
-import type { MonitorConfig } from "../config/config.ts";
-import { sampleService } from "./monitors/activity.ts";
+import { type MonitorHost, monitorPartsOf } from "./monitors/monitor_parts.ts";
 import { Monitors } from "./monitors/monitors.ts";
 import { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import { recallStartTimes, rememberStartTimes } from "./monitors/start_times.ts";
@@ -68,16 +63,27 @@ import { Operations } from "./operations.ts";
 import { MachineEnd, PowerLog } from "./power/machine_end.ts";
 import { PowerReasons } from "./power/power_reasons.ts";
 import { openWatchdog, type Watchdog } from "./power/watchdog.ts";
-import { ServiceWatch } from "./service_watch.ts";
 import { StandbyProbe } from "./standby_probe.ts";
 import { type Recalled, StateFile } from "./state/state_file.ts";
 import { ClusterMark } from "./votes/cluster_mark.ts";
+import { ServiceManagerWatch } from "./watchers/service_manager.ts";
+import type { Watcher } from "./watchers/watcher.ts";
 import { digestOf } from "../base/synced_files.ts";
 
 export type { AgentParts, AgentView, Ended };
 
 /** The time limit for listing the addresses of this machine, in milliseconds. */
 const NICS_MS = 10_000;
+
+/** The dependencies that most parts of an agent have in common. */
+interface SharedParts extends MonitorHost, Pick<AgentParts, "server" | "os"> {
+  background: Background;
+  signal: AbortSignal;
+  handle(event: Event): void;
+  state(): ReturnType<Engine["state"]>;
+  group(name: string): GroupState | undefined;
+  nowMs(): number;
+}
 
 /** A running agent. */
 export class Agent {
@@ -99,12 +105,9 @@ export class Agent {
   readonly #background = new Background(this.broken);
   readonly #groups: Groups;
   readonly #monitors: Monitors;
-  readonly #services: ServiceWatch;
-  readonly #maintenance: MaintenanceWatch;
-  readonly #probe: StandbyProbe;
-  readonly #listening: ListenWatch;
+  readonly #serviceManager: ServiceManagerWatch;
   readonly #readiness: Readiness;
-  readonly #standbyFaults: StandbyFaults;
+  readonly #watchers: readonly Watcher[];
   readonly #onlineTimes = new OnlineTimes();
   readonly #contexts: Contexts;
   readonly #scripts: RecoveryScripts;
@@ -112,6 +115,9 @@ export class Agent {
   readonly #isolation: Isolation;
   readonly #arbiters: Arbiters;
   readonly #driver: Driver;
+  readonly #cloudCalls: CloudCalls;
+  readonly #handle = (event: Event): void => void this.#driver.handle(event);
+  readonly #leaseLeftMs = (group: string): number => this.engine.leaseUntilMs(group) - this.core.clock.nowMs();
   readonly #down = (): string[] => downGroups(this.engine.view());
   /** Returns everything that the engine remembers, for debugging. */
   readonly engineState = (): unknown => stateNow(this.engine.state());
@@ -133,188 +139,168 @@ export class Agent {
   readonly ended: Promise<Ended>;
 
   private constructor(private readonly parts: AgentParts, private readonly core: AgentCore) {
-    const { state, engine, journal, powerLog, clock, watchdog } = core;
-    this.engine = engine;
-    this.journal = journal;
-    const { config, server, os, log } = parts;
-    const record = (reasons: readonly Reason[]) => journal.record(reasons);
-    const finished = new Promise<Ended>((resolve) => this.#finish = resolve);
-    this.ended = finished.then((ended) => this.#close(ended));
+    this.engine = core.engine;
+    this.journal = core.journal;
+    this.ended = new Promise<Ended>((resolve) => this.#finish = resolve).then((ended) => this.#close(ended));
+    this.#cloudCalls = new CloudCalls(parts.config.timing.detectionMs);
+    this.#isolation = new Isolation(core.clock);
+    this.#driver = this.#createDriver();
+    this.#contexts = this.#createContexts();
+    const shared = this.#sharedParts();
+    this.#groups = this.#createGroups(shared);
+    this.#arbiters = this.#createArbiters(shared);
+    this.#serviceManager = this.#createServiceManagerWatch(shared);
+    this.#monitors = this.#createMonitors(shared);
+    this.#scripts = new RecoveryScripts({ ...shared, monitors: () => parts.config.monitors, answer: this.#handle });
+    this.#readiness = this.#createReadiness(shared);
+    this.#watchers = this.#createWatchers(shared);
+    this.#commands = this.#createCommands();
+    this.operations = this.#createOperations();
+  }
+
+  /** Returns what most parts need of the agent. The configuration is a function, because a reload replaces it. */
+  #sharedParts(): SharedParts {
+    const { parts, engine, journal, core: { clock } } = this, { server, os, config: { stateDir } } = parts;
+    return {
+      server,
+      os,
+      engine,
+      contexts: this.#contexts,
+      background: this.#background,
+      signal: this.#stop.signal,
+      handle: this.#handle,
+      config: () => parts.config,
+      state: () => engine.state(),
+      group: (group) => engine.state().groups.find(({ name }) => name === group),
+      nowMs: () => clock.nowMs(),
+      markOf: (owner) => markOf(stateDir, server, owner),
+      record: (reasons) => journal.record(reasons),
+    };
+  }
+
+  #createDriver(): Driver {
+    const { state, engine, clock, watchdog } = this.core;
     const recorder = () => this.#recorder;
-    this.#driver = new Driver(engine, {
+    return new Driver(engine, {
       clock,
       save: (durable) => state.save(durable),
       send: (heartbeat) => this.#interconnect?.send(this.#completed(heartbeat)),
       accept: (command) => this.#commands.accept(command),
-      record,
+      record: (reasons) => this.journal.record(reasons),
       get recorder() {
         return recorder();
       },
-      stepped: () => {
-        this.#groups.stepped(engine.queries.expected());
-        watchdog?.step();
-        this.#followTiming(cloudCalls);
-        this.#services.stepped();
-        this.#probe.stepped();
-        this.#maintenance.stepped();
-        this.#readiness.stepped();
-        this.#onlineTimes.stepped(engine.state().groups);
-        rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
-        if (core.newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
-        for (const one of this.#extensions) one.stepped?.();
-      },
+      stepped: () => this.#stepped(),
       dueMs: () => watchdog?.dueMs() ?? Infinity,
-      leaseLeftMs: () => Math.min(...this.#groups.orders.keys().map(leaseLeftMs).filter((ms) => ms > 0)),
+      leaseLeftMs: () => Math.min(...this.#groups.orders.keys().map(this.#leaseLeftMs).filter((ms) => ms > 0)),
       onDiskFailure: (thrown) => this.#diskFailed(thrown),
     });
-    const handle = (event: Event) => void this.#driver.handle(event);
-    const leaseLeftMs = (group: string) => engine.leaseUntilMs(group) - clock.nowMs();
-    const cloudCalls = new CloudCalls(config.timing.detectionMs);
-    const changing: Contexts["changing"] = (group, resource) => recorder()?.changing(group, resource) ?? (() => {});
-    this.#contexts = new Contexts(server, os, config.aws, log, leaseLeftMs, changing, cloudCalls);
-    const stateOf = (group: string) => engine.state().groups.find(({ name }) => name === group);
-    this.#groups = new Groups({
+  }
+
+  /** Runs after each step of the engine. The dead man's switches and the watchdog come first, as they guard leases. */
+  #stepped(): void {
+    const { engine, watchdog, newResources } = this.core;
+    this.#groups.stepped(engine.queries.expected());
+    watchdog?.step();
+    this.#followTiming();
+    for (const watcher of this.#watchers) watcher.stepped?.();
+    this.#onlineTimes.stepped(engine.state().groups);
+    rememberStartTimes(engine.state().monitors, this.#contexts.remembered);
+    if (newResources.observe(engine.state())) soon("the new resources", () => this.#tellNewResources());
+    for (const one of this.#extensions) one.stepped?.();
+  }
+
+  #createContexts(): Contexts {
+    const { config, server, os, log } = this.parts;
+    const changing: Contexts["changing"] = (group, resource) => this.#recorder?.changing(group, resource) ?? (() => {});
+    return new Contexts(server, os, config.aws, log, this.#leaseLeftMs, changing, this.#cloudCalls);
+  }
+
+  #createGroups(shared: SharedParts): Groups {
+    const { parts, engine } = this;
+    return new Groups({
+      ...shared,
       get config() {
         return parts.config;
       },
-      server,
       noPower: parts.noPower ?? false,
-      contexts: this.#contexts,
       seal: (group) => this.#interconnect?.seal(engine.switchRelease(group)) ?? [],
       edition: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.edition}`,
-      watchdog,
-      background: this.#background,
-      handle,
+      watchdog: this.core.watchdog,
       timing: (group) => engine.timing(group),
-      nowMs: () => clock.nowMs(),
-      hasStandby: (group) => engine.queries.hasStandby(group, server),
+      hasStandby: (group) => engine.queries.hasStandby(group, parts.server),
       holds: (group) => engine.queries.holds(group),
       sweeps: (group) => engine.queries.sweeps(group),
       adopts: (group) => engine.queries.adopts(group),
       preexisting: [...engine.state().adoption.keys()],
-      staysUp: (group) => stateOf(group)?.floor ?? 0,
+      staysUp: (group) => shared.group(group)?.floor ?? 0,
       thawed: (group) => engine.queries.intent(group)?.frozen === undefined,
       isOverloaded: () => this.#driver.inbox.isOverloaded || this.isStarved,
-      record,
-      signal: this.#stop.signal,
     });
-    const leftoversOf = (name: string) =>
-      new CheckLeftovers(name, markOf(config.stateDir, server, `monitor ${name}`), os, record);
-    const watching = { config: () => parts.config, nowMs: () => clock.nowMs(), record };
-    const services = this.#services = new ServiceWatch({
-      ...watching,
-      state: () => engine.state(),
-      view: () => engine.view(),
-    });
-    journal.onLine((line) => services.readLine(line));
-    journal.onLine(() => this.onChange());
-    this.#maintenance = new MaintenanceWatch({
-      ...watching,
-      server,
-      os,
-      state: () => engine.state(),
-      onlineSinceMs: (group) => this.#onlineTimes.inheritedMs(group),
-      background: this.#background,
-      signal: this.#stop.signal,
-    });
-    const checked = (event: Event) => {
-      if (event.type !== "verdict") return handle(event);
-      this.#maintenance.verdict(event.monitor, event.verdict, (verdict) => {
-        services.verdict(event.monitor, verdict, () => handle({ ...event, verdict }));
-      });
-    };
-    const sample = (monitor: MonitorConfig, signal: AbortSignal) => {
-      const groups = parts.config.groups.filter(({ name }) =>
-        name === groupOf(monitor) && stateOf(name)?.phase !== "offline"
-      );
-      return sampleService(
-        monitor,
-        { os, server, groups, markOf: (group) => markOf(config.stateDir, server, group) },
-        signal,
-      );
-    };
-    const membersOf = (group: string, resource: string) =>
-      inCgroup(resourceMark(markOf(config.stateDir, server, group), resource));
-    this.#monitors = new Monitors(
-      config.monitors,
-      this.#contexts,
-      checked,
-      leftoversOf,
-      membersOf,
-      {
-        epoch: (group) => {
-          const { phase, frozen, epoch } = stateOf(group) ?? {};
-          return phase === "online" && !frozen && engine.queries.intent(group)?.frozen === undefined
-            ? epoch
-            : undefined;
-        },
-        repair: async (group, resource, timeoutMs) =>
-          await this.#groups.orders.get(group)?.repair(resource, timeoutMs) ?? false,
-        record,
-      },
-      sample,
-      (group) => markOf(config.stateDir, server, group),
-      {
-        contexts: this.#contexts,
-        monitors: () => parts.config.monitors,
-        isSuspended: (monitor) => engine.queries.suspended(monitor),
-        markOf: (group) => markOf(config.stateDir, server, group),
-        hasExited: (group, resource) =>
-          os.cgroups !== undefined && this.#groups.orders.get(group)?.tracks(resource) === true &&
-          membersOf(group, resource).length === 0,
-      },
-    );
-    this.#probe = new StandbyProbe({
-      ...watching,
-      contexts: this.#contexts,
-      group: (group) => engine.state().groups.find(({ name }) => name === group),
-      frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
-      suspended: (monitor) => engine.queries.suspended(monitor),
-    });
-    this.#listening = new ListenWatch({ ...watching, server, state: () => engine.state(), findPort: portFinder(os) });
-    this.#scripts = new RecoveryScripts({
-      server,
-      // A new file may bring other monitors.
-      monitors: () => parts.config.monitors,
-      os,
-      markOf: (group) => markOf(config.stateDir, server, group),
-      answer: handle,
-    });
-    const isolation = this.#isolation = new Isolation(clock);
-    const lastHeard = (other: string) => engine.queries.lastHeard(other);
-    this.#arbiters = new Arbiters(parts, {
-      contexts: this.#contexts,
+  }
+
+  #createArbiters(shared: SharedParts): Arbiters {
+    const { engine, clock, marks } = this.core;
+    return new Arbiters(this.parts, {
+      ...shared,
       clock,
-      isolation,
-      marks: core.marks,
+      marks,
+      isolation: this.#isolation,
       timing: () => engine.timingInUse,
-      lastHeard,
+      lastHeard: (server) => engine.queries.lastHeard(server),
       isOverloaded: () => this.#driver.inbox.isOverloaded,
-      handle,
-      record,
     });
-    const readiness = this.#readiness = new Readiness({
-      ...watching,
-      state: () => engine.state(),
-      publish: (obstacles) => handle({ type: "obstacles", obstacles }),
-    });
+  }
+
+  #createServiceManagerWatch(shared: SharedParts): ServiceManagerWatch {
+    const onlineSinceMs = (group: string) => this.#onlineTimes.inheritedMs(group);
+    return new ServiceManagerWatch({ ...shared, queries: () => this.engine.queries, onlineSinceMs });
+  }
+
+  #createMonitors(shared: SharedParts): Monitors {
+    const handle = (event: Event) =>
+      event.type === "verdict" ? this.#serviceManager.submit(event.monitor, event.verdict) : this.#handle(event);
+    return new Monitors(this.parts.config.monitors, this.#contexts, handle, monitorPartsOf(shared, this.#groups));
+  }
+
+  #createReadiness(shared: SharedParts): Readiness {
+    const publish: ReadinessParts["publish"] = (obstacles) => this.#handle({ type: "obstacles", obstacles });
+    const readiness = new Readiness({ ...shared, publish });
     if (this.#arbiters.writeProbe) readiness.add(this.#arbiters.writeProbe);
-    this.#standbyFaults = new StandbyFaults({
-      ...watching,
-      contexts: this.#contexts,
-      isOffline: (group) => stateOf(group)?.phase === "offline",
-      stateProblem: () => state.folder.problem,
-      signal: this.#stop.signal,
+    return readiness;
+  }
+
+  #createWatchers(shared: SharedParts): Watcher[] {
+    const { engine, server, os } = shared;
+    const standbyFaults = new StandbyFaults({
+      ...shared,
+      isOffline: (group) => shared.group(group)?.phase === "offline",
+      stateProblem: () => this.core.state.folder.problem,
     });
-    readiness.add(this.#standbyFaults);
-    journal.onLine((line) => readiness.readLine(line));
-    const machineEnd = new MachineEnd(
-      parts,
-      powerLog,
-      () => this.#groups.powerWithinMs(this.#down()),
-      core.powerReasons,
-    );
-    this.#commands = new Commands({
+    this.#readiness.add(standbyFaults);
+    const watchers: Watcher[] = [
+      this.#serviceManager,
+      new ListenWatch({ ...shared, findPort: portFinder(os) }),
+      new StandbyProbe({
+        ...shared,
+        frozenHere: (group) => isOn(engine.state().durable.pins[group]?.[server] ?? NO_PIN),
+        suspended: (monitor) => engine.queries.suspended(monitor),
+      }),
+      standbyFaults,
+      this.#readiness,
+    ];
+    this.journal.onLine((line) => {
+      this.onChange();
+      for (const watcher of watchers) watcher.readLine?.(line);
+    });
+    return watchers;
+  }
+
+  #createCommands(): Commands {
+    const { powerLog, powerReasons } = this.core;
+    const powerWithinMs = () => this.#groups.powerWithinMs(this.#down());
+    const machineEnd = new MachineEnd(this.parts, powerLog, powerWithinMs, powerReasons);
+    return new Commands({
       orders: this.#groups.orders,
       mirrors: { carryOut: (order) => this.#groups.orderCopy(order) },
       monitors: this.#monitors,
@@ -332,9 +318,12 @@ export class Agent {
       sweep: (group) => void this.#background.spawn(this.#groups.sweepAgain(group)),
       exit: (command) => this.#exit(command),
     });
-    const { ask } = this;
+  }
+
+  #createOperations(): Operations {
+    const { parts, engine, ask, core: { clock } } = this;
     const status = () => ({ version: parts.version ?? "unknown", ...this.view() });
-    this.operations = new Operations(server, engine, (request) => this.request(request), ask, status, clock, readiness);
+    return new Operations(parts.server, engine, (request) => this.request(request), ask, status, clock, this.#readiness);
   }
 
   /** Starts an agent. Throws if the state folder or the interconnect can't be opened. */
@@ -465,9 +454,7 @@ export class Agent {
     for (const event of recallStartTimes(config.monitors, this.#contexts.remembered)) this.#driver.handle(event);
     this.#background.spawn(this.#arbiters.start().then(this.journal.unprepared));
     const { signal } = this.#stop;
-    this.#background.spawn(this.#probe.run(signal));
-    this.#background.spawn(this.#listening.run(signal));
-    this.#background.spawn(this.#standbyFaults.run());
+    for (const watcher of this.#watchers) if (watcher.run) this.#background.spawn(watcher.run(signal));
     this.#background.spawn(resolver.keepFresh(signal));
     this.#background.spawn(watchKeys(keys, this.journal.record, signal));
     this.#background.spawn(this.core.state.folder.watch(this.journal.record, signal));
@@ -537,9 +524,9 @@ export class Agent {
   }
 
   /** Gives the timing that the engine uses to the parts that have their own times from it. */
-  #followTiming(cloudCalls: CloudCalls): void {
+  #followTiming(): void {
     const { intervalMs, detectionMs } = this.engine.timingInUse;
-    cloudCalls.detectionMs = detectionMs;
+    this.#cloudCalls.detectionMs = detectionMs;
     this.#driver.inbox.intervalMs = intervalMs;
     this.#interconnect?.followInterval(intervalMs);
   }
@@ -559,12 +546,10 @@ export class Agent {
 
   #troubles(): Trouble[] {
     return [
-      ...this.#services.troubles(),
+      ...this.engine.queries.troubles(),
       ...awaitedChecks(this.engine.state()),
       ...requestedRestarts(this.engine.state()),
-      ...this.#listening.troubles(),
-      ...this.#probe.troubles(),
-      ...this.#maintenance.troubles(),
+      ...this.#watchers.flatMap((watcher) => watcher.troubles?.() ?? []),
       ...this.#groups.orders.values().flatMap((orders) => orders.troubles()),
     ];
   }

@@ -23,7 +23,7 @@ export type ExitCommand = Extract<Command, { do: "exit" }>;
 /** The receivers of commands. */
 export interface CommandReceivers {
   orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "carryOut" | "guard" | "retime">>;
-  monitors: Pick<Monitors, "run">;
+  monitors: Pick<Monitors, "run" | "repair">;
   mirrors: Pick<Copies, "carryOut">;
   scripts: Pick<RecoveryScripts, "order" | "emergencyStop">;
   witness: Pick<WitnessRunner, "ask"> | undefined;
@@ -70,6 +70,8 @@ export class Commands {
         return () => background.spawn(mirrors.carryOut(command));
       case "monitor":
         return () => monitors.run(command.monitor, command.run, command.grace);
+      case "repair":
+        return () => monitors.repair(command.monitor);
       case "script": {
         const run = scripts.order(command);
         return () => background.spawn(run());

@@ -12,6 +12,7 @@ import type { ClusterConfig, GroupConfig } from "../config/config.ts";
 import { loopbackPort } from "../config/checked_ports.ts";
 import type { Os } from "../os/os.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
+import type { Watcher } from "./watchers/watcher.ts";
 
 /** The time until a new start is examined, and until a first finding is confirmed. */
 const ROUND_MS = 5_000;
@@ -46,7 +47,7 @@ export function portFinder(os: Pick<Os, "name" | "exec">): ListenWatchParts["fin
 }
 
 /** Watches the groups that are online on this server. */
-export class ListenWatch {
+export class ListenWatch implements Watcher {
   readonly #results = new Map<string, Result>();
 
   constructor(private readonly parts: ListenWatchParts) {}

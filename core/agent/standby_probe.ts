@@ -18,6 +18,7 @@ import type { ClusterConfig, MonitorConfig, ResourceConfig } from "../config/con
 import { lookersOf } from "../config/lookers.ts";
 import type { Contexts } from "./contexts.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
+import type { Watcher } from "./watchers/watcher.ts";
 
 /** The pause between two rounds, and the time for which a group must have been offline. In milliseconds. */
 const ROUND_MS = 5_000;
@@ -61,7 +62,7 @@ interface Known {
 }
 
 /** The probes of one agent. */
-export class StandbyProbe {
+export class StandbyProbe implements Watcher {
   readonly #known = new Map<string, Known>();
   /** The resources whose program has said that they do not run. */
   readonly #believed = new Set<string>();

@@ -109,45 +109,41 @@ export class Engine {
     return this.#parts.replacements.isGone(server);
   }
 
-  /** Handles one event, after the `earlier` ones that have waited for it. `nowMs` never goes back. */
+  /**
+   * Handles one event, after the `earlier` ones that were queued before it. `nowMs` never goes back. The order of the
+   * decisions matters: each one relies on those above it.
+   */
   step(event: Event, nowMs: number, earlier: readonly Event[] = []): Output {
     const { local } = this.#state;
     local.nowMs = Math.max(local.nowMs, nowMs);
-    const { resumeCheck, starts } = this.#parts;
     const mayRest = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
-    const sleptMs = resumeCheck.step(event);
-    starts.stepped();
-    this.#watchLeases(event, earlier);
-    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
+    // 1. Self-fence where a lease has expired, before a late heartbeat could renew it.
+    this.#enforceLeases(event, earlier);
+    // 2. Take in what has happened.
     this.#handleAll(event, earlier);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
-    this.#parts.editions.watch((key) => this.#parts.witness.shows(key));
-    this.#parts.retiming.advance();
-    if (this.#parts.editions.record !== this.#file.record) this.#follow(this.#file.spec, []);
-    // The parts may belong to another file by now.
-    const { disk, lateness, detectionPromise, peers, presence, standing, reminders, groups, claims, leave } =
-      this.#parts;
-    const { copies, discards, leases, written } = this.#parts;
-    this.#parts.terminations.watch();
-    this.#parts.version.watch();
-    this.#parts.waits.watch();
-    this.#parts.replacements.watch();
-    this.#parts.voteTransfer.watch();
-    this.#parts.retiming.watch();
-    this.#parts.regrouping.watch();
+    // 3. Settle the configuration in use. This may replace all parts.
+    this.#followConfiguration();
+    // 4. Settle which votes count, and for how long they are promised.
+    this.#updateMembership();
+    // 5. Give way to a server that can't know about this one.
     this.#yield();
-    standing.watch();
-    reminders.watch();
-    disk.watch();
-    lateness.watch();
-    detectionPromise.watch();
-    peers.watch((server) => presence.there(server));
-    discards.watch(groups);
-    claims.watch(groups, leave.power);
-    this.#decide();
-    // If a claim needs no more votes than this server already has, it is won at once.
-    claims.watch(groups, leave.power);
-    copies.watch(groups, leases, written);
+    // 6. Update what has changed only because time has passed.
+    this.#followTime();
+    // 7. Win or lose the open claims with the votes that have arrived.
+    this.#settleClaims();
+    // 8. Resume or give up the groups that have self-fenced.
+    this.#followFencedGroups();
+    // 9. Advance what operators have asked for: restarts, freezes, the shutdown and resets.
+    this.#followOperators();
+    // 10. Decide for each group whether it starts, stays, moves or stops here.
+    this.#placeGroups();
+    // 11. Start and stop the monitors accordingly.
+    this.#parts.monitors.follow(this.#parts.leave.leaving);
+    // 12. Send what these decisions need from the fence, the witness and the other voters.
+    this.#requestVotes();
+    // 13. Record the outcome: which replicas are current, and which services are served or under maintenance.
+    this.#recordOutcome();
     return this.#output();
   }
 
@@ -215,7 +211,11 @@ export class Engine {
       case "copy":
         return this.#parts.copies.observe(event);
       case "verdict":
-        return monitors.judge(event.monitor, event.verdict);
+        return this.#parts.verdicts.receive(event.monitor, event.verdict);
+      case "service-report":
+        return this.#parts.maintenance.reported(event.resource, event.report);
+      case "repaired":
+        return this.#parts.verdicts.repaired(event.monitor, event.tookMs);
       case "start-time":
         return monitors.recallStartTime(event.monitor, event.tookMs);
       case "script-done":
@@ -455,6 +455,14 @@ export class Engine {
       this.#parts.groups.every(({ phase }) => phase === "online" || phase === "offline");
   }
 
+  #enforceLeases(event: Event, earlier: readonly Event[]): void {
+    const { resumeCheck, starts } = this.#parts;
+    const sleptMs = resumeCheck.step(event);
+    starts.stepped();
+    this.#watchLeases(event, earlier);
+    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);
+  }
+
   #watchLeases(event: Event, earlier: readonly Event[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
@@ -482,6 +490,24 @@ export class Engine {
     return run.canPause && !leave.leaving && !(lateness.slow && alternatives.backing(run).othersReady);
   }
 
+  #followConfiguration(): void {
+    const { editions, witness, retiming } = this.#parts;
+    editions.watch((key) => witness.shows(key));
+    retiming.advance();
+    if (editions.record !== this.#file.record) this.#follow(this.#file.spec, []);
+  }
+
+  #updateMembership(): void {
+    const { terminations, version, waits, replacements, voteTransfer, retiming, regrouping } = this.#parts;
+    terminations.watch();
+    version.watch();
+    waits.watch();
+    replacements.watch();
+    voteTransfer.watch();
+    retiming.watch();
+    regrouping.watch();
+  }
+
   /** Stops all groups, frozen ones too, before a server starts them that can't know of this one (`presence.ts`). */
   #yield(): void {
     const { local, presence, groups } = this.#parts;
@@ -494,35 +520,70 @@ export class Engine {
     }
   }
 
-  #decide(): void {
-    const { leave, groups, voter, standing, draining, freeze, decisions, monitors, fencing, witness } = this.#parts;
-    const { headStart, waivers, pauses, cleanups } = this.#parts;
+  #followTime(): void {
+    const { standing, reminders, disk, lateness, detectionPromise, peers, presence } = this.#parts;
+    standing.watch();
+    reminders.watch();
+    disk.watch();
+    lateness.watch();
+    detectionPromise.watch();
+    peers.watch((server) => presence.there(server));
+  }
+
+  #settleClaims(): void {
+    const { discards, claims, groups, leave, headStart } = this.#parts;
+    discards.watch(groups);
+    claims.watch(groups, leave.power);
     headStart.watch();
+  }
+
+  #followFencedGroups(): void {
+    const { groups, waivers, cleanups, pauses, leave } = this.#parts;
     for (const run of groups) {
       waivers.watch(run);
       cleanups.watch(run);
       pauses.watch(run, leave.leaving);
     }
-    this.#parts.restarts.watch(leave.leaving);
+  }
+
+  #followOperators(): void {
+    const { restarts, freeze, leave, standing } = this.#parts;
+    restarts.watch(leave.leaving);
     freeze.watch(leave.leaving);
     leave.proceed();
     for (const name of standing.freshResets()) this.#forgetFailures(name);
-    // After a lost disk, other servers may remember an earlier life of this server as the holder. That life is over.
+  }
+
+  #placeGroups(): void {
+    const { groups, voter, leave, adoption, blocks, finalActions, draining, decisions } = this.#parts;
+    // After a lost disk, other servers may remember an earlier incarnation of this server as the holder. That one is gone.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#outlive(run);
       if (run.phase === "sweeping") run.holdWhileSweeping();
-      if (!leave.leaving) this.#parts.adoption.watch(run);
-      this.#parts.blocks.watch(run);
-      this.#parts.finalActions.watch(run);
+      if (!leave.leaving) adoption.watch(run);
+      blocks.watch(run);
+      finalActions.watch(run);
       draining.watch(run);
       decisions.decide(run, leave.leaving);
       if (!leave.leaving) draining.proceed(run);
     }
-    monitors.follow(leave.leaving);
+  }
+
+  #requestVotes(): void {
+    const { groups, leave, fencing, witness, voter, claims } = this.#parts;
     if (!leave.leaving) fencing.defend();
     for (const run of groups) witness.proceed(run);
     voter.watch(groups);
+    // If a new claim needs no more votes than this server already has, it is won at once.
+    claims.watch(groups, leave.power);
+  }
+
+  #recordOutcome(): void {
+    const { copies, groups, leases, written, serving, maintenance } = this.#parts;
+    copies.watch(groups, leases, written);
+    serving.follow();
+    maintenance.follow();
   }
 
   /**

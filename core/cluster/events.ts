@@ -40,6 +40,36 @@ export interface EngineVerdict {
    * out: they are idle, or can't be seen.
    */
   activity?: "busy" | "starved" | "blocked" | "absent";
+  /** True for a check outside the schedule that only looks for a pass, while a service starts or is being recovered. */
+  isExtra?: true;
+  /** True if only this machine was probed, between two checks. */
+  isLocalProbe?: true;
+  /** How long the verdict has waited for the service manager since the check ended. */
+  delay?: { ms: number };
+  /**
+   * The outcome of the order `repair`. If the repair is done, the verdict is that of a new check; otherwise it is the
+   * original one again. Without a `failure`, the group allowed no repair.
+   */
+  repair?: { isDone: true } | { isDone: false; failure?: Said };
+}
+
+/** The service manager's report on a service. */
+export interface ServiceReport {
+  /** `idle`: it has exited by design. `changing`: its manager is starting, stopping or restarting it. */
+  state: "running" | "idle" | "changing" | "down";
+  /** The state in a few words. `stopped` means a clean stop. */
+  detail: string;
+  /** How often the manager has restarted it by itself. */
+  restarts: number;
+  /** The job or the package upgrade that is working on it, as a clause. Left out: there is none. */
+  work?: string;
+  /** Changes with each start. Left out: the manager does not report it. */
+  run?: string;
+  /**
+   * The time since its latest start ended, since its group came online under an earlier agent, and since the previous
+   * query of the manager. Each is left out if it is not known.
+   */
+  ages: { startMs?: number; onlineMs?: number; previousMs?: number };
 }
 
 /** A failure that has a numeric code. */
@@ -171,6 +201,10 @@ export type Event =
   /** The disk has a write that a step asked for. */
   | { type: "written"; number: number }
   | { type: "verdict"; monitor: string; verdict: EngineVerdict }
+  /** The state of a service has changed, or a job is still working on it. */
+  | { type: "service-report"; resource: string; report: ServiceReport }
+  /** The order `repair` has succeeded. A verdict follows. */
+  | { type: "repaired"; monitor: string; tookMs: number }
   /** The usual start time that an earlier agent has measured. */
   | { type: "start-time"; monitor: string; tookMs: number }
   /** The answer to `script`. */
@@ -302,6 +336,8 @@ export type Command =
   | { do: "outdate"; group: string }
   /** `grace`: a start waits for the monitor, so its checks follow each other quickly until the next such command. */
   | { do: "monitor"; monitor: string; run: boolean; grace?: true }
+  /** Repairs the address that the monitor has just found broken. The answer is a verdict with `repair`. */
+  | { do: "repair"; monitor: string }
   /** Runs the monitor's script of this step, for the `count`th time. The answer is `script-done`. */
   | { do: "script"; monitor: string; request: number; step: RecoveryStep; count: number }
   /** Reads the record of the witness. The answer is `witness`, within the lease time. */

@@ -48,7 +48,11 @@ import { Presence } from "./protocol/presence.ts";
 import { ResumeCheck } from "./protocol/resume_check.ts";
 import { Alternatives } from "./recovery/alternatives.ts";
 import { FinalActions } from "./recovery/final_actions.ts";
+import { Maintenance } from "./recovery/maintenance.ts";
 import { Monitors } from "./recovery/monitors.ts";
+import { Repairs } from "./recovery/repairs.ts";
+import { Serving } from "./recovery/serving.ts";
+import { Verdicts } from "./recovery/verdicts.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { StandingRequests } from "./standing_requests.ts";
 import type { EngineState } from "./state.ts";
@@ -199,6 +203,9 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     peers,
     state.copies,
   );
+  const maintenance = new Maintenance(state.maintenance, local, groups, state.monitors);
+  const repairs = new Repairs(state.repairs, local, groups, intents);
+  const serving = new Serving(state.serving, local, groups, state.monitors);
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
   const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, editions, ballot);
   const ending = new Ending(state.ending, local, disk, groups);
@@ -254,12 +261,15 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     leave,
     finalActions,
     monitors,
+    maintenance,
+    serving,
+    verdicts: new Verdicts(monitors, maintenance, repairs, serving),
     ending,
     alternatives,
     headStart,
     waivers: new Waivers(local, peers, voteTransfer, votes, groups),
     pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, copyFitness, alternatives),
     cleanups: new Cleanups(local, candidates, alternatives, leave, finalActions, groups),
-    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups, restarts),
+    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups, restarts, maintenance, serving),
   };
 }

@@ -13,6 +13,10 @@ import type { Peers } from "./protocol/peers.ts";
 import type { GroupStatus } from "./groups/status.ts";
 import type { StandingRequests } from "./standing_requests.ts";
 import type { Restarts } from "./freeze/restarts.ts";
+import type { EngineVerdict } from "./events.ts";
+import type { Trouble } from "./protocol/trouble.ts";
+import type { Inquiry, Maintenance } from "./recovery/maintenance.ts";
+import type { Serving } from "./recovery/serving.ts";
 
 /** The latest life of another server. */
 export interface LastHeard {
@@ -34,6 +38,8 @@ export class Queries {
     private readonly candidates: Candidates,
     private readonly groups: readonly GroupRun[],
     private readonly restarts: Restarts,
+    private readonly maintenance: Maintenance,
+    private readonly serving: Serving,
   ) {}
 
   /** Returns the state of a group here; undefined if there is no such group. */
@@ -102,6 +108,21 @@ export class Queries {
   /** Returns whether the monitor is suspended, as far as is known here. */
   suspended(monitor: string): boolean {
     return this.standing.suspension(monitor) !== undefined;
+  }
+
+  /** Returns the services whose manager the agent has to watch. */
+  trackedServices(): ReturnType<Maintenance["tracked"]> {
+    return this.maintenance.tracked();
+  }
+
+  /** Returns what the agent has to find out before the engine can judge a verdict. */
+  inquiry(monitor: string, verdict: EngineVerdict): Inquiry {
+    return this.maintenance.inquiry(monitor, verdict);
+  }
+
+  /** Returns the failing checks, missing resources and maintenance waits of the groups that run here. */
+  troubles(): Trouble[] {
+    return [...this.serving.troubles(), ...this.maintenance.troubles()];
   }
 
   /** Returns the latest life of another server that was heard; undefined if there is none. */

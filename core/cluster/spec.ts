@@ -138,6 +138,18 @@ export interface ResourceSpec {
   deactivateFinalAction: GroupFinalAction;
   /** The action for a deactivation that did not end in time. Left out: it counts as failed, like any other. */
   deactivateStallAction?: PowerAction;
+  /** By server. Left out: the resource is not a service of a service manager. */
+  service?: Readonly<Record<string, ManagedService>>;
+}
+
+/** A service of systemd or Windows, on which an administrator may work (`recovery/maintenance.ts`). */
+export interface ManagedService {
+  unit: string;
+  /** The longest time for which failed checks are held back (`maintenanceWait`), and that time as text. */
+  waitMs: number;
+  waitText: string;
+  /** The monitors that fail while the service is down. */
+  monitors: readonly string[];
 }
 
 /** Final actions that end more than a group. */
@@ -178,6 +190,10 @@ export interface MonitorSpec {
   trustsStart?: true;
   /** Left out: every step of the recovery is taken as it is written, with the full grace. */
   adaptive?: AdaptiveRecovery;
+  /** The group whose service it checks (`recovery/serving.ts`). `isAutomatic`: the monitor came with its resource. */
+  service?: { group: string; isAutomatic?: true };
+  /** The address that is repaired in place after more than `tolerated` errors in a row (`recovery/repairs.ts`). */
+  repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   recovery: RecoverySpec;
 }
 

@@ -38,7 +38,10 @@ import { newPresence, type PresenceState } from "./protocol/presence.ts";
 import { newResume, type ResumeState } from "./protocol/resume_check.ts";
 import { info } from "./reasons.ts";
 import { type FinalActionsState, newFinalActions } from "./recovery/final_actions.ts";
+import { type MaintenanceState, newMaintenance } from "./recovery/maintenance.ts";
 import { type MonitorState, newMonitor } from "./recovery/monitor_run.ts";
+import type { RepairsState } from "./recovery/repairs.ts";
+import type { ServingState } from "./recovery/serving.ts";
 import type { ClusterSpec } from "./spec.ts";
 import { forgetUnknown, newStanding, type StandingState } from "./standing_requests.ts";
 import { type DiskState, newDisk } from "./votes/disk.ts";
@@ -118,6 +121,9 @@ export interface EngineState {
   ending: EndingState;
   /** In the order of the file. */
   monitors: MonitorState[];
+  maintenance: MaintenanceState;
+  repairs: RepairsState;
+  serving: ServingState;
   finalActions: FinalActionsState;
   /** When the next heartbeat is due, and the number of heartbeats so far. */
   heartbeats: { nextMs: number; sequence: number };
@@ -181,6 +187,9 @@ export function newState(start: EngineStart): EngineState {
     leave: newLeave(),
     ending: newEnding(),
     monitors: spec.monitors.map(({ name }) => newMonitor(name)),
+    maintenance: newMaintenance(),
+    repairs: new Map(),
+    serving: new Map(),
     finalActions: newFinalActions(start.powerActions ?? 0, local),
     heartbeats: { nextMs: start.nowMs, sequence: 0 },
   };
@@ -213,6 +222,7 @@ export function extend(state: EngineState, spec: ClusterSpec, anew: readonly str
   }
   const order = [...names];
   state.groups.sort((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
+  for (const name of state.repairs.keys()) if (!spec.monitors.some((one) => one.name === name)) state.repairs.delete(name);
   // The counts of the remaining monitors stay.
   state.monitors = spec.monitors.map(({ name }) =>
     state.monitors.find((monitor) => monitor.name === name) ?? newMonitor(name)

@@ -190,8 +190,6 @@ export interface MonitorConfig extends MonitorSpec {
   watches?: { group: string; resource: string };
   /** True if the events of its type bring the checks of this companion forward. */
   followsEvents?: true;
-  /** The resource that this companion repairs in place, after more than `tolerated` errors in a row. */
-  repairs?: { group: string; resource: string; symptoms: readonly string[]; tolerated: number };
   intervalMs: number;
   timeoutMs: number;
   startDelayMs: number;

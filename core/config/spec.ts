@@ -1,9 +1,11 @@
 import { declaredIn, defined, without } from "../base/defined.ts";
+import { duration } from "../base/durations.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
-import type { ClusterSpec, GroupSpec } from "../cluster/spec.ts";
+import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../cluster/spec.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
-import type { ClusterConfig, GroupConfig, ResourceConfig } from "./config.ts";
-import { coverageOf } from "./coverage.ts";
+import { serviceOf } from "./checked_service.ts";
+import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
+import { asksService, coverageOf } from "./coverage.ts";
 import { unseenIn } from "./lookers.ts";
 
 /**
@@ -11,11 +13,10 @@ import { unseenIn } from "./lookers.ts";
  * so that a key of the engine is declared only once.
  */
 export function toSpec(config: ClusterConfig): ClusterSpec {
-  return {
-    ...clusterPart(config),
-    groups: config.groups.map((group) => groupSpec(group, config)),
-    monitors: config.monitors.map((monitor) => ({ ...without(monitor, OF_MONITOR), ...coverageOf(monitor, config) })),
-  };
+  const monitors = config.monitors.map((monitor) => monitorSpec(monitor, config));
+  const needingService = monitors.filter((_, index) => asksService(config.monitors[index]!, config));
+  const groups = config.groups.map((group) => groupSpec(group, config, needingService));
+  return { ...clusterPart(config), groups, monitors };
 }
 
 /** Returns the part of the spec whose cost does not grow with the number of groups. */
@@ -62,13 +63,33 @@ const OF_MONITOR = [
   "scripts",
 ] as const;
 
-function groupSpec(group: GroupConfig, { monitors }: ClusterConfig): GroupSpec {
+function monitorSpec(monitor: MonitorConfig, config: ClusterConfig): MonitorSpec {
+  const group = serviceOf(monitor, config.groups);
+  return {
+    ...without(monitor, OF_MONITOR),
+    ...coverageOf(monitor, config),
+    ...group !== undefined && { service: { group, ...monitor.companion && { isAutomatic: true } } },
+  };
+}
+
+function groupSpec(group: GroupConfig, { monitors }: ClusterConfig, needingService: readonly MonitorSpec[]): GroupSpec {
   const resources = group.resources.map((resource, index) => ({
     ...without(resource, OF_RESOURCE),
+    ...defined({ service: managedService(resource, needingService) }),
     ...resource.plugin.preactivate &&
       { preactivatedFrom: group.resources.slice(0, index).findLastIndex(isBarrier) + 1 },
   }));
   return { ...group, resources, ...defined({ unseen: unseenIn(group, monitors) }) };
+}
+
+function managedService(resource: ResourceConfig, needingService: readonly MonitorSpec[]): ResourceSpec["service"] {
+  const monitors = needingService.filter(({ covers }) => covers?.includes(resource.name)).map(({ name }) => name);
+  const entries = [...resource.options].flatMap(([server, { maintenanceWait = 0 }]) => {
+    const { occupies } = traitsOf(resource, server), waitMs = Number(maintenanceWait);
+    if (occupies?.kind !== "service") return [];
+    return [[server, { unit: occupies.name, waitMs, waitText: duration(waitMs), monitors }] as const];
+  });
+  return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
 /** Returns the addresses whose preactivation waits for no other resource. */

@@ -518,6 +518,8 @@ export class Machine implements Server {
         return this.world.mirrors.get(command.group)?.outdate(this);
       case "monitor":
         return this.#monitor(command);
+      case "repair":
+        return;
       case "script":
         return this.#work.script(command);
       case "power":

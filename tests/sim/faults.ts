@@ -18,6 +18,7 @@ import { misunderstand } from "./misunderstandings.ts";
 import { NetworkFaults } from "./network_faults.ts";
 import { drawFreezes } from "./freezes.ts";
 import { drawMirrorFaults, isMirrored } from "./mirror_faults.ts";
+import { administrationPlanOf } from "./administration.ts";
 import { drawNewGroup } from "./new_groups.ts";
 import { Overload } from "./overload.ts";
 import { drawPauses } from "./pause_faults.ts";
@@ -70,10 +71,13 @@ export interface Wish {
   recovery?: boolean | undefined;
   /** Only histories with slow services and routes, whose starts overlap. */
   overlap?: boolean | undefined;
+  /** Only an administrator's work on the service. */
+  admin?: boolean | undefined;
 }
 
 /** Draws the plan of a seed. */
 export function planOf(seed: number, wish: Wish = {}): Plan {
+  if (wish.admin) return administrationPlanOf(seed, wish.kind);
   if (wish.recovery) return recoveryPlanOf(seed, wish.kind, wish.mirrored);
   const plan = wish.overlap ? { ...faultsOf(seed, { ...wish, services: true }), overlap: true } : faultsOf(seed, wish);
   return hasMistakes(plan) ? withMistakes(plan) : plan;

@@ -15,6 +15,7 @@ import { maintain } from "./maintenance.ts";
 import { withPauses } from "./pause_faults.ts";
 import { tryPause } from "./pause_trials.ts";
 import { quiet, settle } from "./quiet.ts";
+import { Administration, withAdministration } from "./administration.ts";
 import { RecoveryStories, withRecovery } from "./recovery.ts";
 import { withSlowServices } from "./slow_services.ts";
 import { tryPromise } from "./trials.ts";
@@ -66,6 +67,8 @@ export function play(
     ? withSlowServices(spec, plan.seed, plan.overlap)
     : plan.recovery
     ? withRecovery(spec, plan.seed)
+    : plan.admin
+    ? withAdministration(spec, plan.seed)
     : spec;
   const world = new World(plan.changes ? withDatabases(file) : file, plan.seed);
   const isSteady = plan.actions.some(({ params }) => "or-all-if-acquainted" in params);
@@ -90,8 +93,10 @@ export function play(
     }
     world.runUntil(plan.quietMs);
     if (plan.recovery) new RecoveryStories(world, plan.seed).play();
-    if (plan.recovery || quiet(world, applies)) {
-      if (!plan.recovery) settle(world);
+    if (plan.admin) new Administration(world, plan.seed).play();
+    const isScripted = plan.recovery || plan.admin;
+    if (isScripted || quiet(world, applies)) {
+      if (!isScripted) settle(world);
       for (const epilogue of epiloguesOf(plan)) {
         epilogue(world);
         settle(world);

@@ -20,7 +20,7 @@ const ENOUGH = 20;
 const USAGE = folded(
   `deno task sim [--seeds N] [--first SEED] [--kind KIND] [--mirrored]
               [--services] [--changes] [--combined] [--pauses] [--recovery]
-              [--overlap] [--jobs J] [--json]
+              [--overlap] [--admin] [--jobs J] [--json]
 deno task sim --trace SEED | --plan FILE | --shrink SEED|FILE [--all]
 
 Runs many random histories of the real engine in virtual time.
@@ -39,6 +39,8 @@ Runs many random histories of the real engine in virtual time.
                  they also use the real engine of 0.2.0
   --overlap      only histories with slow services, whose routes change and
                  whose checks begin while they start
+  --admin        only short histories in which an administrator restarts the
+                 service or changes its route
   --jobs J       how many processes; default 1
   --json         print the figures as JSON
   --trace SEED   print the history of a seed
@@ -65,6 +67,7 @@ const args = taskOptions(USAGE, {
   combined: { type: "boolean", default: false },
   pauses: { type: "boolean", default: false },
   recovery: { type: "boolean", default: false },
+  admin: { type: "boolean", default: false },
   overlap: { type: "boolean", default: false },
   json: { type: "boolean", default: false },
   all: { type: "boolean", default: false },
@@ -96,6 +99,7 @@ const wish = {
   pauses: args.pauses,
   recovery: args.recovery,
   overlap: args.overlap,
+  admin: args.admin,
 };
 const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine() : undefined;
 
@@ -144,7 +148,7 @@ else {
   const [worst] = figures.failures;
   const wished = [
     kind && ` --kind ${kind}`,
-    ...(["mirrored", "services", "changes", "combined", "pauses", "recovery"] as const).map((one) =>
+    ...(["mirrored", "services", "changes", "combined", "pauses", "recovery", "admin"] as const).map((one) =>
       args[one] && ` --${one}`
     ),
   ];

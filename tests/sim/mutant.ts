@@ -30,6 +30,8 @@ export interface Mutant extends Fault {
   recovery?: true;
   /** True to draw only histories whose starts overlap. */
   overlap?: true;
+  /** True to play only an administrator's work on the service. */
+  admin?: true;
   /**
    * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
    */

@@ -1,7 +1,7 @@
 /**
  * Runs histories until one breaks an invariant; for the engine with a fault in it. Arguments: `drawn`, `mirrored`,
- * `services`, `changes`, `combined`, `pauses`, `recovery` or `overlap`, how many seeds, the kind of cluster or `any`,
- * and the seed to begin with; or `plan` and one. Then `shrink` to make the history short. Prints one line of JSON.
+ * `services`, `changes`, `combined`, `pauses`, `recovery`, `overlap` or `admin`, how many seeds, the kind of cluster
+ * or `any`, and the seed to begin with; or `plan` and one. Then `shrink` to make the history short. Prints one line of JSON.
  */
 import { formatPlan, parsePlan } from "./plan.ts";
 import { history, type HistoryResult, play } from "./history.ts";

@@ -6,6 +6,7 @@
 import type { Mutant } from "./mutant.ts";
 import { SLOW_MUTANTS } from "./slow_mutants.ts";
 import { UNDERSTANDING } from "./mutants_understanding.ts";
+import { MUTANTS_OF_ADMINISTRATION } from "./mutants_of_administration.ts";
 import { MUTANTS_OF_BLOCKS } from "./mutants_of_blocks.ts";
 import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
 import { MUTANTS_OF_COPIES } from "./mutants_of_copies.ts";
@@ -45,6 +46,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_RESTARTS,
   ...MUTANTS_OF_PAUSES,
   ...MUTANTS_OF_RECOVERY,
+  ...MUTANTS_OF_ADMINISTRATION,
   ...MUTANTS_OF_RELEASES,
   ...MUTANTS_OF_STOP_TIMES,
   ...MUTANTS_OF_VERSIONS,
@@ -74,10 +76,11 @@ export const MUTANTS: readonly Mutant[] = [
     name: "the end of a lease is looked at after the event instead of before",
     within: 3_000,
     file: "engine.ts",
-    from: "    this.#watchLeases(event, earlier);\n    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);\n" +
-      "    this.#handleAll(event, earlier);",
-    to: "    this.#handleAll(event, earlier);\n    this.#watchLeases(event, earlier);\n" +
-      "    if (sleptMs !== undefined) resumeCheck.overslept(sleptMs);",
+    from:
+      "this.#enforceLeases(event, earlier);\n    // 2. Take in what has happened.\n    this.#handleAll(event, earlier);",
+    to: "const sleptMs = this.#parts.resumeCheck.step(event);\n    this.#parts.starts.stepped();\n" +
+      "    this.#handleAll(event, earlier);\n    this.#watchLeases(event, earlier);\n" +
+      "    if (sleptMs !== undefined) this.#parts.resumeCheck.overslept(sleptMs);",
   },
   {
     name: "half of the votes are a majority",

@@ -27,9 +27,9 @@ export async function hunt(
   const { history, kind = "any" } = mutant ?? {};
   const what = history === undefined
     ? [
-      (["mirrored", "services", "changes", "combined", "pauses", "recovery", "overlap"] as const).find((wish) =>
-        mutant?.[wish]
-      ) ??
+      (["mirrored", "services", "changes", "combined", "pauses", "recovery", "overlap", "admin"] as const).find((
+        wish,
+      ) => mutant?.[wish]) ??
         "drawn",
       String(seeds),
       kind,

@@ -59,6 +59,8 @@ export interface Plan {
   recovery?: boolean;
   /** True if routes change while services start, and start jobs outlast them. It needs `services`. Left out: no. */
   overlap?: boolean;
+  /** True if the history consists of an administrator's work on the service, which follows from the seed. Left out: no. */
+  admin?: boolean;
   /** When all faults stop. */
   quietMs: number;
   /** The actions in the order of time. */
@@ -80,6 +82,7 @@ const FLAGS = [
   "outage",
   "recovery",
   "overlap",
+  "admin",
 ] as const;
 
 /** Rounds a time to the precision in which it is written: tenths of a millisecond. */

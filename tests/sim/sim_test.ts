@@ -30,6 +30,12 @@ Deno.test("simulator: a broken service fails over in time, and one with a broken
   }
 });
 
+Deno.test("simulator: an administrator's restart causes no recovery, and a crash or a locked route does", () => {
+  for (let seed = 1; seed <= 30; seed++) {
+    assert.equal(history(seed, { admin: true }).violation, undefined, `deno task sim --admin --trace ${seed}`);
+  }
+});
+
 function fingerprint(seed: number): string {
   const { world, violation, heartbeats, simulatedMs } = history(seed, { keepTrace: true });
   const told = world.trace.map((line) => `${line.ms} ${line.server} ${line.reason.code} ${textOf(line)}`);

@@ -5,8 +5,8 @@
  * While the resource has members, a check comes when one of them has ended, and costs nothing otherwise. Without
  * members a check comes every second. Checks that find nothing new are rationed, because they start a user's program.
  *
- * Failures are hurried only after a pass, and only until the recovery begins. A service that is still starting, and
- * the later steps of a recovery, have the whole interval.
+ * Failures are hurried only after a pass, and only until the recovery begins. At other times an early check is
+ * reported as `isExtra`, and the engine does not count its failure.
  *
  * @module
  */
@@ -72,15 +72,18 @@ export class CrashWatch {
     return intactMs;
   }
 
-  /** Notes the result of a check. Returns whether it counts: an early one may have been a mere search for a pass. */
-  counts({ status }: Verdict, tookMs: number, isEarly: boolean): boolean {
-    const passes = status === "normal" || status === "warning";
-    const counts = passes || !isEarly || this.#left > 0;
+  /** True if an early check would only look for a pass, because there was none yet or the recovery has begun. */
+  get awaitsPass(): boolean {
+    return this.#left === 0;
+  }
+
+  /** Notes the result of a check. */
+  checked({ status }: Verdict, tookMs: number): void {
     this.#checkedMs = performance.now();
     this.#tookMs = tookMs;
     this.#isFailing = status === "error";
-    this.#left = passes ? this.retries + 1 : this.#isFailing ? Math.max(0, this.#left - 1) : 0;
-    return counts;
+    if (status === "normal" || status === "warning") this.#left = this.retries + 1;
+    else this.#left = this.#isFailing ? Math.max(0, this.#left - 1) : 0;
   }
 
   /** Leaves the ration to the others. */

@@ -7,7 +7,7 @@
  * @module
  */
 import { defined } from "../../base/defined.ts";
-import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
+import { bounded, elapsed, isTimeout, until } from "../../base/deadline.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import { type Reason, warning } from "../../cluster/reasons.ts";
@@ -19,12 +19,15 @@ import type { PluginContext } from "../../plugin/contract.ts";
 import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import { LOOK_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
+import { saidOf } from "../fault_text.ts";
 import { lasting, named, withMark } from "../groups/leftover_processes.ts";
 import type { ActivityWatch } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
 
 /** The number of checks whose time the status has. */
 const RECENT_CHECKS = 20;
+/** The timeout of a repair, and so the longest time that a planned stop waits for one. */
+const REPAIR_TIMEOUT_MS = 5_000;
 
 /**
  * The latest check of a monitor.
@@ -44,7 +47,7 @@ export interface LatestCheck {
 /** The duration of a check, whether it ended in time, and what the service did meanwhile. */
 export type CheckTiming =
   & Required<Pick<EngineVerdict, "timedOut" | "took">>
-  & Pick<EngineVerdict, "activity" | "died" | "intactAgoMs">;
+  & Pick<EngineVerdict, "activity" | "died" | "intactAgoMs" | "isExtra" | "isLocalProbe" | "repair">;
 
 /** Runs one check within its timeout. Never rejects; after an abort of `signal` the verdict means nothing. */
 export async function checkOnce(
@@ -74,6 +77,23 @@ export async function checkOnce(
   }
 }
 
+/** The optional parts of a runner. */
+export interface MonitorRunnerParts {
+  /** The interval of the local probes between two checks. */
+  localProbeMs?: number;
+  leftovers?: CheckLeftovers | undefined;
+  newCrashWatch?(): CrashWatch | undefined;
+  newActivityWatch?(): ActivityWatch | undefined;
+  /** The process mark of its group, so that only that group's dead man's switch tracks the programs of its checks. */
+  groupMark?: string | undefined;
+  /** Is called after each check that fails while a start waits for the monitor (`failed_start.ts`). */
+  findDeath?(signal: AbortSignal): Promise<Verdict | undefined> | undefined;
+  /** Repairs the monitor's resource. Resolves with false if its group allows no repair now. */
+  repair?(timeoutMs: number): Promise<boolean> | undefined;
+  /** Is called after a repair has succeeded, before the next check. */
+  repaired?(tookMs: number): void;
+}
+
 /** Runs one monitor of one agent. */
 export class MonitorRunner {
   latest: LatestCheck | null = null;
@@ -82,7 +102,11 @@ export class MonitorRunner {
   #graceSinceMs: number | null = null;
   readonly #subject: Subject;
   #activity: ActivityWatch | undefined;
+  readonly #localProbeMs: number;
   #isFailing = false;
+  /** The latest result of a regular check. */
+  #result: { verdict: Verdict; check: CheckTiming } | undefined;
+  #isRepairOrdered = false;
   /** Makes the next check begin at once. */
   #soon = new AbortController();
   /** The loops so far. A check of the former loop may still be ending when the next one starts. */
@@ -92,16 +116,10 @@ export class MonitorRunner {
     readonly config: MonitorConfig,
     private readonly contexts: Contexts,
     private readonly report: (monitor: string, verdict: Verdict, check: CheckTiming) => void,
-    private readonly lookMs = LOOK_MS,
-    private readonly leftovers?: CheckLeftovers,
-    private readonly newWatch?: () => CrashWatch | undefined,
-    private readonly newActivity?: () => ActivityWatch | undefined,
-    /** The mark of its group, whose dead man's switch alone has to know the programs of its checks. */
-    private readonly groupMark?: string,
-    /** Is asked after each check that fails while a start waits for the monitor (`failed_start.ts`). */
-    private readonly findDeath?: (signal: AbortSignal) => Promise<Verdict | undefined>,
+    private readonly parts: MonitorRunnerParts = {},
   ) {
     const { name, options, recovery: { target } } = config;
+    this.#localProbeMs = parts.localProbeMs ?? LOOK_MS;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
   }
 
@@ -117,9 +135,14 @@ export class MonitorRunner {
     const { signal } = this.#running = new AbortController();
     // The loops run one after the other, so that two checks of one monitor never run at once.
     this.#ended = this.#ended.then(async () => {
-      this.#isFailing = false;
+      this.#isFailing = this.#isRepairOrdered = false;
       await Promise.all([this.#loop(signal), this.#looks(signal), this.#followEvents(signal)]);
     });
+  }
+
+  /** Takes the engine's order to repair what the check that it is just judging has found. */
+  orderRepair(): void {
+    this.#isRepairOrdered = true;
   }
 
   /** Resolves when the check that is in flight has ended. */
@@ -130,17 +153,18 @@ export class MonitorRunner {
 
   async #loop(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs } = this.config;
-    this.#activity = this.newActivity?.();
+    this.#activity = this.parts.newActivityWatch?.();
     if (!await elapsed(startDelayMs, signal)) return;
-    const watch = this.newWatch?.();
+    const watch = this.parts.newCrashWatch?.();
     for (let nextMs = performance.now(); !signal.aborted;) {
       await this.#check(signal, watch);
-      if (this.#graceSinceMs === null) await this.leftovers?.look(signal);
+      if (this.#isRepairOrdered) await this.#repair(signal);
+      if (this.#graceSinceMs === null) await this.parts.leftovers?.look(signal);
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
       nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
       while (watch && await watch.due(nextMs, signal)) {
-        if (await this.#check(signal, watch, true)) nextMs = performance.now() + intervalMs;
-        await this.leftovers?.look(signal);
+        if (await this.#check(signal, watch, watch.awaitsPass ? { isExtra: true } : {})) nextMs = performance.now() + intervalMs;
+        await this.parts.leftovers?.look(signal);
       }
       if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
         this.#soon = new AbortController();
@@ -164,10 +188,10 @@ export class MonitorRunner {
    */
   async #looks(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs, plugin } = this.config;
-    if (plugin.look === undefined || intervalMs <= this.lookMs) return;
+    if (plugin.look === undefined || intervalMs <= this.#localProbeMs) return;
     if (!await elapsed(startDelayMs, signal)) return;
     let bad = false;
-    while (await elapsed(this.lookMs, signal)) {
+    while (await elapsed(this.#localProbeMs, signal)) {
       const fails = await this.#look(signal);
       // The check that follows reports the whole state, not only that of this machine.
       if (bad && !fails && !signal.aborted) this.#soon.abort();
@@ -193,16 +217,29 @@ export class MonitorRunner {
     const ask = (context: PluginContext): Promise<Verdict> => plugin.look?.(context) ?? plugin.check(context);
     const verdict = await bounded(
       signal,
-      Math.min(timeoutMs, this.lookMs),
-      (within) => startingFor(this.groupMark, () => ask(this.contexts.of(this.#subject, within))),
+      Math.min(timeoutMs, this.#localProbeMs),
+      (within) => startingFor(this.parts.groupMark, () => ask(this.contexts.of(this.#subject, within))),
     ).then((said) => soundVerdict(type, said)).catch(unknownVerdict);
     if (signal.aborted || verdict.status !== "error") return false;
-    this.#report(verdict, false, performance.now() - startedMs);
+    this.#report(verdict, false, performance.now() - startedMs, { isLocalProbe: true });
     return true;
   }
 
-  /** Resolves with whether the result was reported. */
-  async #check(signal: AbortSignal, watch?: CrashWatch, isEarly = false): Promise<boolean> {
+  /** Repairs and checks again. If the repair does not succeed, the original result is reported again. */
+  async #repair(signal: AbortSignal): Promise<void> {
+    this.#isRepairOrdered = false;
+    const { verdict, check } = this.#result!, startedMs = performance.now();
+    const timeoutMs = Math.min(REPAIR_TIMEOUT_MS, this.config.timeoutMs / 2);
+    const repair = await until(this.parts.repair?.(timeoutMs) ?? Promise.resolve(false), signal)
+      .then((isDone) => ({ isDone }), (error) => ({ isDone: false, failure: saidOf(error) }));
+    if (signal.aborted) return;
+    if (!repair.isDone) return this.report(this.config.name, verdict, { ...check, repair: { ...repair, isDone: false } });
+    this.parts.repaired?.(performance.now() - startedMs);
+    await this.#check(signal, undefined, { repair: { isDone: true } });
+  }
+
+  /** Resolves with whether the check takes the place of the next regular one. */
+  async #check(signal: AbortSignal, watch?: CrashWatch, facts: Partial<CheckTiming> = {}): Promise<boolean> {
     const intactMs = watch?.begins();
     const startedMs = performance.now();
     const look = this.#activity?.beside(this.config.timeoutMs, signal);
@@ -210,24 +247,30 @@ export class MonitorRunner {
       this.config,
       (within) => this.#context(within),
       signal,
-      this.groupMark,
+      this.parts.groupMark,
     );
     look?.checkEnded();
-    if (signal.aborted || watch?.counts(verdict, performance.now() - startedMs, isEarly) === false) return false;
+    if (signal.aborted) return false;
     const tookMs = performance.now() - startedMs;
+    watch?.checked(verdict, tookMs);
     const fails = verdict.status === "error" || verdict.status === "unknown";
+    if (fails && facts.isExtra) {
+      // The status keeps the latest regular check.
+      this.report(this.config.name, verdict, { timedOut, took: this.#took(tookMs), ...facts });
+      return false;
+    }
     const activity = fails && look ? await look.activity() : undefined;
-    const death = fails && this.#graceSinceMs !== null ? await this.findDeath?.(signal) : undefined;
+    const death = fails && this.#graceSinceMs !== null ? await this.parts.findDeath?.(signal) : undefined;
     if (signal.aborted) return false;
     const intactAgoMs = fails && intactMs !== undefined ? performance.now() - intactMs : undefined;
-    if (death) this.#report(death, false, tookMs, { died: true });
-    else this.#report(verdict, timedOut, tookMs, defined({ activity, intactAgoMs }));
+    if (death) this.#report(death, false, tookMs, { ...facts, died: true });
+    else this.#report(verdict, timedOut, tookMs, { ...facts, ...defined({ activity, intactAgoMs }) });
     return true;
   }
 
   #context(signal: AbortSignal): PluginContext {
     const context = this.contexts.of(this.#subject, signal);
-    return this.leftovers?.context(context) ?? context;
+    return this.parts.leftovers?.context(context) ?? context;
   }
 
   #report(verdict: Verdict, timedOut: boolean, tookMs: number, found: Partial<CheckTiming> = {}): void {
@@ -236,7 +279,13 @@ export class MonitorRunner {
     const recentMs = [...this.latest?.recentMs ?? [], Math.round(ms)].slice(-RECENT_CHECKS);
     const { stopped: _, ...shown } = verdict;
     this.latest = { time: new Date().toISOString(), elapsedMs: ms, recentMs, verdict: shown };
-    this.report(this.config.name, verdict, { timedOut, took: { ms, ofMs: this.config.timeoutMs }, ...found });
+    const check = { timedOut, took: this.#took(tookMs), ...found };
+    if (!found.isLocalProbe) this.#result = { verdict, check };
+    this.report(this.config.name, verdict, check);
+  }
+
+  #took(ms: number): CheckTiming["took"] {
+    return { ms: Math.round(ms), ofMs: this.config.timeoutMs };
   }
 }
 

@@ -10,7 +10,20 @@ import type { Contexts } from "../contexts.ts";
 import { ActivityWatch, type Sample } from "./activity.ts";
 import { CrashWatch } from "./crash_watch.ts";
 import { type FailedStartParts, findDeath } from "./failed_start.ts";
-import { type RepairParts, withRepair } from "../groups/repairs.ts";
+
+/** The sources of facts about the groups of this server. Without a function, that fact is not reported. */
+export interface MonitorsParts {
+  /** Returns the object that finds the leftover processes of a monitor's checks. */
+  leftoversOf?(monitor: string): CheckLeftovers;
+  /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
+  processesOf?(group: string, resource: string): number[];
+  /** Resolves with false if the group allows no repair now. */
+  repair?(group: string, resource: string, timeoutMs: number): Promise<boolean>;
+  /** Samples the processes of a monitor's service. */
+  sample?(monitor: MonitorConfig, signal: AbortSignal): Promise<Sample>;
+  markOf?(group: string): string;
+  starts?: FailedStartParts;
+}
 
 /** All monitors, by their names. */
 export class Monitors {
@@ -23,15 +36,7 @@ export class Monitors {
     configs: readonly MonitorConfig[],
     private readonly contexts: Contexts,
     private readonly handle: (event: Event) => void,
-    /** Returns the object that looks for the leftovers of a monitor's checks. If absent, nobody looks. */
-    private readonly leftoversOf?: (monitor: string) => CheckLeftovers,
-    /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
-    private readonly membersOf: (group: string, resource: string) => number[] = () => [],
-    private readonly repairs?: RepairParts,
-    /** Samples the processes of a monitor's service. If absent, nobody looks. */
-    private readonly sample?: (monitor: MonitorConfig, signal: AbortSignal) => Promise<Sample>,
-    private readonly markOf?: (group: string) => string,
-    private readonly starts?: FailedStartParts,
+    private readonly parts: MonitorsParts = {},
   ) {
     for (const config of configs) this.#runners.set(config.name, this.#runner(config));
   }
@@ -41,6 +46,11 @@ export class Monitors {
     if (wanted) this.#wanted.set(name, grace);
     else this.#wanted.delete(name);
     this.#runners.get(name)?.run(wanted, grace);
+  }
+
+  /** Repairs what the monitor has just found broken. */
+  repair(name: string): void {
+    this.#runners.get(name)?.orderRepair();
   }
 
   /** Adds a monitor, which runs when the engine wants it to. */
@@ -80,17 +90,22 @@ export class Monitors {
   }
 
   #runner(config: MonitorConfig): MonitorRunner {
-    const { watches, retries, recovery: { target } } = config;
+    const { name: monitor, watches, retries, repairs, adaptive, recovery: { target } } = config;
+    const { leftoversOf, processesOf, repair, sample, markOf, starts } = this.parts;
     return new MonitorRunner(
-      this.repairs ? withRepair(config, this.repairs) : config,
+      config,
       this.contexts,
-      (name, verdict, check) => this.handle({ type: "verdict", monitor: name, verdict: { ...verdict, ...check } }),
-      undefined,
-      this.leftoversOf?.(config.name),
-      () => watches && new CrashWatch(retries, () => this.membersOf(watches.group, watches.resource), this.#rationed),
-      () => config.adaptive && this.sample && new ActivityWatch((signal) => this.sample!(config, signal)),
-      "group" in target ? this.markOf?.(target.group) : undefined,
-      this.starts && ((signal) => findDeath(config, this.starts!, signal)),
+      (_, verdict, check) => this.handle({ type: "verdict", monitor, verdict: { ...verdict, ...check } }),
+      {
+        leftovers: leftoversOf?.(monitor),
+        newCrashWatch: () =>
+          watches && new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rationed),
+        newActivityWatch: () => adaptive && sample && new ActivityWatch((signal) => sample(config, signal)),
+        groupMark: "group" in target ? markOf?.(target.group) : undefined,
+        findDeath: (signal) => starts && findDeath(config, starts, signal),
+        repair: (timeoutMs) => repairs && repair?.(repairs.group, repairs.resource, timeoutMs),
+        repaired: (tookMs) => this.handle({ type: "repaired", monitor, tookMs }),
+      },
     );
   }
 }

@@ -10,6 +10,7 @@ import type { Reason } from "../../cluster/reasons.ts";
 import type { EngineState } from "../../cluster/state.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import { FailedStarts } from "./failed_starts.ts";
+import type { Watcher } from "../watchers/watcher.ts";
 
 /** A vote is an obstacle when it has been out of reach for this time, in milliseconds. */
 const UNREACHED_MS = 5_000;
@@ -32,7 +33,7 @@ export interface ReadinessParts {
 }
 
 /** The readiness of one agent. */
-export class Readiness {
+export class Readiness implements Watcher {
   readonly #starts: FailedStarts;
   readonly #sources: ObstacleSource[] = [];
   /** The first message is kept, because one that changes with each request would change each heartbeat. */

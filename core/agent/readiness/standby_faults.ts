@@ -10,6 +10,7 @@ import type { Obstacle } from "../../cluster/protocol/obstacle.ts";
 import type { ClusterConfig, ResourceConfig } from "../../config/config.ts";
 import type { Contexts } from "../contexts.ts";
 import type { ObstacleSource } from "./readiness.ts";
+import type { Watcher } from "../watchers/watcher.ts";
 
 /** The interval of the tests, and the time limit of each, in milliseconds. */
 const INTERVAL_MS = 3_000;
@@ -25,7 +26,7 @@ export interface StandbyFaultsParts {
   signal: AbortSignal;
 }
 
-export class StandbyFaults implements ObstacleSource {
+export class StandbyFaults implements ObstacleSource, Watcher {
   #found: readonly Obstacle[] = [];
 
   constructor(private readonly parts: StandbyFaultsParts) {}

@@ -33,6 +33,14 @@ export function isPass({ status, symptom }: EngineVerdict): boolean {
   return status === "normal" || (status === "warning" && symptom !== "service-down");
 }
 
+/**
+ * Returns whether a check outside the schedule has failed. That does not count: a service that is starting, and the
+ * later steps of a recovery, have the whole interval.
+ */
+export function isFailedExtra({ isExtra, status }: EngineVerdict): boolean {
+  return isExtra === true && (status === "error" || status === "unknown");
+}
+
 /** Returns whether the check failed only for its own credentials or trust. */
 export function isRefusal({ symptom }: Symptomatic): boolean {
   return symptom === "login-refused" || symptom === "certificate-invalid" || symptom === "role-unknown";

@@ -53,7 +53,7 @@ export class Monitors implements RecoveryHands {
   }
 
   judge(monitor: string, verdict: EngineVerdict): void {
-    const found = this.#find(monitor);
+    const found = this.find(monitor);
     if (found?.spec.adaptive) this.#watchMirror(found);
     found?.judge(verdict);
     // What waits for the group can go on in this very step.
@@ -62,13 +62,13 @@ export class Monitors implements RecoveryHands {
 
   /** Takes the usual start time that an earlier agent has measured. */
   recallStartTime(monitor: string, tookMs: number): void {
-    const run = this.#find(monitor);
+    const run = this.find(monitor);
     if (run) run.state.startTookMs ??= tookMs;
   }
 
   /** Notes that a script of a monitor's recovery has ended. */
   ran(monitor: string, request: number, failure?: Failure): void {
-    this.#find(monitor)?.escalation.ran(request, failure);
+    this.find(monitor)?.escalation.ran(request, failure);
   }
 
   /** Forgets the recoveries of a group so far, because an operator asked for it. */
@@ -83,12 +83,12 @@ export class Monitors implements RecoveryHands {
 
   suspended(monitor: string): boolean {
     const { standing } = this.local.durable;
-    return standing?.suspend !== undefined && silencerOf(standing, this.#find(monitor)!.spec) !== undefined;
+    return standing?.suspend !== undefined && silencerOf(standing, this.find(monitor)!.spec) !== undefined;
   }
 
   /** Makes a monitor fail for an operator, or ends that. Returns why it can't. */
   force(monitor: string, clear: boolean, by: string): Why | undefined {
-    const run = this.#find(monitor);
+    const run = this.find(monitor);
     const suspension = clear ? undefined : suspensionIn(this.local.durable.standing, monitor);
     if (suspension) return { kind: "monitor-suspended", monitor, by: suspension.by };
     if (run) return run.force(clear, by);
@@ -240,7 +240,7 @@ export class Monitors implements RecoveryHands {
   }
 
   failOver(target: RecoveryTarget, why: Why, monitor: string): Failover[] {
-    const { spec, state } = this.#find(monitor)!;
+    const { spec, state } = this.find(monitor)!;
     const policy = spec.recovery.failoverTarget ?? "stable";
     const by = { kind: "recovery", monitor, server: this.local.me } as const;
     return this.#targets(target).filter(isOnline).map((run) => {
@@ -264,7 +264,7 @@ export class Monitors implements RecoveryHands {
   }
 
   #futile(run: GroupRun, monitor: string): readonly string[] {
-    const { spec, state } = this.#find(monitor)!;
+    const { spec, state } = this.find(monitor)!;
     const futile = this.#reports(run).futile(spec, state.incident);
     // A service that is certainly down loses nothing by another try, if no better server is left.
     return state.kept || this.decisions.failoverTarget(run, "stable", futile) ? futile : [];
@@ -302,7 +302,7 @@ export class Monitors implements RecoveryHands {
     }
   }
 
-  #find(monitor: string): MonitorRun | undefined {
+  find(monitor: string): MonitorRun | undefined {
     return this.monitors.find(({ spec }) => spec.name === monitor);
   }
 

@@ -4,9 +4,10 @@
  *
  * @module
  */
-import { serviceOf } from "../../agent/service_watch.ts";
 import type { EngineVerdict } from "../../cluster/events.ts";
 import type { GroupState } from "../../cluster/groups/group_state.ts";
+import { isPass } from "../../cluster/recovery/evidence.ts";
+import { serviceOf } from "../../config/checked_service.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { CheckEvent } from "./story/record.ts";
 
@@ -49,7 +50,7 @@ export class CheckEvidence {
 
   /** Takes every verdict. */
   checked(monitor: string, verdict: EngineVerdict, nowMs: number): void {
-    if (verdict.status !== "normal" && verdict.status !== "warning") return;
+    if (!isPass(verdict)) return;
     this.#passedMs.set(monitor, nowMs - (verdict.took?.ms ?? 0));
     const { group } = this.#failing.get(monitor) ?? {};
     this.#failing.delete(monitor);
@@ -59,7 +60,7 @@ export class CheckEvidence {
   /** Takes a verdict that the engine has counted as a failure. */
   failed(monitor: string, subject: CheckSubject, verdict: EngineVerdict, nowMs: number): void {
     // A path check that times out has only waited for the cloud's API.
-    const isEvidence = verdict.status === "error" || (verdict.timedOut && subject.of === "service");
+    const isEvidence = verdict.status === "unknown" ? verdict.timedOut && subject.of === "service" : !isPass(verdict);
     if (!isEvidence || OWN_FAULTS.includes(verdict.symptom ?? "")) return;
     if (this.#failing.get(monitor)?.restarted === false) return;
     this.#failing.set(monitor, { group: subject.group, restarted: false });

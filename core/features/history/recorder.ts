@@ -64,6 +64,9 @@ interface Page {
   seenMs: number;
 }
 
+/** These lines only describe a service, so they are not the cause of what follows in their step. */
+const OBSERVATIONS: readonly Reason["kind"][] = ["service-fails", "service-answers", "maintenance-over"];
+
 /** Makes the records of one agent. */
 export class Recorder {
   readonly #causes = new Causes();
@@ -127,7 +130,7 @@ export class Recorder {
       this.#step?.latest.get(undefined);
     const number = this.#add({ type: "reason", reason }, cause);
     this.#causes.addReason(reason, number);
-    this.#step?.latest.set(group, number);
+    if (!OBSERVATIONS.includes(reason.kind)) this.#step?.latest.set(group, number);
     if (reason.kind === "peer-silent" || reason.kind === "peer-died") this.#lastHeartbeat(reason.peer);
     if (reason.kind === "claim") this.#lastWrite(reason.group);
   };

@@ -195,7 +195,7 @@ timerTest("what is on this machine is looked at between the checks, also while o
   };
   const config = monitor(check, { intervalMs: 600, timeoutMs: 60_000 });
   const watched = { ...config, plugin: { ...config.plugin, look } };
-  const runner = new MonitorRunner(watched, contexts, (_, verdict) => said.push(verdict), 20);
+  const runner = new MonitorRunner(watched, contexts, (_, verdict) => said.push(verdict), { localProbeMs: 20 });
   runner.run(true);
   await eventually("the first check", () => said.length === 1);
   await sleep(100);
@@ -222,7 +222,7 @@ timerTest("after a bad look the next good one is followed by a check, which says
     { ...config, plugin: { ...config.plugin, look } },
     contexts,
     (_, { message }) => said.push(message),
-    10,
+    { localProbeMs: 10 },
   );
   runner.run(true);
   await eventually("a bad look", () => said.at(-1) === "it is gone");

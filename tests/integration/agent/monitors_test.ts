@@ -144,8 +144,7 @@ timerTest("the programs of a check concern only the dead man's switch of the mon
   });
   config.recovery = { ...config.recovery, target: { group: "web" } };
   const contexts = contextsOn(new FakeOs());
-  const unused = Array(4).fill(undefined);
-  const monitors = new Monitors([config], contexts, () => {}, ...unused, (group) => `:${group}:`);
+  const monitors = new Monitors([config], contexts, () => {}, { markOf: (group) => `:${group}:` });
   monitors.run("m", true);
   await eventually("a check", () => told.length > 0);
   await monitors.close();

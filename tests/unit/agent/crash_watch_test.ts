@@ -1,7 +1,8 @@
-/** When the checks of a watched resource come, and which of them the engine hears of. */
+/** When the checks of a watched resource come, and which of them count. */
 import assert from "node:assert/strict";
 import { CrashWatch } from "../../../core/agent/monitors/crash_watch.ts";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
+import { isFailedExtra } from "../../../core/cluster/recovery/evidence.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { timerTest } from "../fake_clock.ts";
 import { contextsOn, FakeOs, monitor, sleep } from "./helpers.ts";
@@ -32,9 +33,8 @@ async function reported(forMs: number, { runs, members, checkMs = 0, resources =
   const monitors = new Monitors(
     configs,
     contexts,
-    (event) => void (event.type === "verdict" && said.push(`${nowMs()} ${event.verdict.status}`)),
-    undefined,
-    () => members?.(nowMs()) ?? [],
+    ({ verdict }) => void (isFailedExtra(verdict) || said.push(`${nowMs()} ${verdict.status}`)),
+    { processesOf: () => members?.(nowMs()) ?? [] },
   );
   for (const { name } of configs) monitors.run(name, true);
   await sleep(forMs);
@@ -89,7 +89,7 @@ timerTest("crash watch: dates a crash by the last time that it saw all processes
   let members = [7, 8];
   const watch = new CrashWatch(1, () => members, new Set());
   assert.equal(watch.begins(), undefined);
-  watch.counts(normal("runs"), 0, false);
+  watch.checked(normal("runs"), 0);
   const startedMs = performance.now();
   setTimeout(() => members = [8], 26_200);
   assert.equal(await watch.due(startedMs + 60_000, new AbortController().signal), true);

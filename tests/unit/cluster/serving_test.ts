@@ -1,23 +1,39 @@
 /** Whether a group serves, by the verdicts of its monitors. The engine here makes an error of the first failure. */
 import assert from "node:assert/strict";
 import { serverNewsSchema } from "../../../core/agent/schemas.ts";
-import { ServiceWatch } from "../../../core/agent/service_watch.ts";
 import { toldTroubles } from "../../../core/cluster/protocol/trouble.ts";
-import { error } from "../../../core/cluster/reasons.ts";
+import { STATUS } from "../../../core/cluster/groups/phase.ts";
+import { Serving } from "../../../core/cluster/recovery/serving.ts";
+import { serviceOf } from "../../../core/config/checked_service.ts";
 import { problemsOf, verdictOf } from "../../../core/problems/problems.ts";
 import { serves } from "../../../core/problems/troubles.ts";
+import { builtIns } from "../../../plugins/mod.ts";
 import { healthy, viewAfter } from "../problems/healthy.ts";
 
+const PLUGINS = Object.fromEntries(
+  await Promise.all(Object.entries(builtIns.monitor).map(async ([type, load]) => [type, (await load()).default])),
+);
 const HANGS = { status: "unknown", timedOut: true, took: { ms: 2_000 } };
 const [PASSES, FAILS] = [{ status: "normal" }, { status: "error" }];
 
 /** `monitors`: the type of each by its name. The one called `watch` has come with its resource. */
 function watched(types: Record<string, string> = { check: "script" }, more: object = {}, healthy: string[] = []) {
-  const group = { name: "g", phase: "online", epoch: 3, awaited: null as object | null };
+  const group = {
+    name: "g",
+    phase: "online",
+    get status() {
+      return STATUS[this.phase];
+    },
+    epoch: 3,
+    awaited: null as object | null,
+    spec: { resources: [] },
+  };
   const monitors = Object.keys(types).map((name) => ({ name, status: "offline", forcedBy: null, message: "" }));
   const configs = Object.entries(types).map(([name, type]) => ({
     name,
     type,
+    plugin: PLUGINS[type] ?? {},
+    options: new Map(),
     timing: type === "port443" ? "always" : "active",
     retries: 0,
     companion: name === "watch",
@@ -25,32 +41,28 @@ function watched(types: Record<string, string> = { check: "script" }, more: obje
     ...more,
   }));
   const lines: Record<string, unknown>[] = [];
-  let nowMs = 0;
-  const watch = new ServiceWatch({
-    config: () => ({ monitors: configs, groups: [{ name: "g", healthy: { monitors: healthy } }] }),
-    state: () => ({ groups: [group], monitors }),
-    nowMs: () => nowMs,
-    record: (reasons: typeof lines) => lines.push(...reasons),
-  } as never);
+  const specs = configs.map((config) => {
+    const served = serviceOf(config, [{ name: "g", healthy: { monitors: healthy } }]);
+    return { ...config, service: served && { group: served, isAutomatic: config.companion } };
+  });
+  const local = { nowMs: 0, spec: { monitors: specs }, say: (line) => lines.push(line) };
+  const watch = new Serving(new Map(), local, [group], monitors);
   /** Gives `times` verdicts, 3 s apart. `then`: what else the step does. */
   const check = (verdict: { status: string }, times = 1, name = "check", then = () => {}) => {
     for (let time = 0; time < times; time++) {
-      nowMs += 3_000;
-      watch.verdict(name, { message: "", ...verdict } as never, () => {
+      local.nowMs += 3_000;
+      watch.observe(specs.find((one) => one.name === name)!, { message: "", ...verdict }, () => {
         monitors.find((one) => one.name === name)!.status = verdict.status;
-        if (verdict.status === "error") {
-          watch.readLine(error({ kind: "monitor-error", monitor: name, failure: { message: "" } }));
-        }
-        then();
-        watch.stepped();
       });
+      then();
+      watch.follow();
     }
   };
   const troubles = () => watch.troubles().map(({ kind, unserved }) => `${kind}${unserved ? " unserved" : ""}`);
   return { group, monitors, lines, check, troubles };
 }
 
-Deno.test("service watch: a service that has not answered for long does not serve, until it answers", () => {
+Deno.test("serving: a service that has not answered for long does not serve, until it answers", () => {
   const { check, troubles, lines } = watched({ check: "script", watch: "service" });
   check(PASSES, 1, "watch");
   check(PASSES);
@@ -69,7 +81,7 @@ Deno.test("service watch: a service that has not answered for long does not serv
   );
 });
 
-Deno.test("service watch: a group that follows a leader on this machine does not serve once that check fails", () => {
+Deno.test("serving: a group that follows a leader on this machine does not serve once that check fails", () => {
   const told = (url: string, healthy: string[]) => {
     const more = { timing: "always", options: new Map([["server1", { url }]]) };
     const { check, lines } = watched({ check: "http" }, more, healthy);
@@ -82,7 +94,7 @@ Deno.test("service watch: a group that follows a leader on this machine does not
   assert.deepEqual(told("http://upstream.example.com/", ["check"]), []);
 });
 
-Deno.test("service watch: what says nothing about the service takes no group out", () => {
+Deno.test("serving: what says nothing about the service takes no group out", () => {
   const after = (type: string, verdict: { status: string; symptom?: string }) => {
     const { check, troubles, lines } = watched({ check: type });
     check(verdict, 20);
@@ -92,6 +104,7 @@ Deno.test("service watch: what says nothing about the service takes no group out
   assert.deepEqual(after("aws-vip", HANGS), []);
   assert.deepEqual(after("my-drop-in", { status: "unknown", symptom: "throttled" }), []);
   assert.deepEqual(after("script", { status: "unknown", symptom: "program-missing" }), ["unchecked"]);
+  assert.deepEqual(after("aws-my-drop-in", HANGS), [], "as in 0.3.0");
   assert.deepEqual(after("port443", HANGS), []);
   assert.deepEqual(after("port443", FAILS), ["monitor-error"]);
   assert.deepEqual(after("aws-instance-event", FAILS), ["monitor-error"]);
@@ -102,7 +115,7 @@ Deno.test("service watch: what says nothing about the service takes no group out
   assert.deepEqual(troubles(), [], "another check passes");
 });
 
-Deno.test("service watch: an error counts although its recovery has reset the monitor; a forced one does not", () => {
+Deno.test("serving: an error counts although its recovery has reset the monitor; a forced one does not", () => {
   const { check, lines, group, monitors, troubles } = watched();
   check(PASSES);
   check(FAILS, 1, "check", () => [group.phase, monitors[0]!.status] = ["deactivating", "offline"]);
@@ -145,14 +158,14 @@ Deno.test("troubles: a heartbeat stays small, names each group first, and is not
   assert.deepEqual(read.troubles, told);
 });
 
-Deno.test("service watch: a monitor that only reports raises the alarm, and the group still serves", () => {
+Deno.test("serving: a monitor that only reports raises the alarm, and the group still serves", () => {
   const recovery = { target: { kind: "group", group: "g" }, maxReactivations: 0, maxFailovers: 0, finalAction: "none" };
   const { check, troubles, lines } = watched(undefined, { recovery });
   check(FAILS, 3);
   assert.deepEqual([troubles(), lines], [["monitor-error"], []]);
 });
 
-Deno.test("service watch: a service that is kept up serves, unless it says that it is starting", () => {
+Deno.test("serving: a service that is kept up serves, unless it says that it is starting", () => {
   const { check, troubles, monitors: [monitor] } = watched();
   check(FAILS);
   assert.deepEqual(troubles(), ["monitor-error unserved"]);
@@ -162,9 +175,8 @@ Deno.test("service watch: a service that is kept up serves, unless it says that 
   assert.deepEqual(troubles(), ["monitor-error unserved"]);
 });
 
-Deno.test("service watch: a heartbeat that leaves during a step tells the same as the status after it", () => {
+Deno.test("serving: the troubles follow from the state, before and after the journal is written", () => {
   const { check, troubles, monitors: [monitor] } = watched();
-  /** The driver sends the heartbeat before it reports the end of the step. */
   const sent = (verdict: { status: string }, state = {}) => {
     let during: string[] = [];
     check(verdict, 1, "check", () => {
@@ -180,4 +192,18 @@ Deno.test("service watch: a heartbeat that leaves during a step tells the same a
   assert.deepEqual(sent(FAILS, { kept: null }), ["monitor-error unserved"]);
   assert.deepEqual(sent(PASSES), []);
   assert.deepEqual([1, 2, 3, 4].flatMap(() => sent(HANGS)), ["unchecked unserved"]);
+});
+
+Deno.test("serving: the type declares what it observes, whatever its name is", () => {
+  const after = (type: string, observes: string) => {
+    const { check, troubles } = watched({ check: type }, { plugin: { observes } });
+    check(FAILS);
+    return troubles();
+  };
+  assert.deepEqual(after("aws-my-app", "service"), ["monitor-error unserved"]);
+  assert.deepEqual(after("nlb-target", "infrastructure"), ["monitor-error"]);
+});
+
+Deno.test("serving: every built-in monitor type declares what it observes", () => {
+  assert.deepEqual(Object.keys(PLUGINS).filter((type) => PLUGINS[type].observes === undefined), []);
 });

@@ -1,7 +1,10 @@
-/** Which failed checks reach the engine while somebody works on a service. */
+/** Which failed checks count while an administrator works on a service: the engine's rule with the agent's watcher. */
 import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
-import { MaintenanceWatch } from "../../../core/agent/maintenance_watch.ts";
+import { ServiceManagerWatch } from "../../../core/agent/watchers/service_manager.ts";
+import { FAULT_CODES } from "../../../core/base/fault.ts";
+import { Maintenance, newMaintenance } from "../../../core/cluster/recovery/maintenance.ts";
+import { toSpec } from "../../../core/config/spec.ts";
 import type { EngineVerdict } from "../../../core/cluster/events.ts";
 import { newMonitor } from "../../../core/cluster/recovery/monitor_run.ts";
 import type { ServiceHealth } from "../../../core/os/machine_state.ts";
@@ -23,28 +26,45 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
   const onlineMs = onlineForMs && performance.now() - onlineForMs;
   const db = { health: RUNS, hangs: false };
   const group = { name: "g", phase: "online" as "online" | "activating" | "emergency-stop", epoch: 1, raised: 4 };
+  Object.assign(group, { spec: toSpec(config).groups[0] });
   const monitors = config.monitors.map(({ name }) => ({ ...newMonitor(name), running: true }));
   const [lines, stop] = [[] as string[], new AbortController()];
   const background = new Background((error) => assert.fail(error as Error));
-  const watch = new MaintenanceWatch({
-    server: "a",
+  const counted: EngineVerdict[] = [];
+  const local = {
+    me: "a",
+    get nowMs() {
+      return performance.now();
+    },
+    say: (line) => lines.push(line.outcome ?? line.kind),
+  };
+  const rule = new Maintenance(newMaintenance(), local, [group], monitors);
+  const watcher = new ServiceManagerWatch({
     os: {
       serviceHealth: (unit) => db.hangs ? new Promise(() => {}) : Promise.resolve(unit === "db" ? db.health : RUNS),
     },
     background,
     signal: stop.signal,
-    config: () => config,
     onlineSinceMs: () => onlineMs,
-    state: () => ({ groups: [group], monitors }),
-    record: (reasons) => lines.push(...reasons.map((one) => "outcome" in one ? String(one.outcome) : one.kind)),
+    queries: () => ({ trackedServices: () => rule.tracked(), inquiry: (...args) => rule.inquiry(...args) }),
+    handle(event) {
+      if (event.type === "service-report") return rule.reported(event.resource, event.report);
+      const verdict = rule.admit(monitors.find(({ name }) => name === event.monitor)!, event.verdict);
+      if (verdict) counted.push(verdict);
+    },
   });
-  /** Takes a second, and returns the status that the engine got. */
+  const watch = {
+    stepped: () => (rule.follow(), watcher.stepped()),
+    troubles: () => rule.troubles(),
+    submit: (verdict: EngineVerdict) => watcher.submit("db-check", verdict),
+  };
+  /** Takes a second, and returns the status that counted. */
   const check = async (health: ServiceHealth, verdict = FAIL, monitor = "db-check"): Promise<string> => {
-    let got = "nothing";
+    counted.length = 0;
     db.health = health;
-    watch.verdict(monitor, verdict, ({ status }) => got = status);
+    watcher.submit(monitor, verdict);
     await sleep(1_000);
-    return got;
+    return counted[0]?.status ?? "nothing";
   };
   if (fresh === "started") {
     group.phase = "activating";
@@ -54,7 +74,17 @@ async function online(config = DEFAULT, fresh?: "inherited" | "started", onlineF
   watch.stepped();
   if (!fresh) await check(RUNS, PASS);
   const monitor = monitors.find(({ name }) => name === "db-check")!;
-  return { db, group, monitor, lines, watch, check, [Symbol.asyncDispose]: () => (stop.abort(), background.settled()) };
+  counted.length = 0;
+  return {
+    db,
+    group,
+    monitor,
+    lines,
+    counted,
+    watch,
+    check,
+    [Symbol.asyncDispose]: () => (stop.abort(), background.settled()),
+  };
 }
 
 timerTest("maintenance: a restart is waited for until the check passes, and no longer", async () => {
@@ -62,7 +92,7 @@ timerTest("maintenance: a restart is waited for until the check passes, and no l
   for (const health of [STARTING, STOPPED, STARTING, RESTARTED, RESTARTED]) {
     assert.equal(await it.check(health), "nothing");
   }
-  assert.match(it.watch.troubles()[0]!.message!, /db was restarted/);
+  assert.partialDeepStrictEqual(it.watch.troubles(), [{ kind: "maintenance", group: "g", name: "db" }]);
   assert.equal(await it.check(RESTARTED, PASS), "normal");
   assert.equal(await it.check(RESTARTED), "error");
   assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "back"], []]);
@@ -87,6 +117,7 @@ timerTest("maintenance: one job after the other gets 60 s in all, and then even 
     assert.equal(await it.check({ ...second % 2 ? RUNS : STARTING, run: `r${second}` }), "nothing");
   }
   assert.deepEqual([await it.check(STARTING), await it.check(STARTING, CHANGING, "dbw")], ["error", "error"]);
+  assert.partialDeepStrictEqual(it.counted, [{ code: FAULT_CODES.service, symptom: "service-down" }]);
   assert.deepEqual([it.lines, it.watch.troubles()], [["maintenance-wait", "timeout"], []]);
 });
 
@@ -122,11 +153,20 @@ timerTest("maintenance: a suspension or a fence ends the wait, and Baton's own s
 
 timerTest("maintenance: verdicts arrive in their order although the service manager hangs", async () => {
   await using it = await online();
-  const got: string[] = [];
   it.db.hangs = true;
-  for (const verdict of [FAIL, FAIL, PASS]) it.watch.verdict("db-check", verdict, ({ status }) => got.push(status));
+  for (const verdict of [FAIL, FAIL, PASS]) it.watch.submit(verdict);
   await sleep(16_000);
-  assert.deepEqual(got, ["error", "error", "normal"]);
+  assert.deepEqual(it.counted.map(({ status }) => status), ["error", "error", "normal"]);
+});
+
+timerTest("maintenance: a verdict is out of date if Baton restarts the service while it waits", async () => {
+  await using it = await online();
+  it.db.hangs = true;
+  it.watch.submit(FAIL);
+  await sleep(100);
+  for (it.group.phase of ["emergency-stop", "online"] as const) it.watch.stepped();
+  await sleep(16_000);
+  assert.deepEqual(it.counted, []);
 });
 
 timerTest("maintenance: a check whose login is refused waits like any other, until it is refused again", async () => {

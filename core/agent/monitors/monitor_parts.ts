@@ -1,0 +1,53 @@
+/**
+ * Connects the monitors of an agent to its groups, so that a check can report facts about their processes.
+ *
+ * @module
+ */
+import type { Engine } from "../../cluster/engine.ts";
+import type { Reason } from "../../cluster/reasons.ts";
+import { groupOf } from "../../cluster/recovery/grace.ts";
+import type { ClusterConfig } from "../../config/config.ts";
+import { inCgroup } from "../../os/linux/cgroups.ts";
+import { resourceMark } from "../../os/marked_processes.ts";
+import type { Contexts } from "../contexts.ts";
+import type { Groups } from "../groups/groups.ts";
+import { sampleService } from "./activity.ts";
+import { CheckLeftovers } from "./monitor_runner.ts";
+import type { MonitorsParts } from "./monitors.ts";
+
+/** The parts of the agent that the monitors use. */
+export interface MonitorHost {
+  engine: Engine;
+  contexts: Contexts;
+  config(): ClusterConfig;
+  /** Returns the mark of the processes of a group or monitor. */
+  markOf(owner: string): string;
+  record(reasons: readonly Reason[]): void;
+}
+
+/** Returns the functions through which the monitors reach the groups. */
+export function monitorPartsOf(host: MonitorHost, { orders }: Pick<Groups, "orders">): MonitorsParts {
+  const { engine, contexts, config, markOf, record } = host, { os, server } = contexts;
+  const processesOf = (group: string, resource: string): number[] => inCgroup(resourceMark(markOf(group), resource));
+  const isOffline = (group: string): boolean =>
+    engine.state().groups.find(({ name }) => name === group)?.phase === "offline";
+  return {
+    markOf,
+    processesOf,
+    leftoversOf: (monitor) => new CheckLeftovers(monitor, markOf(`monitor ${monitor}`), os, record),
+    repair: async (group, resource, timeoutMs) => await orders.get(group)?.repair(resource, timeoutMs) ?? false,
+    sample: (monitor, signal) => {
+      const groups = config().groups.filter(({ name }) => name === groupOf(monitor) && !isOffline(name));
+      return sampleService(monitor, { os, server, groups, markOf }, signal);
+    },
+    starts: {
+      contexts,
+      markOf,
+      monitors: () => config().monitors,
+      isSuspended: (monitor) => engine.queries.suspended(monitor),
+      hasExited: (group, resource) =>
+        os.cgroups !== undefined && orders.get(group)?.tracks(resource) === true &&
+        processesOf(group, resource).length === 0,
+    },
+  };
+}

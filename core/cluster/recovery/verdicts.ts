@@ -1,0 +1,45 @@
+/**
+ * The one place that decides whether a failed check counts. The agent hands over every result unchanged, with the facts
+ * that it has found.
+ *
+ * @module
+ */
+import type { EngineVerdict } from "../events.ts";
+import { isFailedExtra } from "./evidence.ts";
+import type { Maintenance } from "./maintenance.ts";
+import type { MonitorRun } from "./monitor_run.ts";
+import type { Monitors } from "./monitors.ts";
+import type { Repairs } from "./repairs.ts";
+import type { Serving } from "./serving.ts";
+
+/** The path of a verdict through the engine. */
+export class Verdicts {
+  constructor(
+    private readonly monitors: Monitors,
+    private readonly maintenance: Maintenance,
+    private readonly repairs: Repairs,
+    private readonly serving: Serving,
+  ) {}
+
+  /** Takes the result of a check. */
+  receive(monitor: string, reported: EngineVerdict): void {
+    const run = this.monitors.find(monitor);
+    if (!run?.state.running) return this.monitors.judge(monitor, reported);
+    const verdict = this.#admit(run, reported);
+    // Retries, grace periods and the recovery follow in `monitor_run.ts`.
+    if (verdict) this.serving.observe(run.spec, verdict, () => this.monitors.judge(monitor, verdict));
+  }
+
+  /** Takes the report that a repair has succeeded. */
+  repaired(monitor: string, tookMs: number): void {
+    const run = this.monitors.find(monitor);
+    if (run) this.repairs.repaired(run.spec, tookMs);
+  }
+
+  /** Returns the verdict that counts; undefined if none does. */
+  #admit({ spec, state }: MonitorRun, reported: EngineVerdict): EngineVerdict | undefined {
+    if (isFailedExtra(reported)) return undefined;
+    const unrepaired = this.repairs.admit(spec, reported);
+    return unrepaired && this.maintenance.admit(state, unrepaired);
+  }
+}
