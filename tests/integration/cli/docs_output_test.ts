@@ -96,7 +96,6 @@ const EXEMPT: readonly (readonly [page: string, begins: string, reason: string])
   ["README.md", "clients\n", "a diagram"],
   ["docs/architecture.md", "app ", "a diagram"],
   ["docs/architecture.md", "(lease + pause + stop)", "a formula"],
-  ["docs/configuration.md", "(lease + pause + stop)", "a formula"],
   ["docs/safety.md", "(lease + pause + stop)", "a formula"],
   ["docs/checks.md", "check: {", "configuration"],
   ["docs/migrating.md", "vrrp_script", "configuration of keepalived"],
