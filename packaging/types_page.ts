@@ -101,7 +101,7 @@ interface Entry {
   plugin: Plugin;
 }
 
-const code = (text: string): string => `\`${text}\``;
+const code = (text: string | number): string => `\`${text}\``;
 const anchorOf = ({ name, plugin }: Entry): string => `${name}-${plugin.kind}`;
 
 /** Returns the page, before the formatter breaks its paragraphs into lines. */

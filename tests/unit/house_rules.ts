@@ -155,12 +155,13 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     plugins: "all",
   },
   packaging: {
-    "core/base": ["core/base/own_command.ts"],
+    "core/base": ["core/base/own_command.ts", "core/base/symptom.ts"],
     "core/config": ["core/config/cluster.ts", "core/config/shape/shape.ts"],
     "core/explain": ["core/explain/codes.ts"],
     "core/cli": ["core/cli/command.ts", "core/cli/version.ts"],
     "core/app": ["core/app/commands.ts"],
     "core/plugin": "types",
+    plugins: ["plugins/mod.ts"],
     examples: ["examples/plugins/port443.ts"],
   },
 };
