@@ -9,10 +9,45 @@ import { builtIns } from "../../../plugins/mod.ts";
 import { sourcesBelow } from "./given_codes.ts";
 
 const text = await Deno.readTextFile(new URL("../../../docs/guide.md", import.meta.url));
-/** Each on one line: anchors, the step in bold, what does it. */
-const rows = text.split(/\n(?=[-#\n])/).map((row) => row.replace(/\s+/g, " ").trim())
-  .filter((row) => row.startsWith("- <a id="));
-const anchors = [...text.matchAll(/<a id="([^"]+)">/g)].map((match) => match[1]!);
+
+/** Returns the rows of a table, with the header first. A row without a first cell continues the one above. */
+function rowsOf(table: string): string[][] {
+  const rows: string[][] = [];
+  for (const line of table.split("\n").toSpliced(1, 1)) {
+    const cells = line.split("|").slice(1, -1).map((cell) => cell.trim());
+    rows.push(cells[0] === "" ? rows.pop()!.map((cell, column) => `${cell} ${cells[column]}`.trim()) : cells);
+  }
+  return rows;
+}
+
+/** Returns the numbers that a cell such as "1, 2, 6. VPC" or "1–3. Name" starts with. */
+function numbersIn(cell: string): number[] {
+  return cell.split(".")[0]!.split(", ").flatMap((range) => {
+    const [first, last = first] = range.split("–").map(Number) as [number, number?];
+    return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  });
+}
+
+/** A comment names the guide's lists that the next table covers, or the next paragraph if they have no numbers. */
+const steps = [...text.matchAll(/<!-- steps: (.*) -->\n\n((?:.+\n)+)/g)].flatMap((match) => {
+  const [lists, block] = [match[1]!.split(" "), match[2]!.trim()];
+  if (!block.startsWith("|")) return [{ ids: lists, answer: block.replaceAll("\n", " ") }];
+  return rowsOf(block).slice(1).map(([step, answer]) => ({
+    ids: lists.flatMap((list) => numbersIn(step!).map((number) => `${list}.${number}`)),
+    answer: answer!,
+  }));
+});
+
+/** The rows of chapter 7. A header other than "Symptom" is the first half of each symptom below it. */
+const symptoms = [...text.matchAll(/<!-- symptoms -->\n\n((?:.+\n)+)/g)].flatMap((match) => {
+  const [header, ...rows] = rowsOf(match[1]!.trim());
+  return rows.map(([symptom, codes, answer]) => ({
+    symptom: (header![0] === "Symptom" ? symptom! : `${header![0]}: ${symptom}`).replace(/^./, (c) => c.toLowerCase()),
+    codes: codes!,
+    answer: answer!,
+  }));
+});
+const answers = [...steps, ...symptoms].map(({ answer }) => answer);
 
 /** Numbered steps of the guide: how many each of its lists has; 0: one step without a number. */
 const LISTS: Readonly<Record<string, number>> = {
@@ -43,27 +78,27 @@ const LISTS: Readonly<Record<string, number>> = {
   "6-2-user": 5,
 };
 
-Deno.test("guide.md: every numbered step of chapters 4 to 6 has a row, and every symptom of chapter 7", () => {
+Deno.test("guide.md: every numbered step of chapters 4 to 6 has one row", () => {
   const wanted = Object.entries(LISTS).flatMap(([list, count]) =>
     count === 0 ? [list] : Array.from({ length: count }, (_, index) => `${list}.${index + 1}`)
   );
-  assert.deepEqual([...anchors].sort(), [...wanted, ...GUIDE_ROWS.map(({ id }) => `7-${id}`)].sort());
-  assert.equal(new Set(anchors).size, anchors.length);
+  assert.deepEqual(steps.flatMap(({ ids }) => ids).sort(), wanted.sort());
 });
 
 Deno.test("guide.md: chapter 7 has the symptoms and numbers of the catalogue", () => {
-  for (const { id, symptom, guideCode, code } of GUIDE_ROWS) {
-    const row = rows.find((row) => row.includes(`id="7-${id}"`))!;
-    const numbers = [guideCode, code].map((number) => number ?? "-").join(", ");
-    assert.ok(row.startsWith(`- <a id="7-${id}"></a>**${symptom}** (${numbers}): `), row);
-  }
+  assert.deepEqual(
+    symptoms.map(({ symptom, codes }) => `${symptom} (${codes})`).sort(),
+    GUIDE_ROWS.map(({ symptom, guideCode, code }) => `${symptom} (${guideCode ?? "-"}, ${code ?? "-"})`).sort(),
+  );
 });
 
-/** The text of a row behind the step. */
-const answerOf = (row: string) => /\*\*.*?\*\*(.*)$/.exec(row)?.[1] ?? "";
-/** Code in the answers. */
-const NAMED = rows.flatMap((row) =>
-  [...answerOf(row).matchAll(/`([^`]+)`/g)].map((match) => ({ row, code: match[1]! }))
+/** The paragraphs that add to the tables, from the first table of steps on. */
+const notes = text.slice(text.indexOf("<!-- steps"), text.indexOf("## Chapter 7")).concat(
+  text.slice(text.indexOf("<!-- symptoms")),
+).split("\n\n").filter((block) => !block.startsWith("|")).map((block) => block.replaceAll("\n", " "));
+/** Code in the answers and the notes. */
+const NAMED = [...new Set([...answers, ...notes])].flatMap((row) =>
+  [...row.matchAll(/`([^`]+)`/g)].map((match) => ({ row, code: match[1]! }))
 );
 
 Deno.test("guide.md: every command, key, type and action that a row names exists", async () => {
@@ -90,8 +125,8 @@ Deno.test("guide.md: what does not exist is found", async () => {
 });
 
 Deno.test("guide.md: every row says what does it, or why nothing has to", () => {
-  for (const row of rows) {
-    assert.match(answerOf(row), /`|not needed|not yet|made in AWS|by hand|can't happen/, row);
+  for (const answer of answers) {
+    assert.match(answer, /`|not needed|not yet|made in AWS|by hand|can't happen/i, answer);
   }
 });
 
