@@ -30,6 +30,12 @@ Deno.test("scorecard: a cell has the median and the range, and a try without rec
   assert.match(text, /standby reboot +\| 1\.0 +\| 1\.0 /);
 });
 
+Deno.test("scorecard: a section gives the range of the load under which it was measured", () => {
+  const recorded = measured();
+  recorded.results[3].load = 2.5;
+  assert.match(sectionOf("mirror", recorded), /Load average: 0\.0 to 2\.5\.$/);
+});
+
 Deno.test("scorecard: a missing try is refused", () => {
   const { results } = measured();
   assert.throws(

@@ -91,12 +91,18 @@ function tableOf(table: Table, { results }: Recorded, title: string, textOf: (tr
   ]);
 }
 
+/** Returns a sentence about the host's load, which the measured cluster and any other work caused together. */
+function loadOf({ results }: Recorded): string {
+  const loads = results.map(({ load }) => load);
+  return `Load average: ${Math.min(...loads).toFixed(1)} to ${Math.max(...loads).toFixed(1)}.`;
+}
+
 /** Returns the generated text for a table in the manual. Throws if the results are incomplete. */
 export function sectionOf(name: TableName, recorded: Recorded): string {
   return [
     tableOf(TABLES[name], recorded, "Seconds without service", outage),
     tableOf(TABLES[name], recorded, "Failed requests", failures),
-    recorded.setup,
+    `${recorded.setup} ${loadOf(recorded)}`,
   ].join("\n\n");
 }
 
