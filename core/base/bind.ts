@@ -1,21 +1,21 @@
 /**
- * Binds addresses that may still be in use for a moment.
+ * Binds a socket, retrying briefly if its address is still in use.
  *
  * @module
  */
 import { elapsed } from "./deadline.ts";
 
-/** For how long an address that is in use is tried again, and the pause in between, in milliseconds. */
+/** How long to retry, and the delay between attempts. */
 const LASTS_MS = 1_000;
 const PAUSE_MS = 20;
 
-/** Nothing ends the tries early. They are short. */
+/** The retries are short, so they can't be aborted. */
 const NEVER = new AbortController().signal;
 
 /**
- * Returns what `open` binds. If the address is in use, it tries again for a second: while this process starts a
- * program, the new process holds a copy of every socket, also of one that is closed here meanwhile. Rejects with the
- * last error of `open`, and with any other error at once.
+ * Returns the socket that `open` binds. If the address is in use, retries for a second: while this process spawns a
+ * program, the child briefly holds a copy of every socket, even of one that was just closed here. Rejects with the last
+ * "address in use" error, or immediately with any other error.
  */
 export async function bind<Socket>(open: () => Socket): Promise<Socket> {
   const endsAt = performance.now() + LASTS_MS;

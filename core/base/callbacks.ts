@@ -1,10 +1,10 @@
 /**
- * Callbacks of timers, signals and sockets, which have no caller to throw to. An error in one of them would end the
- * process without saying where it came from. Here each callback has a name: its error is reported with that name, and
- * the timer or loop that it belongs to continues.
+ * Named wrappers for timer, signal and socket callbacks. Such a callback has no caller to throw to, so an error in it
+ * would terminate the process with no hint of its origin. Here the error is reported with the callback's name, and the
+ * timer or loop continues.
  *
- * A reported error reaches the process as an uncaught one: an agent writes it to its journal and leaves in order, a
- * command ends with it, a test fails.
+ * A reported error reaches the process as an uncaught error: an agent logs it and shuts down gracefully, a CLI command
+ * exits with it, and a test fails.
  *
  * @module
  */
@@ -15,7 +15,7 @@ class CallbackError extends Error {
   override name = "CallbackError";
 }
 
-/** Runs a callback and reports what it throws. `place` names the callback: a noun with its article. */
+/** Runs a callback and reports what it throws. `label` names the callback: a noun phrase such as "a deadline". */
 export function runNamed(place: string, work: () => void): void {
   const startedMs = performance.now();
   try {
@@ -32,7 +32,7 @@ export function runNamed(place: string, work: () => void): void {
   if (endedMs - startedMs >= LONG_MS) long = [...long.slice(-7), { place, startedMs, endedMs }];
 }
 
-/** A callback that took long. Its times are on the clock of `performance.now()`. */
+/** A callback that ran for a long time. The times are `performance.now()` values. */
 export interface LongCallback {
   place: string;
   startedMs: number;
@@ -47,7 +47,7 @@ export function longCallbacks(): readonly LongCallback[] {
   return long;
 }
 
-/** Runs `work` once after `ms`; `clearTimeout` calls it off. */
+/** Runs `work` once after `ms`; `clearTimeout` cancels it. */
 export function later(place: string, ms: number, work: () => void): ReturnType<typeof setTimeout> {
   return setTimeout(() => runNamed(place, work), ms);
 }
@@ -57,13 +57,13 @@ export function every(place: string, ms: number, work: () => void): ReturnType<t
   return setInterval(() => runNamed(place, work), ms);
 }
 
-/** Runs `work` once the sockets have been read. Returns a function that calls it off. */
+/** Runs `work` after pending socket I/O has been processed. Returns a function that cancels it. */
 export function afterIo(place: string, work: () => void): () => void {
   const immediate = setImmediate(() => runNamed(place, work));
   return () => clearImmediate(immediate);
 }
 
-/** Runs `work` after the current step. */
+/** Runs `work` in a microtask. */
 export function soon(place: string, work: () => void): void {
   queueMicrotask(() => runNamed(place, work));
 }

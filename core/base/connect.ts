@@ -1,5 +1,5 @@
 /**
- * Opens TCP connections by name, through the shared resolver.
+ * Opens TCP connections to host names, using the shared resolver (`resolver.ts`).
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { isIP } from "node:net";
 import { atMost, until } from "./deadline.ts";
 import { addressesOf, mayResolve } from "./resolver.ts";
 
-/** The head start of an address before the next one is tried beside it (RFC 8305). */
+/** The head start of an address before the next one is tried in parallel (RFC 8305). */
 const ATTEMPT_DELAY_MS = 250;
 
 /** Connects to the first address of `host` that answers. Rejects with the error of the first address. */
@@ -17,7 +17,7 @@ export async function connectTcp(host: string, port: number, signal: AbortSignal
   return await connectToAny(await until(addressesOf(host), signal), port, signal);
 }
 
-/** The same for a list of addresses. */
+/** Like {@linkcode connectTcp}, for addresses that are already resolved. */
 export async function connectToAny(
   addresses: readonly string[],
   port: number,
@@ -44,6 +44,6 @@ export async function connectToAny(
 }
 
 function connect(hostname: string, port: number, signal: AbortSignal): Promise<Deno.TcpConn> {
-  // Deno 2.9 calls `throwIfAborted` after it has opened the connection, and then nobody could close that.
+  // Deno 2.9 calls `throwIfAborted` after it has opened the connection, which would leak the connection.
   return Deno.connect({ hostname, port, signal: Object.assign(AbortSignal.any([signal]), { throwIfAborted() {} }) });
 }

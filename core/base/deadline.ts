@@ -1,6 +1,6 @@
 /**
- * Deadlines. `withDeadline` is for work that honours its signal: the caller waits until the work has really ended.
- * `bounded` is for all other work: it always settles, and abandons work that does not.
+ * Deadlines and abortable waits. `withDeadline` is for work that honours its signal: the caller waits until the work
+ * has really ended. `bounded` is for all other work: it always settles, and abandons work that ignores the signal.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { duration } from "./durations.ts";
 /** The time that a plugin gets to notice its deadline before it is abandoned, in milliseconds. */
 export const GRACE_MS = 250;
 
-/** The times of `performance.now()` at which the signals that were made here abort. */
+/** The deadline (a `performance.now()` value) of each signal that this module has created. */
 const ends = new WeakMap<AbortSignal, number>();
 
 /** Returns the milliseconds until the deadline of a signal of this module; undefined for any other signal. */
@@ -19,7 +19,7 @@ export function remainingMs(signal: AbortSignal): number | undefined {
   return endMs === undefined ? undefined : Math.max(0, endMs - performance.now());
 }
 
-/** Notes the deadline of `signal`, which also aborts with `outer`. */
+/** Records the deadline of `signal`: `ms` from now, or the deadline of `outer` if that is earlier. */
 function ending(signal: AbortSignal, ms: number, outer: AbortSignal): AbortSignal {
   ends.set(signal, Math.min(performance.now() + ms, ends.get(outer) ?? Infinity));
   return signal;
@@ -59,7 +59,7 @@ export async function bounded<T>(
   let leave: (reason: unknown) => void = () => {};
   const abandoned = new Promise<never>((_, reject) => leave = reject);
   const passOn = () => deadline.abort(signal.reason);
-  // Registered before the work can add its own listener, so that without a grace the caller gets this reason.
+  // Registered before the work can add its own listener, so that without a grace period the caller gets this reason.
   onAbort("a deadline", deadline.signal, () => {
     if (graceMs <= 0) return leave(deadline.signal.reason);
     graceTimer ??= later("the grace period after a deadline", graceMs, () => leave(deadline.signal.reason));
@@ -68,7 +68,7 @@ export async function bounded<T>(
   const off = onAbort("the abort of an operation with a deadline", signal, passOn);
   if (signal.aborted) passOn();
   try {
-    // A drop-in in plain JavaScript may return no promise, or throw before it has one.
+    // A drop-in in plain JavaScript may return no promise, or throw synchronously.
     const running = (async () => await work(ending(deadline.signal, ms, signal)))();
     // The result of abandoned work must not become an unhandled rejection.
     running.catch(() => {});
@@ -108,17 +108,17 @@ export async function atMost(ms: number, work: Promise<unknown>): Promise<boolea
   }
 }
 
-/** Returns true for the error of an expired deadline, ours or the runtime's. */
+/** Returns true for the error of an expired deadline, whether from this module or from the runtime. */
 export function isTimeout(thrown: unknown): thrown is DOMException {
   return thrown instanceof DOMException && thrown.name === "TimeoutError";
 }
 
-/** Returns the error of work that has had `ms` milliseconds. */
+/** Returns the error for work that has timed out after `ms` milliseconds. */
 export function timeoutError(ms: number): DOMException {
   return new DOMException(`no response within ${duration(Math.max(0, Math.ceil(ms)))}`, "TimeoutError");
 }
 
-// Waiting for time to pass. An abort makes `pause` throw its reason, and makes `elapsed` return false.
+// Sleeping. On abort, `delay` throws the signal's reason, and `elapsed` returns false.
 
 /** Resolves after `ms` milliseconds, or rejects with the reason of `signal` as soon as it aborts. */
 export async function pause(ms: number, signal: AbortSignal): Promise<void> {
@@ -141,8 +141,8 @@ export function elapsed(ms: number, signal: AbortSignal): Promise<boolean> {
 }
 
 /**
- * Waits for all of `works` to end, and then throws the first failure. `Promise.all` throws at once and lets the others
- * run on: an address could be activated after its deactivation, and stay.
+ * Waits until all of `works` have settled, and then throws the first failure. `Promise.all` would throw immediately and
+ * leave the others running: an address could then be added after its deactivation, and stay.
  */
 export async function together<Works extends readonly unknown[]>(
   works: readonly [...{ [Index in keyof Works]: Promise<Works[Index]> }],

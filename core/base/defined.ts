@@ -8,7 +8,7 @@ export function defined<Values extends object>(values: Values): Defined<Values> 
   return Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)) as Defined<Values>;
 }
 
-/** Returns the values of the keys that are declared in `keys`, without those that are undefined. */
+/** Returns the entries of `values` whose key also exists in `keys` and whose value is not undefined. */
 export function declaredIn<Values extends object, Keys extends object>(
   keys: Keys,
   values: Values,

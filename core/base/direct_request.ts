@@ -1,8 +1,7 @@
 /**
  * HTTP requests that never use a proxy. `fetch` obeys `HTTP_PROXY`, and so does `node:http` with `NODE_USE_ENV_PROXY`.
- * A proxy would read the token for this server's own agent, would ask the metadata service of its own machine, and
- * could reach a tie-breaker from the other side of a partition. The house test finds requests that don't go through
- * this module.
+ * A proxy would see the API token for the local agent, would query the metadata service of its own machine, and could
+ * reach a tie-breaker from the other side of a partition. An architecture test finds requests that bypass this module.
  *
  * @module
  */
@@ -34,7 +33,7 @@ export function directRequest(
   { ca, cert, key, ...options }: DirectOptions,
   onResponse: (response: IncomingMessage) => void,
 ): ClientRequest {
-  // An empty environment for proxies, instead of that of this process.
+  // An empty `proxyEnv` overrides the proxy variables of this process.
   const shared = { keepAlive: false, proxyEnv: {}, ...mayResolve() && { lookup: sharedLookup } };
   if (!String(url).startsWith("https:")) {
     return httpRequest(url, { ...options, agent: new Agent(shared) }, onResponse);
@@ -48,25 +47,24 @@ export function directRequest(
   return httpsRequest(url, { ...options, ...tls, agent: new SecureAgent({ ...shared, ...tls }) }, onResponse);
 }
 
-// A plain HTTP request to an address, without a proxy and without `node:net`. Deno 2.7 never frees a socket of
-// `node:net`, and agents ask each other all day. Above are the requests that need names, TLS or the moment of the
-// connection.
+// Plain HTTP requests to an IP address, without `node:net`. Deno 2.7 leaks every `node:net` socket, and agents send
+// each other requests all day. The function above is for requests that need name resolution, TLS, or a hook at connect
+// time.
 
-/** A request. */
 interface Fetched extends Pick<RequestInit, "method" | "headers" | "body"> {
   /** The local address to connect from. Undefined: the kernel chooses. */
   from: string | undefined;
-  /** Most bytes in the body of the answer. */
+  /** The maximum size of the response body. */
   maxBytes: number;
   signal: AbortSignal;
 }
 
-/** The body of an answer has more bytes than the caller takes. */
+/** The response body exceeds `maxBytes`. */
 export class TooLarge extends Error {}
 
 /**
- * Sends a request on a connection of its own, and reads the whole answer. Redirects are not followed. Rejects with the
- * reason of `signal`, with {@linkcode TooLarge}, or with an error that says what became of the connection.
+ * Sends a request on a new connection, and reads the whole response. Redirects are not followed. Rejects with the
+ * reason of `signal`, with {@linkcode ResponseTooLarge}, or with an error that describes how the connection failed.
  */
 export async function directFetch(
   { host, port }: { host: string; port: number },
@@ -77,7 +75,7 @@ export async function directFetch(
   using client = clientFor(hostname, port, from);
   const options = { ...request, client, redirect: "manual" as const };
   try {
-    // The URL has no port, because `fetch` refuses those that browsers must not use.
+    // The URL has no port, because `fetch` refuses the ports that browsers block.
     const response = await fetch(`http://${hostname}${path}`, options);
     const parts: Uint8Array[] = [];
     let length = 0;
@@ -95,16 +93,16 @@ export async function directFetch(
 
 function clientFor(hostname: string, port: number, from: string | undefined): Deno.HttpClient {
   try {
-    // Despite its name, this is no proxy: it fixes the other end of the connection, so the environment has no say.
+    // Despite the option's name, this is not a proxy: it pins the remote endpoint, so proxy variables are ignored.
     return Deno.createHttpClient({ proxy: { transport: "tcp", hostname, port }, ...defined({ localAddress: from }) });
   } catch (cause) {
-    // The runtime reads its certificates also for a client that needs none.
+    // The runtime loads its CA certificates even for a client that needs none.
     const remedy = "correct DENO_CERT or DENO_TLS_CA_STORE in the environment of the local agent";
     throw new Error(`the local server can't send requests (${(cause as Error).message}); ${remedy}`, { cause });
   }
 }
 
-/** `fetch` has no codes. Its message is a chain of causes, with the system's number of the error at its end. */
+/** Describes a `fetch` error. These have no codes, only a chain of causes that ends with the OS error number. */
 function fateOf({ message, cause }: Error): string {
   const chain = cause instanceof Error ? cause.message : message;
   if (/os error (111|10061)\b/.test(chain)) return "no process is listening on that port";

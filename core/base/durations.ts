@@ -1,6 +1,6 @@
 /**
- * Durations as people write them: the one rule for their units. Up to 2 minutes are seconds, up to 2 hours are minutes,
- * up to 2 days are hours.
+ * Parses and formats durations. All output follows one rule for units: seconds up to 2 minutes, minutes up to 2 hours,
+ * hours up to 2 days.
  *
  * @module
  */
@@ -12,13 +12,13 @@ const LONG_UNITS = [
   { unit: "min", unitMs: 60_000, fromMs: 120_000 },
 ] as const;
 
-/** The units in which files and options give a duration, in milliseconds. */
+/** The units that configuration files and options accept, in milliseconds. */
 const WRITTEN_UNITS = { ms: 1, s: 1_000, min: 60_000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
 
 /** The canonical form of a duration in a file: `500ms`, `1.5h`, `2d`. A regular expression, for editors. */
 export const WRITTEN_DURATION = `^(\\d+(?:\\.\\d+)?)\\s*(${Object.keys(WRITTEN_UNITS).join("|")})$`;
 
-/** Other names of the units, in any case. `M` is none, because it may be a month. */
+/** Alternative spellings of the units, case-insensitive. `M` is not accepted, because it could mean a month. */
 const UNIT_NAMES: readonly [RegExp, number][] = [
   [/^(?:ms|msecs?|milliseconds?)$/i, WRITTEN_UNITS.ms],
   [/^(?:s|secs?|seconds?)$/i, WRITTEN_UNITS.s],
@@ -28,7 +28,7 @@ const UNIT_NAMES: readonly [RegExp, number][] = [
   [/^(?:d|days?)$/i, WRITTEN_UNITS.d],
 ];
 
-/** Returns a duration such as `5s`, `30 sec` or `1m30s` in milliseconds; undefined if `text` is none. */
+/** Parses a duration such as `5s`, `30 sec` or `1m30s` into milliseconds. Returns undefined if `text` is invalid. */
 export function writtenMs(text: string): number | undefined {
   let [sumMs, length, beforeMs] = [0, 0, Infinity];
   for (const [part, count, unit] of text.matchAll(/(\d+(?:\.\d+)?)\s*([A-Za-z]+)(?: (?=\d))?/gy)) {
@@ -40,8 +40,8 @@ export function writtenMs(text: string): number | undefined {
 }
 
 /**
- * Returns a configured time exactly: `1.5 s`, `200 ms`, `2 min`. A time that needs more than one decimal in its unit is
- * given in a smaller one: `121 s`.
+ * Formats a configured time without rounding: `1.5 s`, `200 ms`, `2 min`. A time that needs more than one decimal in
+ * its unit is given in a smaller one: `121 s`.
  */
 export function duration(ms: number): string {
   const long = LONG_UNITS.find(({ unitMs, fromMs }) => ms >= fromMs && Number.isInteger(10 * ms / unitMs));
@@ -49,7 +49,7 @@ export function duration(ms: number): string {
   return ms < 1_000 ? `${ms} ms` : `${ms / 1_000} s`;
 }
 
-/** Returns a measured time, rounded: `136 ms`, `4.2 s`, `32 s`, `5 min`, `3 h`, `2 days`. */
+/** Formats a measured time, rounded: `136 ms`, `4.2 s`, `32 s`, `5 min`, `3 h`, `2 days`. */
 export function measured(ms: number): string {
   if (ms < 999.5) return `${Math.round(ms)} ms`;
   if (ms < 9_950) return `${(ms / 1_000).toFixed(1)} s`;
@@ -58,27 +58,24 @@ export function measured(ms: number): string {
   return long === undefined ? `${seconds} s` : `${Math.round(ms / long.unitMs)} ${long.unit}`;
 }
 
-/** Returns a measured time so that a column of them can be added up: `0.56 s`, `3 min 12 s`. */
+/** Formats a measured time precisely enough for a column of them to add up: `0.56 s`, `3 min 12 s`. */
 export function exactly(ms: number): string {
   if (ms < 120_000) return `${(ms / 1_000).toFixed(2)} s`;
   const seconds = Math.round(ms / 1_000);
   return seconds >= 7_200 ? measured(ms) : `${Math.floor(seconds / 60)} min ${seconds % 60} s`;
 }
 
-/**
- * Returns the least value that is enough, rounded up: `850 ms`, `11.1 s`, `44 s`, `4 min 20 s`. So the rounded value is
- * enough too.
- */
+/** Formats a minimum, rounded up so that the printed value is also sufficient: `850 ms`, `11.1 s`, `4 min 20 s`. */
 export function noLess(ms: number): string {
   return rounded(ms, Math.ceil);
 }
 
-/** Returns the largest value that is allowed, rounded down, so that the rounded value is allowed too. */
+/** Formats a maximum, rounded down so that the printed value is also allowed. */
 export function noMore(ms: number): string {
   return rounded(ms, Math.floor);
 }
 
-/** Returns a derived time, rounded like {@linkcode noLess}, but to the nearest value. */
+/** Formats a derived time like {@linkcode formatMinimum}, but rounds to the nearest value. */
 export function about(ms: number): string {
   return rounded(ms, Math.round);
 }

@@ -2,16 +2,16 @@ import { plainText } from "./plain_text.ts";
 import type { Symptom } from "./symptom.ts";
 
 /**
- * Fault codes. 5 to 19 are the guide's; those below 5 and from 20 on are our own. Codes from 300 on, beyond the range
- * of exit statuses, are for the configuration file and the commands. A warning has the code + 100. The remedies are in
- * `core/explain/codes`.
+ * The numeric codes of a {@linkcode Fault}. Codes 5 to 19 are those of "the guide", NEC's EXPRESSCLUSTER guide for AWS
+ * (docs/guide.md); the others are Baton's own. Codes from 300 on, beyond the range of exit statuses, are for the
+ * configuration and the CLI. A warning has its code + 100. The remedies are in `core/explain/codes`.
  */
 export const FAULT_CODES = {
-  /** A program of the operator reported a failure. */
+  /** A program that the operator has configured reported a failure. */
   program: 1,
   /** The EC2 API returned an error, or the request is wrong: the VPC, ENI, allocation id or route does not exist. */
   requestFailed: 5,
-  /** No answer in time: the regional endpoint is not reachable. */
+  /** No response in time: the regional endpoint is not reachable. */
   timeout: 6,
   /** The VIP lies inside a VPC CIDR (aws-vip), or the EIP is not on the ENI (aws-eip). */
   address: 7,
@@ -27,9 +27,9 @@ export const FAULT_CODES = {
   noLink: 22,
   /** The DNS record points to something other than this server. */
   recordChanged: 23,
-  /** A file system can't be mounted or unmounted, is not mounted, or does not answer. */
+  /** A file system can't be mounted or unmounted, is not mounted, or does not respond. */
   fileSystem: 24,
-  /** A mirror does not let this server use its copy of the data, or has only one copy. */
+  /** A mirror does not let this server use its replica, or only one replica is left. */
   mirror: 25,
   /** A virtual IP is not announced by BGP. */
   bgp: 26,
@@ -41,7 +41,7 @@ export const FAULT_CODES = {
   path: 41,
   /** A security group or a network ACL blocks traffic that the cluster needs. */
   filter: 42,
-  /** The server reboots faster than the others can notice that it was away. */
+  /** The server reboots faster than the others can notice that it was down. */
   boot: 43,
   /** Another cluster, or an unknown sender, uses the same address. */
   foreign: 44,
@@ -57,7 +57,7 @@ export const FAULT_CODES = {
   conditions: 49,
   /** A service of a group starts at boot by itself. */
   autostart: 50,
-  /** A server sends messages that this one does not understand. */
+  /** This server can't use the messages that another server sends. */
   unclear: 51,
   /** The systemd unit of the agent kills processes that it must not kill, or kills too early. */
   unit: 52,
@@ -67,21 +67,21 @@ export const FAULT_CODES = {
   unpausable: 54,
   /** The configuration file can't be read, or is not YAML. */
   fileText: 300,
-  /** A key of the file is missing or unknown, or its value has the wrong form. */
+  /** A configuration key is missing or unknown, or its value has the wrong form. */
   fileValue: 301,
-  /** A name in the file refers to nothing, or to two things. */
+  /** A name in the configuration is undefined or ambiguous. */
   fileName: 302,
-  /** Times in the file contradict each other. */
+  /** Times in the configuration contradict each other. */
   fileTimes: 303,
-  /** A type in the file can't be used, or rejects its options. */
+  /** A type in the configuration can't be used, or rejects its options. */
   fileType: 304,
-  /** Two parts of the file contradict each other. */
+  /** Two parts of the configuration contradict each other. */
   fileSense: 305,
-  /** The key of the interconnect is missing, too short, or readable by others. */
+  /** The cluster key is missing, too short, or readable by others. */
   key: 306,
-  /** This machine can't be matched to exactly one server of the file. */
+  /** This machine can't be matched to exactly one server in the configuration. */
   identity: 307,
-  /** The folder for state and journal can't be used. */
+  /** The directory for state and journal can't be used. */
   stateFolder: 308,
   /** The agent can't listen on an address or port. */
   port: 309,
@@ -89,7 +89,7 @@ export const FAULT_CODES = {
   watchdog: 310,
   /** A command was called with invalid arguments. */
   arguments: 311,
-  /** No agent answers, or it can't be contacted. */
+  /** No agent responds, or it can't be contacted. */
   noAgent: 312,
   /** An operation or a new configuration was refused, or not completed in time. */
   refused: 313,
@@ -107,8 +107,8 @@ export type FaultCode = number;
  * the SDK, so control characters are removed here.
  *
  * Plugins throw it from `activate` and `deactivate`. `uncertain` marks failures that say nothing about the state of the
- * thing itself (throttled, timed out, refused): a monitor reports them as `unknown`, never as `error`. `symptom` says
- * in one word what was seen, for programs; the message is for people, and nothing is decided by it.
+ * thing itself (throttled, timed out, refused): a monitor reports them as `unknown`, never as `error`. `symptom` is a
+ * stable name of the failure, for programs. The message is for people, and no decision depends on it.
  */
 export class Fault extends Error {
   override name = "Fault";
@@ -120,7 +120,7 @@ export class Fault extends Error {
     super(plainText(message), details.cause === undefined ? undefined : { cause: details.cause });
   }
 
-  /** The symptom. Undefined when nothing more than the number is known. */
+  /** The symptom. Undefined when nothing more than the code is known. */
   get symptom(): Symptom | undefined {
     return this.details.symptom;
   }
@@ -130,7 +130,7 @@ export class Fault extends Error {
     return plainText(this.details.remedy ?? "");
   }
 
-  /** True when the failure says nothing about the state of the thing that was asked about. */
+  /** True when the failure says nothing about the state of the thing that was checked. */
   get uncertain(): boolean {
     return this.details.uncertain ?? false;
   }
@@ -139,14 +139,14 @@ export class Fault extends Error {
 // References to `baton explain` at the end of messages.
 
 /**
- * Appends a reference to `baton explain`: a number, or a word of the journal. A message that already has one stays
+ * Appends a reference to `baton explain`: a fault code or a journal code. A message that already has one stays
  * unchanged, because its reference is more specific.
  */
 export function explained(message: string, what: number | string): string {
   return referenceOf(message) === undefined ? `${message} (explain ${what})` : message;
 }
 
-/** Returns what `baton explain` takes for a message; undefined if it has no reference. */
+/** Returns the argument for `baton explain` that a message refers to; undefined if it has no reference. */
 export function referenceOf(message: string): string | undefined {
   return /\(explain ([a-z\d-]+)\)$/.exec(message)?.[1];
 }

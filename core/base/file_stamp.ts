@@ -1,9 +1,9 @@
-/** A file is read at least this often, in milliseconds, because its folder or its rights on Windows may change too. */
+/** A file is reread at least this often, because its directory or its Windows ACL may change unnoticed. */
 const READ_MS = 30_000;
-/** A file that is younger may change again without a new time, in milliseconds. */
+/** A file that was modified this recently may change again without getting a new timestamp. */
 const SETTLED_MS = 3_000;
 
-/** Returns a function that says with one look whether a watched file has to be read again. */
+/** Returns a function that decides with one `stat` call whether a watched file must be reread. */
 export function changeDetector(path: string): () => Promise<boolean> {
   let known: string | undefined;
   let readMs = -Infinity;

@@ -1,17 +1,17 @@
 /**
- * On Windows a file can't be replaced, and often not written, while another program has it open. Virus scanners,
- * indexers and backups do that all the time, for a moment.
+ * Retries file operations on Windows, where a file can't be replaced, and often not written, while another program has
+ * it open. Virus scanners, indexers and backups briefly open files all the time.
  *
  * @module
  */
 import { pause } from "./deadline.ts";
 
-/** The longest wait for a file, and the pause between two tries, in milliseconds. */
+/** How long to retry, and the delay between attempts. */
 const [PATIENCE_MS, AGAIN_MS] = [10_000, 20];
 /** Access denied, sharing violation, lock violation, and a file that is mapped into memory. */
 const HELD = /\(os error (?:5|32|33|1224)\)/;
 
-/** Runs `work`, and again while another program holds its file. Throws the last error after 10 s. */
+/** Runs `work`, and retries while another program has its file open. Throws the last error after 10 s. */
 export async function whenFree<T>(work: () => Promise<T>, signal = new AbortController().signal): Promise<T> {
   for (const untilMs = performance.now() + PATIENCE_MS;; await pause(AGAIN_MS, signal)) {
     try {
@@ -22,7 +22,7 @@ export async function whenFree<T>(work: () => Promise<T>, signal = new AbortCont
   }
 }
 
-/** Renames a file, also over another one. */
+/** Renames a file, replacing the target if it exists. */
 export function rename(from: string, to: string, signal?: AbortSignal): Promise<void> {
   return whenFree(() => Deno.rename(from, to), signal);
 }

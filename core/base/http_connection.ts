@@ -1,15 +1,15 @@
 /**
- * The requests of one TCP connection, one after the other, and their answers. The HTTP server of the runtime parses
- * everything that a connection has sent before other code runs: 2,400 small requests in each of 20 connections kept an
- * agent from renewing its leases for 15 s. This module reads only as much as it needs next, and parses a request only
- * after the previous one was answered.
+ * Parses the HTTP requests of one TCP connection, one at a time, and writes the responses. The runtime's HTTP server
+ * parses everything that a connection has sent before other code runs: 2,400 small requests on each of 20 connections
+ * can keep an agent from renewing its leases for 15 s. This module reads only as much as it needs next, and parses a
+ * request only after it has responded to the previous one.
  *
  * @module
  */
 import { Buffer } from "node:buffer";
 import { STATUS_CODES } from "node:http";
 
-/** The content type of an answer without an end: server-sent events. */
+/** The content type of a streaming response: server-sent events. */
 export const EVENTS_TYPE = "text/event-stream";
 
 /** The part of a connection that this module uses. */
@@ -32,10 +32,10 @@ export interface HttpRequest {
   body(maxBytes: number): Promise<Uint8Array<ArrayBuffer> | undefined>;
 }
 
-/** The bytes that are read at a time, of the headers and of a body. */
+/** The read sizes for headers and for bodies. */
 const HEAD_PART_BYTES = 2_048;
 const PART_BYTES = 64 * 1024;
-/** Most bytes in the line before a chunk, and in everything after the last chunk. */
+/** The maximum length of a chunk-size line or a trailer line. */
 const MAX_LINE_BYTES = 1_024;
 const LINE_END = Buffer.from("\r\n");
 const HEAD_END = Buffer.from("\r\n\r\n");
@@ -50,7 +50,7 @@ export class HttpConnection {
   #left: Buffer = Buffer.alloc(0);
   #request: HttpRequest | undefined;
 
-  /** @param maxHeadBytes The longest head of a request. */
+  /** @param maxHeadBytes The maximum size of the request line and the headers. */
   constructor(private readonly wire: Wire, private readonly maxHeadBytes: number) {}
 
   /** Returns the next request, or undefined when there is none, or none that can be parsed. */
@@ -86,8 +86,8 @@ export class HttpConnection {
   }
 
   /**
-   * Answers the latest request. Returns true when another one may follow: the client wants that, and the body was read
-   * to its end. Calls `taken` whenever the client has read a part of the answer.
+   * Responds to the latest request. Returns true if the connection can be reused: the client wants that, and the body
+   * was read completely. Calls `onProgress` whenever the client has read a part of the response.
    */
   async respond(response: Response, taken: () => void, keep: boolean): Promise<boolean> {
     const { method, headers, old, hasBody } = this.#request!;
@@ -102,8 +102,8 @@ export class HttpConnection {
   }
 
   /**
-   * Sends an answer that goes on, until it ends or the client leaves. Calls `writing` before a part is sent, and
-   * `waiting` when the client has it.
+   * Streams a response until it ends or the client disconnects. Calls `onWrite` before a part is sent, and `onIdle`
+   * once the client has received it.
    */
   async respondOn(response: Response, writing: () => void, waiting: () => void): Promise<void> {
     const parts = response.body!.getReader();
@@ -123,7 +123,7 @@ export class HttpConnection {
     }
   }
 
-  /** Ends an answer when the client leaves. Clients send nothing more, so whatever comes is their end. */
+  /** Cancels a streaming response when the client disconnects. Clients send nothing more, so any input means that. */
   async #untilGone(parts: ReadableStreamDefaultReader): Promise<void> {
     try {
       await this.#read(1);

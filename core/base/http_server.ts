@@ -1,10 +1,11 @@
 /**
- * TCP sockets for HTTP, with limits for strangers: on the connections per second, on their number, and on the time of
- * each step of a request. When all places are taken, a new connection replaces the oldest idle one, so that idle
- * connections keep nobody out.
+ * An HTTP server that limits what unauthenticated clients can use: connections per second, open connections, and the
+ * time for each step of a request. At the connection limit, a new connection evicts the oldest idle one, so idle
+ * connections can't lock anyone out.
  *
- * The endpoint and the channel need this because they share the thread that renews leases. `Deno.serve` has none of
- * these limits, and `node:http` reads all that has arrived at once, so 20 connections can block it for seconds.
+ * The HTTP API and the RPC channel between agents need this because they share the thread that renews leases.
+ * `Deno.serve` has none of these limits, and `node:http` reads everything that has arrived at once, so 20 connections
+ * can block it for seconds.
  *
  * @module
  */
@@ -17,42 +18,36 @@ import { TokenBucket } from "./token_bucket.ts";
 
 /** The limits for all clients together. */
 export interface HttpLimits {
-  /** Most connections at the same time. */
+  /** The maximum number of open connections. */
   connections: number;
-  /** Connections that are accepted in a second, on average and at once. The others wait in the kernel. */
+  /** The average rate of accepted connections, and the burst size. Further connections wait in the kernel. */
   perSecond: number;
   atOnce: number;
-  /** Most bytes in the headers of a request. */
+  /** The maximum size of a request's headers. */
   headBytes: number;
-  /**
-   * The time from the connection, or the previous answer, to the end of the headers; also the time for the body. In
-   * milliseconds.
-   */
+  /** The timeouts for receiving the headers (from the connect or the previous response), and for the body. */
   headMs: number;
   bodyMs: number;
-  /** The time for preparing the answer, in milliseconds. */
+  /** The timeout for producing the response. */
   workMs: number;
-  /** The time in which a client has to read some part of an answer, in milliseconds. */
+  /** The time within which a client must read some part of a response. */
   sendMs: number;
 }
 
-/** The pause before another connection is accepted, in milliseconds. */
+/** The delay before the next attempt to accept a connection. */
 const PAUSE_MS = 10;
-/**
- * Closing a connection with unread data would destroy the answer on its way, so the connection stays open for this
- * time. In milliseconds.
- */
+/** Closing a connection with unread data would discard the response in transit, so it stays open for this long. */
 const LINGER_MS = 1_000;
-/** The time that answers in progress get when the server closes, in milliseconds. */
+/** The time that responses in progress get when the server closes. */
 const CLOSE_MS = 1_000;
 
-/** A certificate with those that vouch for it, and its private key, in PEM. */
+/** A certificate chain and its private key, in PEM. */
 export interface Certificate {
   cert: string;
   key: string;
 }
 
-/** The parts of a server. */
+/** The settings and callbacks of a server. */
 export interface HttpServerParts {
   at: readonly { host: string; port: number }[];
   /** Absent: without TLS. */
@@ -60,11 +55,11 @@ export interface HttpServerParts {
   limits: HttpLimits;
   /** True when a connection may have more than one request. */
   keepAlive: boolean;
-  /** Returns true when requests from an address are read. Absent: from all addresses. */
+  /** Returns true if connections from an address are accepted. Absent: all are. */
   admits?(host: string): boolean;
   /**
-   * Answers a request. Calls `work` once the request deserves an answer: from then on the connection keeps its place.
-   * `work` throws if a limit has closed the connection, because the client may then send the request again.
+   * Handles a request. Calls `markBusy` once it has accepted the request: from then on the connection can't be evicted.
+   * `markBusy` throws if a limit has closed the connection, because the client may then send the request again.
    */
   answer(request: HttpRequest, from: string, work: () => void): Promise<Response>;
 }
@@ -82,7 +77,7 @@ type Listener = Deno.TcpListener | Deno.TlsListener;
 
 interface Guest {
   socket: Socket;
-  /** True while its request is being answered. */
+  /** True while its request is being handled. */
   busy: boolean;
   /** A read that had already succeeded can still deliver a request after the close. */
   isClosed: boolean;
@@ -124,8 +119,8 @@ export class HttpServer {
   }
 
   /**
-   * Uses another certificate for new connections. Rejects when it can't be used; then the earlier one stays. Rejects
-   * also when the port can't be opened again; call it again then.
+   * Uses another certificate for new connections. Rejects if it is unusable, and keeps the previous one. Also rejects
+   * if the port can't be reopened; the caller must then retry.
    */
   async renew(certificate: Certificate): Promise<void> {
     listen("127.0.0.1", 0, certificate).close();
@@ -148,7 +143,7 @@ export class HttpServer {
     }
   }
 
-  /** Closes all connections. Answers in progress get a moment to finish. */
+  /** Closes all connections. Responses in progress get a moment to finish. */
   async close(): Promise<void> {
     this.#closed.abort();
     for (const socket of this.#listeners.splice(0)) socket.close();
@@ -171,7 +166,7 @@ export class HttpServer {
         const socket = await listener.accept();
         runNamed("a connection", () => this.#admit(socket));
       } catch {
-        // The listener is closed, or this process has too many open files, which will change.
+        // The listener is closed, or this process has too many open files, which is temporary.
         await elapsed(PAUSE_MS, signal);
       }
     }
@@ -192,7 +187,7 @@ export class HttpServer {
     }
   }
 
-  /** Never rejects: a client that is gone gets nothing. */
+  /** Serves one connection. Never rejects, even if the client has disconnected. */
   async #serve(guest: Guest): Promise<void> {
     const { headBytes, headMs, bodyMs, workMs, sendMs } = this.parts.limits;
     const connection = new HttpConnection(guest.socket, headBytes);
@@ -209,7 +204,7 @@ export class HttpServer {
           this.#within(guest, workMs);
         });
         if (response.headers.get("Content-Type") === EVENTS_TYPE && request.method !== "HEAD") {
-          // It may wait for long, and a new connection may take its place.
+          // A stream may be idle for a long time, so a new connection may evict it.
           guest.busy = false;
           return await connection.respondOn(
             response,
@@ -225,11 +220,11 @@ export class HttpServer {
         if (stays) await new Promise<void>((resolve) => void setImmediate(resolve));
       }
     } catch {
-      // The other end, or a limit, has ended the connection.
+      // The client or a limit has closed the connection.
     }
   }
 
-  /** Ends the connection after `ms`, unless it is called again. */
+  /** Closes the connection after `ms`. Replaces the previous timeout. */
   #within(guest: Guest, ms: number): void {
     clearTimeout(guest.timer);
     guest.timer = later("a connection timeout", ms, () => end(guest));

@@ -1,15 +1,15 @@
 /**
- * The interpreter named in the first line of a script (`#!`). When it is missing, the system reports that the script
- * itself does not exist. Code that starts a script, or checks it beforehand, finds the real cause here.
+ * Diagnoses the `#!` line of a script. If the interpreter is missing, the system misleadingly reports that the script
+ * itself does not exist. Code that starts or validates a script finds the real cause here.
  *
  * @module
  */
 import { delimiter, join } from "node:path";
 
-/** Most bytes of the first line that are read; the limit of Linux. */
+/** The maximum number of bytes read from the first line; Linux has the same limit. */
 const MAX_LINE = 256;
 
-/** A problem as a clause, with the next step. */
+/** A problem, worded as a clause, and its remedy. */
 export interface InterpreterProblem {
   said: string;
   remedy: string;
@@ -19,7 +19,7 @@ export interface InterpreterProblem {
 
 /**
  * Returns what prevents a script from being started, or undefined when nothing does or when the file is not a readable
- * script. `program` is a path, or a name to look up in `searched`, the variable `PATH`.
+ * script. `program` is a path, or a name to look up in `searchPath`.
  */
 export function interpreterProblem(
   program: string,

@@ -47,7 +47,7 @@ const UNUSABLE: readonly (readonly [cidr: string, kind: string])[] = [
   ["ff00::/8", "a multicast address"],
 ];
 
-/** Returns the 4 or 16 bytes of an address, in the order of the network. */
+/** Returns the 4 or 16 bytes of an address, in network byte order. */
 export function ipBytes(ip: string): Uint8Array<ArrayBuffer> {
   return Uint8Array.fromHex(toNumber(ip).toString(16).padStart(isIPv4(ip) ? 8 : 32, "0"));
 }

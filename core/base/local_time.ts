@@ -1,5 +1,5 @@
 /**
- * Wall clock times for people: in the time zone of this machine, and with its name.
+ * Formats wall clock times for people, in this machine's time zone and with the zone's offset.
  *
  * @module
  */
@@ -23,7 +23,7 @@ export function bareClock(time: string | number | Date, zoneMinutes?: number): s
   return partsOf(time, zoneMinutes).clock;
 }
 
-/** `zoneMinutes`: how far the zone is ahead of UTC; absent: that of this machine at that time. */
+/** `zoneMinutes` is the offset from UTC. Default: this machine's offset at that time. */
 function partsOf(time: string | number | Date, zoneMinutes?: number): { date: string; clock: string; zone: string } {
   const at = new Date(time);
   const aheadMinutes = zoneMinutes ?? -at.getTimezoneOffset();

@@ -1,6 +1,6 @@
 /**
- * Quotes a service's log in a message. Masking can't find every secret, so the quote has delimiters by which
- * notifications leave it out.
+ * Quotes a service's log in a message. Masking can't find every secret, so the quote has delimiters that let
+ * notifications strip it.
  *
  * @module
  */
@@ -19,7 +19,7 @@ export function withLogQuote(message: string, log: string): string {
   return log === "" ? message : `${message}; its log: “${log.replace(/[“”]/g, '"')}”`;
 }
 
-/** Removes all quotes, also one whose end a length limit has cut off. */
+/** Removes all log quotes, including one that a length limit has truncated. */
 export function withoutLogQuotes(text: string): string {
   return text.replace(/; its log: “[^”]*”?/g, "");
 }

@@ -1,15 +1,15 @@
 /**
- * Symptoms in text that comes from outside: errors of operating systems, of AWS, and of programs. It is the only text
- * in which Baton looks for the cause of a failure. What Baton itself reports has a symptom beside its message
- * (`tests/unit/explain/symptoms_test.ts`).
+ * Derives a symptom (the stable name of a kind of failure, see `symptom.ts`) from external error text: that of
+ * operating systems, AWS and programs. This is the only text that Baton parses for the cause of a failure. Baton's own
+ * errors have a symptom field in addition to their message (`tests/unit/explain/symptoms_test.ts`).
  *
  * @module
  */
 import type { Symptom } from "./symptom.ts";
 
-/** The first pattern that matches counts. */
+/** The first matching pattern wins. */
 export const OUTSIDE_TEXT: readonly (readonly [Symptom, RegExp])[] = [
-  // Error codes of AWS, which its own programs print as well.
+  // AWS error codes, which the AWS command-line tools print too.
   ["no-credentials", /\bTokenProviderError\b|\bUnable to locate credentials\b/],
   ["credentials-expired", /\bRequestExpired\b|\bExpiredToken|\bRequestTimeTooSkewed\b/],
   ["owned-by-others", /permission to access the specified resource/i],
@@ -45,7 +45,7 @@ export const OUTSIDE_TEXT: readonly (readonly [Symptom, RegExp])[] = [
   ["unreachable", /\bno route to host\b|\bnetwork is unreachable\b|\bname or service not known\b/i],
 ];
 
-/** Returns the symptom that a text from outside shows; undefined if it shows none. */
+/** Returns the symptom that an external error text indicates, if any. */
 export function symptomIn(text: string): Symptom | undefined {
   return OUTSIDE_TEXT.find(([, pattern]) => pattern.test(text))?.[0];
 }

@@ -1,7 +1,7 @@
 /**
  * Checks that only root and the agent's account can change what the agent reads, as sudo and ssh do. The agent runs
- * plugins and scripts with its own rights, so anyone who can write its file, a plugin, or a parent folder has those
- * rights too.
+ * plugins and scripts with its own privileges, so anyone who can write its configuration, a plugin, or a parent
+ * directory has those privileges too.
  *
  * @module
  */
@@ -12,16 +12,16 @@ import { type Place, writerIn } from "./windows_rights.ts";
 /** Write permission for others than the owner and the group. */
 const OTHERS = 0o002;
 const GROUP = 0o020;
-/** The sticky bit: in such a folder nobody can remove or replace the files of another account. */
+/** The sticky bit: in such a directory, users can't remove or replace each other's files. */
 const STICKY = 0o1000;
-/** Most links that are followed; a longer chain is taken for a loop. */
+/** The maximum number of symbolic links to follow; a longer chain counts as a loop. */
 const MAX_LINKS = 40;
 const MEANS = "anyone with write access to it can run code with the agent's privileges";
 
 /** The owner and the mode of a file. */
 type Mine = Pick<Deno.FileInfo, "uid" | "gid" | "mode" | "isDirectory" | "isSymlink">;
 
-/** A file or folder that other accounts could change. */
+/** A file or directory that other accounts could change. */
 export interface Exposed {
   /** The path, its owner, its mode, and the consequence, without a full stop. */
   message: string;
@@ -29,7 +29,7 @@ export interface Exposed {
   remedy: string;
 }
 
-/** The account that checks. */
+/** The account on whose behalf the check is made. */
 export interface Account {
   uid: number | null;
   gid: number | null;
@@ -45,14 +45,14 @@ export const SERVICE_ACCOUNT: Account = Deno.build.os === "windows"
 /** The account of this process. It has no ids on Windows. */
 let SELF: Account = { uid: Deno.uid(), gid: Deno.gid() };
 
-/** Lets root trust the files of one more account from now on. Only for an account that may become root anyway. */
+/** Makes root also trust the files of this account from now on. Only for an account that can become root anyway. */
 export function trustAccount(account: Account): void {
   SELF = account;
 }
 
 /**
- * Returns what lets accounts other than root and `self` change `path`: the file or folder itself, a parent folder, or a
- * link. Undefined when nothing does, or when `path` does not exist. Throws the system's error when it can't be
+ * Checks whether accounts other than root and `self` can change `path`, directly or through a parent directory or a
+ * link. Returns undefined if they can't, or if `path` does not exist. Throws the system's error if it can't be
  * inspected.
  */
 export async function exposed(path: string, self: Account = SELF): Promise<Exposed | undefined> {
@@ -92,14 +92,14 @@ export function adviceFor({ message, remedy }: Exposed): string {
   return `${message}; ${remedy}`;
 }
 
-/** Checks one file or folder on Windows, without its parents. */
+/** Checks one file or directory on Windows, without its parents. */
 export async function exposedOnWindows(path: string, place: Place, self?: string): Promise<Exposed | undefined> {
   const rights = await rightsOf(path);
   const writer = rights && writerIn(path, rights, place, self);
   return writer && { message: `${path} ${writer.who}: ${MEANS}`, remedy: `run \`${writer.remedy}\`` };
 }
 
-/** Checks one file or folder by its mode, without its parents. */
+/** Checks one file or directory by its mode, without its parents. */
 export function exposedAs(
   path: string,
   { uid, gid, mode, isDirectory, isSymlink }: Mine,
@@ -127,7 +127,7 @@ export function exposedAs(
   return undefined;
 }
 
-/** Returns the folders that contain `path`, from the top down. */
+/** Returns the directories that contain `path`, from the top down. */
 function foldersTo(path: string): string[] {
   const folders: string[] = [];
   for (let at = dirname(path);; at = dirname(at)) {

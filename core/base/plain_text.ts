@@ -1,18 +1,18 @@
 /**
- * Makes text from outside safe to print: output of programs and plugins, answers of AWS and its SDK, messages of
- * servers on the network. In a terminal, a log or the journal, raw text could move the cursor, change the colours, ring
- * the bell, or forge a line. core/agent/README.md lists the places that call this module.
+ * Makes external text safe to print: output of programs and plugins, responses of AWS and its SDK, messages of servers
+ * on the network. In a terminal, a log or the journal, raw text could move the cursor, change the colours, ring the
+ * bell, or forge a line. core/agent/README.md lists the places that call this module.
  *
  * @module
  */
 
 /**
- * Characters that move the cursor, change colours, end a line or change the direction of writing, and halves of a
- * character, which a limit may leave.
+ * Characters that move the cursor, change colours, end a line or change the writing direction, and lone surrogates,
+ * which truncation may leave.
  */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u061c\u200e\u200f\u2028\u2029\u202a-\u202e\u2066-\u2069]+/gu;
 
-/** Returns `text` as one printable line of at most `most` characters. */
+/** Returns `text` as one printable line of at most `maxLength` characters. */
 export function plainText(text: string, most = Infinity): string {
   return text.slice(0, most).replaceAll(UNPRINTABLE, " ");
 }

@@ -1,6 +1,6 @@
 /**
- * Files and folders that only their owner can read. Windows ignores a mode, and lets them inherit the rights of the
- * folder above: in `C:\ProgramData` every user may read.
+ * Creates files and directories that only their owner can read. Windows ignores the file mode, and inherits the ACL of
+ * the parent directory instead: in `C:\ProgramData`, every user may read.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { restrict, rightsOf } from "../win32/security.ts";
 import { whenFree } from "./held_files.ts";
 import { readerIn } from "./windows_rights.ts";
 
-/** Creates a folder, with those above it. One that exists keeps its rights. */
+/** Creates a directory and its parents. An existing directory keeps its permissions. */
 export async function makePrivateFolder(path: string): Promise<void> {
   const restricts = Deno.build.os === "windows" && await rightsOf(resolve(path)) === undefined;
   await Deno.mkdir(path, { recursive: true, mode: 0o700 });
@@ -30,7 +30,7 @@ export async function writePrivate(
   if (synced) await file.syncData();
 }
 
-/** Returns the command that keeps other accounts from reading a file; undefined if none can. */
+/** Returns the command that makes a file unreadable for other accounts; undefined if it already is. */
 export async function hidingCommand(path: string, sid?: string): Promise<string | undefined> {
   if (Deno.build.os !== "windows") {
     return ((await Deno.stat(path)).mode! & 0o077) === 0 ? undefined : `chmod 600 ${path}`;

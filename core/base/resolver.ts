@@ -1,13 +1,13 @@
 /**
- * Resolves host names so that a failure of DNS delays neither a failover nor anything else in the process.
+ * Resolves host names so that a DNS failure delays neither a failover nor anything else in the process.
  *
- * The system's resolver is used, for the sake of the hosts file and the search list. Its lookups can't be cancelled,
- * and each occupies a thread of the pool that also writes the vote records. So callers share lookups, and all of
- * these together get at most half of the pool.
+ * The system's resolver is used, because it honours the hosts file and the search list. Its lookups can't be cancelled,
+ * and each occupies a thread of the pool that also persists votes. So callers share lookups, and all lookups together
+ * get at most half of the pool.
  *
- * Every use asks again, so a changed record counts at once. Clients that a failover depends on fall back to the last
- * good addresses when the answer is late or an error. That includes "no such name", which resolvers also report when
- * they reach no server. Checks of a service don't fall back: they must fail when its clients do.
+ * Every use starts a new lookup, so a changed record takes effect immediately. Clients that a failover depends on fall
+ * back to the last good addresses if the lookup is slow or fails. That includes "no such name", which resolvers also
+ * report when they reach no server. Health checks of a service don't fall back: they must fail when its clients do.
  *
  * @module
  */
@@ -15,9 +15,9 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { isIP, type LookupFunction } from "node:net";
 import { atMost, elapsed, until } from "./deadline.ts";
 
-/** The age of a lookup from which nobody with a fallback waits for it. */
+/** Callers that have a fallback don't wait for a lookup that is older than this. */
 const PATIENCE_MS = 50;
-/** The pause between two rounds of background lookups. */
+/** The interval between background refreshes. */
 const REFRESH_MS = 30_000;
 /** The runtime has 32 threads, and on Windows 4 per processor. */
 const MAX_LOOKUPS = Deno.build.os === "windows" ? 2 * navigator.hardwareConcurrency : 16;
@@ -45,17 +45,17 @@ export class Resolver {
 
   constructor(private readonly ask: (host: string) => Promise<string[]>, private readonly maxLookups = MAX_LOOKUPS) {}
 
-  /** Returns the present addresses of a host. The caller sets the deadline. */
+  /** Returns the current addresses of a host. The caller sets the deadline. */
   current(host: string): Promise<readonly string[]> {
     if (isIP(host)) return Promise.resolve([host]);
     const running = this.#lookups.get(host);
-    // One lost packet must not fail several checks in a row, so a late lookup is shared only if threads are scarce.
+    // One lost packet must not fail several checks in a row, so a slow lookup is shared only if threads are scarce.
     const isScarce = this.#pending >= this.maxLookups / 2 || host === "localhost";
     const shares = running && (isScarce || performance.now() - running.startedMs < PATIENCE_MS);
     return (shares ? running : this.#lookUp(host)).addresses;
   }
 
-  /** The same, with the fallback. Only a name that has never been resolved has to wait. */
+  /** Like `current`, but falls back to the last good addresses. Only a name that was never resolved has to wait. */
   async lastGood(host: string, patienceMs = PATIENCE_MS): Promise<Resolved> {
     this.watch(host);
     const before = this.#known.get(host);
@@ -123,7 +123,7 @@ export function withLastGoodAddresses<Result>(work: () => Result): Result {
   return fallsBack.run(true, work);
 }
 
-/** Returns false in a drop-in that may reach only some hosts. The runtime checks those by name. */
+/** Returns false in a drop-in plugin that may reach only certain hosts, because the runtime checks those by name. */
 export function mayResolve(): boolean {
   return Deno.permissions.querySync({ name: "net" }).state === "granted";
 }
@@ -144,10 +144,10 @@ export const sharedLookup: LookupFunction = async (host, { all }, answer) => {
   }
 };
 
-/** The same, always with the fallback. */
+/** Like {@linkcode sharedLookup}, but always with the fallback. */
 export const lastGoodLookup: LookupFunction = (...asked) => withLastGoodAddresses(() => sharedLookup(...asked));
 
-/** Returns the host of a URL, an IPv6 address without its brackets. */
+/** Returns the host of a URL, without the brackets of an IPv6 address. */
 export function hostOf(url: URL): string {
   return url.hostname.replace(/^\[|\]$/g, "");
 }

@@ -1,13 +1,13 @@
 /**
- * Lets callers that ask at the same time share one reading, so that a hundred groups don't start a hundred programs.
+ * Coalesces concurrent calls into one read, so that a hundred groups don't start a hundred programs.
  *
  * @module
  */
 import { atMost, until } from "./deadline.ts";
 
 /**
- * The longest wait for an earlier reading, which may hang, in milliseconds. It grows with each one that is still open:
- * on an overloaded machine they are only slow, and every further one would slow them down more.
+ * The maximum wait for an earlier read, which may hang. It grows with the number of unfinished reads: on an overloaded
+ * machine they are merely slow, and each additional one would slow them down further.
  */
 const WAIT_MS = [10, 100, 1_000] as const;
 
@@ -18,8 +18,8 @@ interface Reading<T> {
 }
 
 /**
- * Returns a function that gives the result of a reading that began after its call, so it is never older than an own one
- * would be. It rejects when its signal aborts. The signal of `read` aborts when nobody waits any more.
+ * Returns a function that resolves with the result of a read that began after the call, so the result is as fresh as
+ * that of an unshared read. It rejects when its signal aborts. The signal of `read` aborts when no caller is left.
  */
 export function sharedRead<T>(read: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
   let inFlight: Promise<unknown> | undefined;
@@ -48,7 +48,7 @@ export function sharedRead<T>(read: (signal: AbortSignal) => Promise<T>): (signa
     try {
       return await until(reading.result, signal);
     } finally {
-      // The last caller waits for the end, as if the reading were its own. Nobody joins one that is called off.
+      // The last caller waits for the read to end, as if it were unshared. No new caller may join a cancelled read.
       if (--reading.callers === 0 && signal.aborted) {
         if (next === reading) next = undefined;
         reading.stop.abort(signal.reason);

@@ -27,7 +27,7 @@ function code(number: number): (text: string) => string {
 
 /** In columns. */
 const WIDTH = 80;
-/** A word and the space before it. A time with its unit is one word, and so is what people copy from backquotes. */
+/** A word and the space before it. A time with its unit counts as one word, and so does a span in backquotes. */
 const WORD = /(\s*)((?:`[^`]*`|\d[\d.]* (?:ms|s|min|h|days)\b|\S)+)/g;
 // deno-lint-ignore no-control-regex -- styles begin with a control character.
 const STYLE = /\x1b\[[0-9;]*m/g;
@@ -49,8 +49,8 @@ export function wrapped(text: string, indent: string, first = indent): string[] 
 }
 
 /**
- * Breaks the lines of a text that are too long. The rest of such a line begins at the column `hang`; by default, two
- * columns after its beginning.
+ * Wraps the lines of a text that are too long. Continuation lines begin at column `hang`; by default, two columns to
+ * the right of the line's own indentation.
  */
 export function folded(text: string, hang?: number): string {
   return text.split("\n").flatMap((line) => {

@@ -1,16 +1,16 @@
 /**
- * The symptoms of failures: words for what was seen. Programs match on them, and `baton explain` finds the cause by
- * them (`core/explain/codes`). A number says which kind of thing failed; the symptom says how.
+ * Symptoms are stable names for the ways in which something can fail. A fault code says which kind of thing failed; the
+ * symptom says how. Programs match on symptoms, and `baton explain` uses them to find the cause (`core/explain/codes`).
  *
- * The list is closed for built-in types and the agent. A drop-in may use these words, its own, or none. A reader
- * ignores a word that it does not know.
+ * Built-in types and the agent use only this list. A drop-in plugin may use these names, its own, or none. Consumers
+ * ignore names that they don't know.
  *
  * @module
  */
 
 /** All symptoms. `docs/types.md` lists them with their causes. */
 export const SYMPTOMS = [
-  // AWS did not look at the request, or could not.
+  // AWS did not process the request, or could not.
   "no-credentials",
   "credentials-invalid",
   "credentials-expired",
@@ -26,7 +26,7 @@ export const SYMPTOMS = [
   "aws-failed",
   "answer-strange",
 
-  // Things in AWS.
+  // AWS resources.
   "no-vpc",
   "no-interface",
   "no-elastic-ip",
@@ -125,10 +125,10 @@ export const SYMPTOMS = [
 /** One of {@linkcode SYMPTOMS}. */
 export type Symptom = typeof SYMPTOMS[number];
 
-/** Most characters of a symptom. */
+/** The maximum length of a symptom. */
 const MAX_LENGTH = 64;
 
-/** Returns `value` if it has the form of a symptom: small letters and digits, with hyphens between them. */
+/** Returns `value` if it has the form of a symptom: lowercase letters and digits, with hyphens between them. */
 export function soundSymptom(value: unknown): string | undefined {
   return typeof value === "string" && value.length <= MAX_LENGTH && /^[a-z\d]+(?:-[a-z\d]+)*$/.test(value)
     ? value

@@ -1,5 +1,5 @@
 /**
- * Writes small files of which every byte counts, so that they survive a power loss, and computes their digests.
+ * Writes small, critical files so that they survive a power loss, and computes their digests.
  *
  * @module
  */
@@ -15,8 +15,8 @@ export async function digestOf(content: string | Uint8Array<ArrayBuffer>): Promi
 }
 
 /**
- * Replaces a small file in one step, as `writePrivate` writes it. If the disk is full, or the agent dies meanwhile, the
- * file is as it was.
+ * Atomically replaces a small file, with the permissions of `writePrivate`. If the disk is full, or the agent dies
+ * meanwhile, the file is unchanged.
  */
 export async function replaceSynced(path: string, text: string): Promise<void> {
   const next = `${path}.next`;
@@ -26,7 +26,7 @@ export async function replaceSynced(path: string, text: string): Promise<void> {
 
 /**
  * Gives a file the mode and the owner of the one that it is to replace, so that the same accounts can read it. Throws
- * if this agent may not.
+ * if the agent lacks the permission.
  */
 export async function sameRights(path: string, like: string): Promise<void> {
   if (Deno.build.os === "windows") return await copyRights(like, path);
@@ -45,7 +45,7 @@ export async function sameRights(path: string, like: string): Promise<void> {
   if (was.mode !== null) await Deno.chmod(path, was.mode & 0o7777);
 }
 
-/** The rename itself must survive as well. Windows has no handle of a folder to sync, and journals renames. */
+/** Makes the renames in a directory durable. Windows can't sync a directory, but journals renames. */
 export async function syncFolder(path: string): Promise<void> {
   if (Deno.build.os === "windows") return;
   using folder = await Deno.open(path);

@@ -1,9 +1,9 @@
 /**
- * Sends the log to OpenTelemetry by the runtime's own exporter. The runtime has it only if it was on when the executable
- * was compiled (`deno task build --telemetry`); no variable turns it on later.
+ * Sends the log to OpenTelemetry through the runtime's own exporter. The exporter exists only if it was enabled when
+ * the executable was compiled (`deno task build --telemetry`); no variable can enable it later.
  *
- * In such an executable all that goes to `console` is exported instead of printed, also the token that `baton token`
- * prints. So the log takes those functions for itself, and `console` gets others that print.
+ * In such an executable, all `console` output is exported instead of printed, even the token that `baton token` prints.
+ * So this module keeps the exporting functions for the log, and gives `console` replacements that print.
  *
  * @module
  */
@@ -26,7 +26,7 @@ export function takeExporter(): void {
   Object.assign(console, { log: out, info: out, debug: out, warn: err, error: err, trace: err });
 }
 
-/** Exports a line of the log, if there is an exporter. It has a thread and a queue of its own, so this never waits. */
+/** Exports a log line, if there is an exporter. The exporter has its own thread and queue, so this never blocks. */
 export function exportLine(level: string, text: string): void {
   exporter?.[level === "warning" ? "warn" : level === "error" || level === "debug" ? level : "info"]("%s", text);
 }

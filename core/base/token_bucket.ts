@@ -1,4 +1,4 @@
-/** A rate limit (token bucket): an average number per second, and a largest number at once. */
+/** A rate limiter with an average rate per second and a burst size. */
 export class TokenBucket {
   #left: number;
   #latestMs = -Infinity;
@@ -7,7 +7,7 @@ export class TokenBucket {
     this.#left = atOnce;
   }
 
-  /** Takes one, and returns false when none is left. `nowMs` must never go back. */
+  /** Takes a token. Returns false if none is left. `nowMs` must be monotonic. */
   take(nowMs: number): boolean {
     this.#left = Math.min(this.atOnce, this.#left + (nowMs - this.#latestMs) / 1_000 * this.perSecond);
     this.#latestMs = nowMs;

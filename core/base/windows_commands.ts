@@ -11,7 +11,7 @@ export function manualStartCommand(services: readonly string[]): string {
   return services.map((name) => `sc.exe config ${powerShellWord(name)} start= demand`).join("; ");
 }
 
-/** Returns the command that removes the recovery actions of a service. Without `--%`, 5.1 drops the empty word. */
+/** Returns the command that removes the recovery actions of a service. Without `--%`, 5.1 drops the empty argument. */
 export function noRecoveryCommand(service: string): string {
   return `sc.exe --% failure "${service}" reset= 0 actions= ""`;
 }

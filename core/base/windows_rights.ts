@@ -1,5 +1,6 @@
 /**
- * Judges the rights of a file on Windows. The masks are those of Microsoft's "File Access Rights Constants".
+ * Checks the ACL of a file on Windows for access by untrusted accounts. The masks are those of Microsoft's "File Access
+ * Rights Constants".
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { powerShellWord } from "./powershell.ts";
 
 /** GENERIC_ALL, WRITE_OWNER and WRITE_DAC, which give all other rights. */
 const CONTROL = 0x1000_0000 | 0x8_0000 | 0x4_0000;
-/** Also DELETE and FILE_DELETE_CHILD. Users may add folders to `C:\`, but that replaces nothing. */
+/** Also DELETE and FILE_DELETE_CHILD. Users may add directories to `C:\`, but that replaces nothing. */
 const REPLACE = CONTROL | 0x1_0000 | 0x40;
 /** Also GENERIC_WRITE, and the rights to write or add, and to append. */
 const CHANGE = REPLACE | 0x4000_0000 | 0x2 | 0x4;
@@ -21,10 +22,10 @@ const NAMES: Readonly<Record<string, string>> = {
   "S-1-5-32-545": "Users",
 };
 
-/** The role of a path: the file or folder in question, or a folder above it. */
+/** Whether a path is the file or directory being checked, or one of its parents. */
 export type Place = "itself" | "above";
 
-/** Returns who else than administrators and `self` could change a path, and the command that ends it. */
+/** Returns an account other than administrators and `self` that could change a path, and the command that fixes it. */
 export function writerIn(path: string, { owner, allowed }: Rights, place: Place, self?: string) {
   if (!isTrusted(owner, self)) {
     return {
@@ -40,13 +41,13 @@ export function writerIn(path: string, { owner, allowed }: Rights, place: Place,
   return { who: `can be modified by ${NAMES[account] ?? account}`, remedy: without(account, path) };
 }
 
-/** Returns the command that keeps such accounts from reading a file; undefined if none can. */
+/** Returns the command that revokes the read access of such an account; undefined if none has it. */
 export function readerIn(path: string, { allowed }: Rights, self?: string): string | undefined {
   const reader = allowed.find(({ account, mask }) => !isTrusted(account, self) && mask & READ);
   return reader && without(reader.account, path);
 }
 
-/** An inherited entry can only be removed once it is a copy. */
+/** An inherited entry can be removed only after it has been converted to an explicit one. */
 function without(account: string, path: string): string {
   const word = powerShellWord(path);
   return `icacls ${word} /inheritance:d; icacls ${word} /remove:g *${account}`;

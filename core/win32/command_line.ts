@@ -1,5 +1,5 @@
 /**
- * Windows gives a program one line, not a list of words. This builds the line. Pure.
+ * Builds Windows command lines, and finds programs. Windows passes a program one string, not a list of arguments.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { systemFile } from "./library.ts";
 /** The longest lines of `CreateProcessW` and of `cmd`, in characters. */
 const [MAX_LINE, MAX_BATCH_LINE] = [32_766, 8_191];
 
-/** Where the interpreters of scripts are, below the system folder. */
+/** Where the interpreters of scripts are, relative to the system directory. */
 export const INTERPRETERS = { batch: "cmd.exe", powershell: "WindowsPowerShell\\v1.0\\powershell.exe" } as const;
 
 /**
@@ -34,7 +34,9 @@ function quoted(word: string): string {
   return `"${word.replace(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, "$&$&")}"`;
 }
 
-/** No quoting keeps `cmd` from reading commands into these characters. */
+/**
+ * Quotes an argument for a batch file. Rejects the characters with which `cmd` could run commands despite any quoting.
+ */
 function forBatch(word: string): string {
   if (/["%\r\n]/.test(word)) throw new RangeError(`batch file arguments can't contain ", % or a line break: ${word}`);
   return /^[\w\\:.-]+$/.test(word) ? word : `"${word}"`;
@@ -49,8 +51,8 @@ function within(most: number, line: string): string {
 const EXTENSIONS = [".exe", ".com", ".bat", ".cmd", ".ps1"];
 
 /**
- * Returns the file of a program, or undefined. A bare name is looked up in the system folder and in `path`. Unlike
- * `cmd`, this never looks in the present folder, where others may have put a program.
+ * Returns the file of a program, or undefined. A bare name is looked up in the system directory and in `path`. Unlike
+ * `cmd`, this never searches the working directory, where others may have put a program.
  */
 export async function findProgram(
   program: string,

@@ -1,5 +1,5 @@
 /**
- * Loads libraries of Windows, and converts values for them.
+ * Loads Windows DLLs through FFI, and converts values for them.
  *
  * @module
  */
@@ -7,12 +7,12 @@ import { Buffer } from "node:buffer";
 
 /** A handle or an address. 0 is none. */
 export type Handle = bigint;
-/** The result of some functions that fail, in the place of 0. */
+/** What some functions return on failure, instead of 0. */
 export const INVALID_HANDLE: Handle = 0xffff_ffff_ffff_ffffn;
 
 /**
- * Returns a function that returns the functions of a library. It is loaded by its full path, because Windows would
- * first look beside the executable.
+ * Returns a function that loads a DLL on first use and returns its functions. The DLL is loaded by its full path,
+ * because Windows would otherwise search the executable's directory first.
  */
 export function library<const Symbols extends Deno.ForeignLibraryInterface>(name: string, symbols: Symbols) {
   let loaded: Deno.DynamicLibrary<Symbols>["symbols"] | undefined;
@@ -28,7 +28,7 @@ export function library<const Symbols extends Deno.ForeignLibraryInterface>(name
   };
 }
 
-/** Deno makes only a blocking function null if it is missing. */
+/** Probes with a blocking symbol, because only for those does Deno report a missing optional function as null. */
 function hasFunction(path: string, name: string): boolean {
   const probe = Deno.dlopen(path, { wanted: { name, parameters: [], result: "void", optional: true } });
   const found = probe.symbols.wanted !== null;
@@ -53,19 +53,19 @@ function holding(call: Call): Call {
   };
 }
 
-/** Returns the path of a file of Windows itself. */
+/** Returns the path of a file in the Windows system directory. */
 export function systemFile(name: string): string {
   return `${Deno.env.get("SystemRoot") ?? "C:\\Windows"}\\System32\\${name}`;
 }
 
-/** Returns a text as UTF-16 with a 0 at its end. */
+/** Encodes a string as NUL-terminated UTF-16. */
 export function wide(text: string): Uint8Array<ArrayBuffer> {
   const bytes = new Uint8Array(new ArrayBuffer(2 * text.length + 2));
   bytes.set(Buffer.from(text, "utf16le"));
   return bytes;
 }
 
-/** Returns the text in UTF-16, up to its first 0. */
+/** Decodes UTF-16 up to the first NUL. */
 export function fromWide(bytes: Uint8Array): string {
   return new TextDecoder("utf-16le").decode(bytes).split("\0", 1)[0]!;
 }

@@ -1,6 +1,6 @@
 import { library } from "./library.ts";
 
-/** The functions of the kernel that no other library offers. */
+/** The native API functions that no other library offers. */
 export const ntdll = library("ntdll", {
   NtQuerySystemInformation: { parameters: ["i32", "buffer", "u32", "buffer"], result: "u32" },
   NtRaiseHardError: { parameters: ["u32", "u32", "u32", "buffer", "u32", "buffer"], result: "u32" },

@@ -1,5 +1,5 @@
 /**
- * Keys below HKEY_LOCAL_MACHINE.
+ * Reads and writes the Windows registry below HKEY_LOCAL_MACHINE.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export async function readValue(key: string, name: string): Promise<Uint8Array |
   return error === 0 ? bytes.subarray(0, size[0]) : undefined;
 }
 
-/** Returns a text with its variables as they are written, or undefined if it can't be read whole. */
+/** Returns a string value without expanding its variables, or undefined if it can't be read completely. */
 export async function readUnexpanded(key: string, name: string): Promise<string | undefined> {
   const [bytes, size] = [new Uint8Array(65_536), Uint32Array.of(65_536)];
   const flags = RRF_RT_ANY | RRF_NOEXPAND;
@@ -25,7 +25,7 @@ export async function readUnexpanded(key: string, name: string): Promise<string 
   return error === 0 ? fromWide(bytes.subarray(0, size[0])) : undefined;
 }
 
-/** Returns a value that is a list of texts; an empty one if it can't be read. */
+/** Returns a multi-string value; an empty list if it can't be read. */
 export async function readTexts(key: string, name: string): Promise<string[]> {
   return new TextDecoder("utf-16le").decode(await readValue(key, name)).split("\0").filter((text) => text !== "");
 }

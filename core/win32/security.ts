@@ -1,5 +1,5 @@
 /**
- * Reads and sets who may use a file. Accounts are SIDs, as in `S-1-5-18`.
+ * Reads and sets the owner and ACL of files and kernel objects. Accounts are SIDs, such as `S-1-5-18`.
  *
  * @module
  */
@@ -13,18 +13,18 @@ import { errorText } from "./texts.ts";
 /** The owner of an object, and its entries that allow something. Entries that deny are left out, to be safe. */
 export interface Rights {
   owner: string;
-  /** `inheritedOnly`: the entry is not for the folder itself, but for what is made in it. */
+  /** `inheritedOnly`: the entry applies not to the directory itself, but to what is created in it. */
   allowed: { account: string; mask: number; inheritedOnly: boolean }[];
 }
 
 const SE_FILE_OBJECT = 1;
 const PARTS = { owner: 1, list: 4 } as const;
-/** ACCESS_ALLOWED_ACE_TYPE, and the same under a condition. */
+/** ACCESS_ALLOWED_ACE_TYPE and its conditional variant. */
 const ALLOWING = [0, 9];
 const INHERIT_ONLY_ACE = 8;
-/** The file, or its folder, is not found. */
+/** The file, or its directory, is not found. */
 const ABSENT = [2, 3];
-/** SYSTEM, Administrators, TrustedInstaller, and two names for the owner, who is judged apart. */
+/** SYSTEM, Administrators, TrustedInstaller, and two names for the owner, who is checked separately. */
 const TRUSTED = [
   ...["S-1-5-18", "S-1-5-32-544", "S-1-5-80-956008885-3418522649-1831038044-1853292631-2271478464"],
   ...["S-1-3-0", "S-1-3-4"],
@@ -40,7 +40,7 @@ export function parseRights(descriptor: Uint8Array<ArrayBuffer>): Rights {
   const head = new Struct(SECURITY_DESCRIPTOR_RELATIVE, descriptor);
   const owner = head.number("Owner") === 0 ? "S-1-0-0" : sidText(descriptor.subarray(head.number("Owner")));
   const list = head.number("Dacl");
-  // Without a list, everybody may do everything.
+  // Without a DACL, everyone has full access.
   if (list === 0) return { owner, allowed: [{ account: "S-1-1-0", mask: 0xffff_ffff, inheritedOnly: false }] };
   const allowed: Rights["allowed"] = [];
   for (let left = new Struct(ACL, descriptor.subarray(list)).number("AceCount"), at = list + ACL.size; left-- > 0;) {
@@ -56,7 +56,7 @@ export function parseRights(descriptor: Uint8Array<ArrayBuffer>): Rights {
   return { owner, allowed };
 }
 
-/** Returns the rights of a file or folder, or undefined if it does not exist. Throws if they can't be read. */
+/** Returns the ACL of a file or directory, or undefined if it does not exist. Throws if it can't be read. */
 export async function rightsOf(path: string): Promise<Rights | undefined> {
   const descriptor = await descriptorOf(path);
   return descriptor && parseRights(descriptor);
@@ -71,13 +71,16 @@ export function ownerOf(handle: Handle): string | undefined {
   return new Struct(SECURITY_DESCRIPTOR_RELATIVE, bytes).number("Owner") === 0 ? undefined : parseRights(bytes).owner;
 }
 
-/** Lets only SYSTEM, administrators and the owner use a file, or an empty folder and all that is made in it. */
+/** Lets only SYSTEM, administrators and the owner use a file, or an empty directory and everything created in it. */
 export async function restrict(path: string): Promise<void> {
-  // An administrator's files belong to the group. An entry for that person would be a stranger's to the service.
+  // Grants access to the file's owner, not to the current user: an administrator's files are owned by the
+  // Administrators group, and the service would not trust an entry for that person.
   await setList(path, allowing((await rightsOf(path))?.owner ?? ownAccount(), "OICI;FA"));
 }
 
-/** Gives an object of the kernel to the administrators, if this account is one. By default they may only look. */
+/**
+ * Gives the administrators full access to a kernel object, if this account is one. By default they can only query it.
+ */
 export function shareWithAdministrators(handle: Handle): void {
   advapi32().SetKernelObjectSecurity(handle, PARTS.owner | PARTS.list, allowing(ownAccount(), ";GA"));
 }
@@ -111,7 +114,7 @@ async function descriptorOf(path: string): Promise<Uint8Array<ArrayBuffer> | und
   return taken(found[0]!);
 }
 
-/** Returns a copy of a descriptor that Windows has made, and frees that one. */
+/** Copies a descriptor that Windows has allocated, and frees the original. */
 function taken(address: Handle): Uint8Array<ArrayBuffer> {
   const bytes = bytesAt(address, advapi32().GetSecurityDescriptorLength(address));
   kernel32().LocalFree(address);

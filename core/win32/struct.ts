@@ -10,17 +10,17 @@ export interface Layout<Field extends string = string> {
   fields: Readonly<Record<Field, readonly [offset: number, size: number]>>;
 }
 
-/** The buffer of a structure -> the memory that it points to, which must live as long. */
+/** Keeps the memory that a structure points to alive for as long as the structure's buffer. */
 const POINTED_TO = new WeakMap<ArrayBuffer, BufferSource[]>();
 
-/** One structure. Numbers are unsigned, with the lowest byte first. */
+/** One structure. Numbers are unsigned and little-endian. */
 export class Struct<Field extends string> {
   constructor(
     private readonly layout: Layout<Field>,
     readonly bytes: Uint8Array<ArrayBuffer> = new Uint8Array(new ArrayBuffer(layout.size)),
   ) {}
 
-  /** Returns the bytes of a field. They are no copy. */
+  /** Returns a view of the bytes of a field, not a copy. */
   field(name: Field): Uint8Array<ArrayBuffer> {
     const [offset, size] = this.layout.fields[name];
     return this.bytes.subarray(offset, offset + size);

@@ -1,5 +1,5 @@
 /**
- * The structures of 64-bit Windows, with the names that they have in the header of the Windows SDK above each.
+ * The layouts of 64-bit Windows structures, with the names that they have in the Windows SDK headers.
  *
  * @module
  */

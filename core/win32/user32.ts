@@ -1,6 +1,6 @@
 import { library } from "./library.ts";
 
-/** Messages to windows. */
+/** Window messages. */
 export const user32 = library("user32", {
   SendMessageTimeoutW: {
     parameters: ["usize", "u32", "usize", "buffer", "u32", "u32", "buffer"],
