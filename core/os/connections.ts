@@ -1,8 +1,8 @@
 /**
- * The choice of TCP connections that are reset before an address leaves this server.
+ * Which TCP connections are exempt from the reset that precedes the removal of an address from this server.
  *
  * @module
  */
 
-/** SSH is spared: a reset would hang up on the shell of an operator who stops the group through its own address. */
+/** SSH is exempt: a reset would disconnect an operator who stops the group over the group's own address. */
 export const SSH_PORT = 22;

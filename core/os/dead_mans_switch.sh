@@ -1,21 +1,23 @@
 # shellcheck shell=sh
-# The dead man's switch of one group on Linux. It follows the agent (switch_lines.ts). When it fires, it removes the
-# addresses and hands the group to the supervisor (linux/supervisor_main.ts), which stops it. If there is no supervisor,
-# it starts one. At the deadline it fences by itself if the supervisor has not, and takes the last resort.
+# The dead man's switch of one group on Linux: a process that stops the group ("fires") if the agent dies or hangs. It
+# reads the agent's lines (switch_lines.ts). When it fires, it removes the addresses and hands the group over to the
+# supervisor (linux/supervisor_main.ts), which stops it. If there is no supervisor, it starts one. At the deadline it
+# fences the group itself if the supervisor has not. If that fails, it reboots or shuts down the machine (the "last
+# resort").
 #
 # Times are ticks (10 ms) since the boot. A set is a string of words with a space on both sides of each.
-# Descriptors: 0 from the agent; 3 to the agent, which takes its end for the end of the switch; 4 and 5 the events;
-# 6 to the supervisor; 7 a pipe that stays empty, to sleep on; 8 to the waiting `ip`; 9 a copy of 0.
-# The supervisor opens 3, 5 and 9 through /proc.
+# Descriptors: 0 from the agent; 3 to the agent, for which EOF means that the switch has exited; 4 and 5 the two ends of
+# the event pipe; 6 to the supervisor; 7 a pipe that stays empty, to sleep on; 8 to the waiting `ip`; 9 a copy of 0. The
+# supervisor opens 3, 5 and 9 through /proc.
 
-# A service manager terminates what is left of a dead agent just when the commands have to run. They inherit this.
+# A service manager signals a dead agent's remaining processes just when the stop commands must run. They inherit this.
 trap '' HUP INT TERM PIPE
 unset BATON_SWITCH
 exec 3>&1 >/dev/null 2>&1 6>/dev/null 9<&0
 newline='
 '
 
-# The settings, which guard_script.ts explains. They arrive as quoted assignments, after the number of their bytes.
+# The settings from guard_script.ts. They arrive as quoted assignments, preceded by their length in bytes.
 switch_name='' line_bytes='' plan='' start_supervisor='' shares=0 pool=0 stop_time=0
 cgroup='' to_fence='' ip_batch='' batched=''
 power_action='' power_ways='' other_action='' other_ways='' way_time=0 reason_file='' reason=''
@@ -31,7 +33,7 @@ has() {
   return 1
 }
 
-# without SET WORD: sets $rest.
+# without SET WORD: sets $rest to SET without WORD.
 without() {
   rest=$1
   if has "$1" "$2"; then rest="${1%%" $2 "*} ${1#*" $2 "}"; fi
@@ -103,7 +105,7 @@ follow_line() {
   esac
 }
 
-# Follows all lines that are in the pipe of events now.
+# Processes all lines that are currently in the event pipe.
 follow_events() {
   echo . >&5
   while IFS= read -r line <&4 && [ "$line" != . ]; do follow_line; done
@@ -111,13 +113,13 @@ follow_events() {
 
 ## Fencing, with built-ins only
 
-# fence_processes FILE: bars restarts of a resource and kills it (ServiceFence.file in fencing.ts).
+# fence_processes FILE: blocks restarts of a resource and kills it (ServiceFence.file in fencing.ts).
 fence_processes() {
   [ -f "$1" ] || return 1
   while read -r word value; do
     case $word in
       bar) true >>"$value" || return 1 ;;
-      # Nothing in it can run any more, and systemd would wait for a command that is born frozen.
+      # Unfreeze after the kill: nothing can run any more, and systemd would wait for a command that starts frozen.
       cgroup) [ ! -d "$value" ] || { echo 1 >"$value/cgroup.kill" && echo 0 >"$value/cgroup.freeze"; } || return 1 ;;
     esac
   done <"$1"
@@ -136,7 +138,8 @@ fence() {
 
 ## The last resort
 
-# The last way has no time limit: a machine that is too slow for every share would otherwise stay on.
+# Tries each power command ("way") for its share of the time. The last has no time limit: a machine that is too slow
+# for every share would otherwise stay on.
 # shellcheck disable=SC2120
 last_resort() {
   if [ -n "$reason_file" ]; then write_reason 3>&- & fi
@@ -150,7 +153,7 @@ last_resort() {
       seconds) text="timeout -s KILL $((way_time / 100 + 1)) $text" ;;
     esac
     (eval "exec $text 3>&-") || continue
-    # Success is only a promise.
+    # The command has succeeded; give the machine the rest of the share to go down.
     while clock && [ "$now" -lt "$way_until" ]; do doze 0.01; done
   done
 }
@@ -165,14 +168,14 @@ write_reason() {
 
 order() { echo "fire $$ $deadline ${hurried:-0} ${fenced:-0} ${settled:-0}$excused"; }
 
-# Succeeds if the supervisor runs, and has answered or still may.
+# Succeeds if the supervisor is running, and has responded or still has time to.
 is_supervised() {
   [ -n "$taken" ] || [ "$now" -lt "$answer_by" ] || return 1
   read -r line <"/proc/${supervisor:-0}/stat" || return 1
   case ${line##*) } in [ZX]*) return 1 ;; esac
 }
 
-# Starts a supervisor for this group alone. It needs a session of its own, to end its commands if this one is killed.
+# Starts a supervisor for this group alone. It needs its own session, to kill its commands if this switch is killed.
 own_supervisor() {
   { printf 'plan %s %s\n' $$ "$plan" && order; } 3>&- 6>&- | {
     if command -v setsid; then eval "exec setsid $start_supervisor"; else eval "exec $start_supervisor"; fi
@@ -180,21 +183,21 @@ own_supervisor() {
   supervisor=$! taken=1 killed='' starts=$((starts + 1))
 }
 
-## Following the agent
+## Watching the agent
 
 echo "armed $$" >&3
 while [ -z "$fires_at" ]; do
   if [ -n "$silence" ]; then read_within "$silence"; else IFS= read -r line; fi || break
   follow_line
-  # A slow machine can't start `ip` within the stop time, so one waits. By the first line, the agent has moved this
-  # process out of its own cgroup.
+  # A slow machine can't start `ip` within the stop time, so one is started in advance. That happens after the first
+  # line, by when the agent has moved this process out of the agent's cgroup.
   if [ -n "$ip_batch" ] && [ -z "${ip_waits:-}" ]; then
     ip -oneline -force -batch - </proc/self/fd/8 >&5 3>&- 4<&- 5>&- 6>&- 7<&- 8>&- &
     ip_waits=1
   fi
 done
 
-# The agent restarts. Its successor sends its lines to the pipe of events, and kills this switch once it has armed its
+# The agent restarts. Its successor sends its lines to the event pipe, and kills this switch once it has armed its
 # own. The clock is read before the lines, so a line that was written before the time was up always counts.
 if [ -n "$fires_at" ]; then
   exec 3>/dev/null
@@ -208,9 +211,9 @@ fi
 
 ## Firing
 
-# An agent that still runs gives the group up.
+# If the agent is still running, this makes it give up the group.
 echo fired >&3
-# A start script would bring up what is being taken down. One that has just begun does not lead its process group yet.
+# A start script would bring up what is being stopped. One that has just begun does not lead its process group yet.
 for pid in $agent_programs; do kill -s KILL -- "$pid" "-$pid"; done
 
 # This is `firingDeadlineMs` of switch_rules.ts.
@@ -226,18 +229,18 @@ exec 8>&-
 
 guarding=1 starts=0 answer_by=$((now + 100))
 [ -z "$fenced" ] || guarding=''
-# Without a last resort, the supervisor may use the time for it too.
+# Without a last resort, the supervisor may also use the time that is reserved for it.
 if [ -n "$power_ways" ]; then spare=0; else spare=$((shares / 3)); fi
 while clock; do
   follow_events
   if [ -z "$ended" ] && ! is_supervised; then
-    # It may have said its last word just before its end.
+    # It may have written its last line just before it exited.
     follow_events
     if [ -n "$ended" ]; then :; elif [ "$starts" -lt 3 ]; then own_supervisor; else ended=1 killed='' && fence; fi
   fi
   if [ -n "$guarding" ] && [ "$now" -ge $((deadline + spare)) ]; then
     guarding=''
-    # A supervisor that has killed knows better whether that was enough.
+    # If the supervisor has already tried to kill and has not reported `fenced`, another kill would not be enough.
     if [ -n "$killed" ] || ! fence; then last_resort; fi
   fi
   [ -z "$ended" ] || { [ -n "$guarding" ] && [ -n "$power_ways" ]; } || exit 0

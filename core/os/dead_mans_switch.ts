@@ -1,10 +1,11 @@
 /**
- * The dead man's switch: a process that reads from a pipe. Only the agent holds the other end, and the kernel closes it
- * however the agent dies. An agent that is alive but does not run (stopped, starved, stuck in a loop) closes nothing,
- * so the switch also fires when the agent has announced a line and none arrives in time.
+ * The agent's side of the dead man's switch, a separate process that stops a group ("fires") if the agent dies or
+ * hangs. The switch reads lines (`switch_lines.ts`) from a pipe. Only the agent holds the other end, and the kernel
+ * closes it however the agent dies. A hung agent (stopped, starved, stuck in a loop) closes nothing, so the switch also
+ * fires if the next line does not arrive within the time that the agent has announced.
  *
- * The switch must survive whatever ends the agent. So it has no parent and its own session, and it leaves the agent's
- * cgroup.
+ * The switch must survive whatever kills the agent. So it has no parent, runs in its own session, and leaves the
+ * agent's cgroup.
  *
  * @module
  */
@@ -29,28 +30,28 @@ export interface SwitchProgram {
   command: CommandLine;
   /** Variables besides those that every program gets. */
   env: Readonly<Record<string, string>>;
-  /** The text that the switch reads before the first of the {@linkcode LINES}. */
+  /** The group's stop plan, which the switch reads before the first of the {@linkcode LINES}. */
   plan: string;
-  /** The mark of its group. */
+  /** The mark that identifies the group's processes (`marked_processes.ts`). */
   mark?: string | undefined;
 }
 
-/** The time in which a switch has to report that it is armed, in milliseconds. */
+/** The time within which a switch must report that it is armed. */
 const ARM_TIMEOUT_MS = 5_000;
-/** The time in which a disarmed switch has to end before it is killed, in milliseconds. */
+/** The time within which a disarmed switch must exit before it is killed. */
 const DISARM_TIMEOUT_MS = 2_000;
-/** The time after which a killed switch is given up, in milliseconds. */
+/** The time after which the agent stops waiting for a killed switch. */
 const KILL_GRACE_MS = 1_000;
-/** Most lines that may wait for a switch that does not read. They are tiny; the pipe holds thousands. */
+/** The maximum number of pending lines for a switch that does not read. They are tiny; the pipe holds thousands. */
 const MAX_UNREAD = 256;
 
 /** The parts of a switch that differ between systems. */
 export interface SwitchHooks {
-  /** Takes a process out of the agent's cgroup. Returns why that has failed. */
+  /** Moves a process out of the agent's cgroup. Returns the reason if that fails. */
   leave?(pid: number): Promise<string | undefined>;
-  /** Delivers a new input for the release. Default: as a line. */
+  /** Delivers a new signed release message (`send_release.ts`). Default: as a line on the pipe. */
   reseal?(input: string): void;
-  /** Runs when the switch has ended, or has been left to the next agent. */
+  /** Runs when the switch has exited, or has been handed over to the next agent. */
   ended?(): Promise<void>;
 }
 
@@ -64,7 +65,7 @@ export async function startDeadMansSwitch(
   let session: Session;
   try {
     const pipes = { stdin: "piped", stdout: "piped" } as const;
-    // `/`, so that a long-lived process keeps no file system busy and no folder alive.
+    // `/`, so that this long-lived process keeps no file system or directory in use.
     session = startInSession(command, { env: childEnvironment(env), cwd: "/", urgent: true, ...pipes });
   } catch (error) {
     throw spawnFault(command[0], error);
@@ -74,7 +75,7 @@ export async function startDeadMansSwitch(
   // The switch must not keep an agent alive that has nothing else to do.
   starter.unref();
   const pipe = starter.stdin.getWriter();
-  // A broken pipe has no reader any more; the end of the output reports it.
+  // A broken pipe means that the switch has exited, which the end of its output reports.
   pipe.closed.catch(() => {});
   const output = starter.stdout.getReader();
   const timer = later("the end of a switch that does not start", ARM_TIMEOUT_MS, kill);
@@ -83,14 +84,14 @@ export async function startDeadMansSwitch(
     const pid = await reportedPid(output, "armed");
     takeSessionAhead(pid);
     await starter.status;
-    // A power command that is at work has a process group of its own.
+    // Kills the whole session, because a running power command has its own process group.
     const killAll = () => {
       kill();
       return killSession(starter.pid);
     };
     return new ArmedSwitch(pid, pipe, output, killAll, await (hooks.leave ?? leaveCgroup)(pid), mark, hooks);
   } catch (error) {
-    // A switch that reads this later must not take the end of the pipe for the death of the agent.
+    // If the switch starts late, it must not mistake the closed pipe for the agent's death.
     void pipe.write(new TextEncoder().encode(LINES.disarm())).catch(() => {});
     kill();
     await output.cancel().catch(() => {});
@@ -102,7 +103,7 @@ export async function startDeadMansSwitch(
   }
 }
 
-/** A switch that is armed. */
+/** The agent's handle on an armed switch. `DeadMansSwitch` in `os.ts` documents the methods. */
 export class ArmedSwitch implements DeadMansSwitch {
   readonly ended: Promise<void>;
   readonly fired: Promise<boolean>;
@@ -110,10 +111,10 @@ export class ArmedSwitch implements DeadMansSwitch {
   readonly weakened: Promise<string> = this.#weakness.promise;
   readonly #unwatch: () => void;
   #unread = 0;
-  /** The time at which it fires unless it hears more, on the clock of `performance.now()`. */
+  /** When the switch fires unless it receives another line, as a `performance.now()` value. */
   #firesMs = Infinity;
   #disarmed: Promise<void> | undefined;
-  /** The line of a deadline that is not sent yet. */
+  /** A deadline line that has not been sent yet. */
   #deadline = "";
   #hasFired = false;
 
@@ -132,7 +133,8 @@ export class ArmedSwitch implements DeadMansSwitch {
       mark,
       begun: async (pid) => {
         await this.#say(LINES.begun(pid));
-        // A switch that has fired would not kill the program. It stays held while the agent cancels the start.
+        // A switch that has already fired would not kill this program, so it must not start. It stays held
+        // (`programs.ts`) while the agent cancels the start.
         if (performance.now() >= this.#firesMs) await this.ended;
       },
       ended: (pid) => void this.#say(LINES.ended(pid)),
@@ -144,7 +146,7 @@ export class ArmedSwitch implements DeadMansSwitch {
     void this.#say("", ms);
   }
 
-  /** It goes with the next line. */
+  /** The deadline is sent with the next line. */
   deadline(ms: number): void {
     const atMs = uptimeMs() + ms;
     if (Number.isFinite(atMs)) this.#deadline = LINES.by(atMs);
@@ -159,7 +161,7 @@ export class ArmedSwitch implements DeadMansSwitch {
     this.#weakness.resolve(why);
   }
 
-  /** Tells the switch which supervisor has its plan. */
+  /** Sends the switch the process id of the supervisor (`linux/supervisor_main.ts`) that has its plan. */
   introduce(pid: number): Promise<void> {
     return this.#insist(LINES.to(pid));
   }
@@ -200,16 +202,18 @@ export class ArmedSwitch implements DeadMansSwitch {
     return this.#disarmed ??= this.#disarm();
   }
 
-  /** Sends a line that no limit may drop. A switch that is due fires a moment after it. */
+  /** Sends a line regardless of any limit. A switch that is already due fires a moment after it. */
   async #insist(line: string): Promise<void> {
     const left = this.#firesMs === Infinity ? "" : LINES.alive(this.#firesMs - performance.now());
     if (!this.#disarmed) await this.#write(`${line}${left}`);
   }
 
-  /** Sends a line. Every line restarts the wait of the switch, so the remaining time is sent after it. */
+  /**
+   * Sends a line, unless too many are pending. Every line restarts the switch's timer, so the remaining time follows.
+   */
   async #say(line: string, leftMs = this.#firesMs - performance.now()): Promise<void> {
     if (this.#disarmed || this.#unread >= MAX_UNREAD) return;
-    // The switch is firing: another line could only call it off.
+    // The switch is firing: another line could only cancel that.
     if (leftMs <= 0) return;
     const text = `${this.#deadline}${line}${leftMs === Infinity ? "" : LINES.alive(leftMs)}`;
     this.#deadline = "";
@@ -232,7 +236,7 @@ export class ArmedSwitch implements DeadMansSwitch {
     let giveUp = () => {};
     let killed: void | Promise<void> = undefined;
     const givenUp = new Promise<void>((resolve) => giveUp = resolve);
-    // One that has fired reads no more, and must not come to its last resort.
+    // A switch that has fired no longer reads its pipe. Kill it at once, before it reboots or shuts down the machine.
     let timer = later("the end of a switch that was disarmed", this.#hasFired ? 0 : DISARM_TIMEOUT_MS, () => {
       timer = later("giving a switch up", KILL_GRACE_MS, giveUp);
       killed = this.kill();
@@ -252,7 +256,7 @@ export class ArmedSwitch implements DeadMansSwitch {
   }
 }
 
-/** Reads the process id that a switch reports after a word. */
+/** Reads the process id from the switch's `ready PID` or `armed PID` line. */
 export async function reportedPid(
   output: ReadableStreamDefaultReader<Uint8Array>,
   word: "ready" | "armed",
@@ -277,7 +281,7 @@ export async function reportedPid(
   );
 }
 
-/** After "armed", a switch says nothing but that it fires. */
+/** After "armed", the only output of a switch is the report that it is firing. */
 function saysFired(output: ReadableStreamDefaultReader<Uint8Array>): Promise<boolean> {
   return output.read().then(({ done }) => !done, () => false);
 }

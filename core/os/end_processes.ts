@@ -1,5 +1,5 @@
 /**
- * Ends the processes that outlive a stop: wait, then SIGTERM, then SIGKILL.
+ * Terminates the processes that outlive a stop: wait, then SIGTERM, then SIGKILL.
  *
  * @module
  */
@@ -7,10 +7,10 @@ import { pause } from "../base/deadline.ts";
 
 /**
  * The longest wait before SIGTERM. Orphans never exit by themselves, and the group is down meanwhile. A process that is
- * already exiting takes no harm from the signal, and has the rest of the timeout.
+ * already exiting is not harmed by the signal, and has the rest of the timeout.
  */
 const PATIENCE_MS = 10_000;
-/** The end of the timeout that is reserved for SIGKILL. */
+/** The part of the timeout that is reserved for SIGKILL. */
 const KILL_MS = 2_000;
 /** A wait is reported when it has lasted this long. */
 const REPORT_MS = 1_000;
@@ -28,7 +28,7 @@ export interface Leftovers<Process> {
   kill(left: Process[], withinMs: number): Promise<void>;
 }
 
-/** Polls until `list` is empty, for at most `ms`. Returns its last answer. */
+/** Polls until `list` is empty, for at most `ms`. Returns its last result. */
 export async function awaitExit<Process>(
   list: () => Promise<Process[]>,
   ms: number,

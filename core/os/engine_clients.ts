@@ -1,20 +1,20 @@
 /**
- * Programs that only ask another manager to run a service. Their end says nothing about the service, and neither does
- * their kill end it.
+ * Programs that are only clients of another manager, such as a container engine, which runs the actual service. Their
+ * exit says nothing about the service, and killing them does not stop it.
  *
  * @module
  */
 
-/** The clients of engines for containers and virtual machines, as the kernel names their processes. */
+/** The process names of clients of container engines and hypervisors. */
 export const ENGINE_CLIENTS: readonly string[] = [
   ...["docker", "docker-compose", "podman", "podman-remote", "conmon", "nerdctl", "ctr", "runc", "crun"],
   ...["kubectl", "lxc", "incus", "virsh"],
 ];
 
-/** A script that leaves one of these runs its service elsewhere. A unit may run them for a while as helpers. */
+/** If a script leaves one of these running, its service runs elsewhere. A unit may run them briefly as helpers. */
 export const REMOTE_SHELLS: readonly string[] = ["ssh", "wsl"];
 
-/** Returns those of `processes`, each by name and number, that run one of `programs`. */
+/** Returns those of `processes` (each in the form `NAME (process PID)`) that run one of `programs`. */
 export function running(programs: readonly string[], processes: readonly string[]): string[] {
   return processes.filter((process) => programs.includes(process.replace(/(?:\.exe)? \(process \d+\)$/, "")));
 }

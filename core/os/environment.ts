@@ -1,6 +1,7 @@
 /**
- * The environment of the programs that the agent starts. Programs of users get the agent's own, which is that of its
- * unit, without what belongs to Baton alone. Drop-ins and Baton's helpers get only the common variables.
+ * The environment of the programs that the agent starts. Users' programs inherit the agent's environment (that of its
+ * systemd unit), without Baton's secrets and process-specific variables. Drop-in plugins and Baton's helpers get only
+ * the common variables.
  *
  * @module
  */
@@ -11,7 +12,7 @@ const SECRET = new RegExp(
     "DENO_AUTH_TOKENS|OTEL_EXPORTER_OTLP_(?:[A-Z]+_)?HEADERS)$",
   "i",
 );
-/** Variables that are true of the agent's process only. With them a program would speak to systemd in its name. */
+/** Variables that apply only to the agent's process. With them, a program could notify systemd in the agent's name. */
 const OF_THE_PROCESS =
   /^(?:NOTIFY_SOCKET|WATCHDOG_(?:PID|USEC)|LISTEN_(?:PID|FDS|FDNAMES)|JOURNAL_STREAM|BATON_(?:MARK|BUILT_WITH_TELEMETRY))$/;
 
@@ -25,7 +26,7 @@ const WINDOWS = new RegExp(
   "i",
 );
 
-/** Returns the environment of a program: `own` without the variables of Baton alone, and `more`. */
+/** Returns the environment of a program: `own` without Baton's secrets and process-specific variables, plus `more`. */
 export function childEnvironment(
   more: Readonly<Record<string, string>> = {},
   own: Readonly<Record<string, string>> = Deno.env.toObject(),

@@ -26,15 +26,15 @@ export type CommandLine = readonly [string, ...string[]];
 /** A program that runs. */
 interface Started {
   child: Child;
-  /** True if it waits for a first line of input (`SessionOptions.held`). */
+  /** True if it does not start until it receives a first line of input (`SessionOptions.held`). */
   isHeld?: boolean;
-  /** Kills it with all that it has started. */
+  /** Kills it and its descendants. */
   kill(): void;
 }
 
 /** Options of {@linkcode exec}. */
 export interface ExecOptions {
-  /** True: of the variables of this process it gets only the common ones. */
+  /** If true, it inherits only the common environment variables (`environment.ts`). */
   commonOnly?: boolean;
   /** Variables besides those that every program gets (`environment.ts`). */
   env?: Record<string, string>;
@@ -44,7 +44,7 @@ export interface ExecOptions {
   signal: AbortSignal;
   /** The dead man's switch does not kill this program when it fires. */
   spared?: boolean;
-  /** Is called when the program was killed but hangs in the kernel, with the promise of its end. */
+  /** Called if the program was killed but hangs in the kernel. `ended` resolves when it finally exits. */
   hangs?: (ended: Promise<unknown>) => void;
 }
 
@@ -56,11 +56,14 @@ const OUTPUT_GRACE_MS = 200;
 /** The same for a killed program, whose caller has little time left. */
 const KILLED_GRACE_MS = 20;
 /**
- * The time in which a killed program has to be gone, in milliseconds. A program that hangs in the kernel on a dead disk
+ * The time in which a killed program must exit, in milliseconds. A program that hangs in the kernel on a dead disk
  * never ends, and the agent must not wait for it then.
  */
 const KILL_GRACE_MS = 1_000;
-/** The longest time that a program is held for a dead man's switch whose pipe is full, in milliseconds. */
+/**
+ * The maximum time for which a program's start waits until the dead man's switch has its process id (`programs.ts`).
+ * The switch's pipe may be full.
+ */
 const HOLD_MS = 1_000;
 
 /**
@@ -108,8 +111,8 @@ export async function exec(command: CommandLine, options: ExecOptions): Promise<
 }
 
 /**
- * Closes the pipes once another process reads them. Otherwise a program that has inherited them would end with its next
- * line.
+ * Closes the pipes, after handing those that are still open over to another reader. Otherwise a daemon that has
+ * inherited them would die on its next write.
  */
 async function letGoOf(outputs: readonly BoundedOutput[], pipes: ProgramPipes, graceMs: number): Promise<void> {
   const ended = await Promise.all(outputs.map((output) => output.ended(graceMs)));
@@ -132,7 +135,7 @@ function spawn(command: CommandLine, { env, cwd, stdin, commonOnly }: ExecOption
   }
 }
 
-/** Windows has no `env` with which a command line could set variables, so its words are understood here. */
+/** Windows has no `env` program, so a leading `env NAME=VALUE ...` is interpreted here. */
 async function startOnWindows(command: CommandLine, { signal, cwd, stdin, ...options }: ExecOptions): Promise<Started> {
   const at = command[0] === "env" ? command.findIndex((word, index) => index > 0 && !/^\w+=/.test(word)) : 0;
   const [program = "", ...args] = command.slice(at);
@@ -150,7 +153,7 @@ async function startOnWindows(command: CommandLine, { signal, cwd, stdin, ...opt
   }
 }
 
-/** Ends a program that has begun in the very moment in which it was given up. */
+/** Kills a program that started just as its start was aborted. */
 async function discard(starting: Promise<Child>): Promise<void> {
   const child = await starting.catch(() => undefined);
   if (child === undefined) return;
@@ -159,8 +162,8 @@ async function discard(starting: Promise<Child>): Promise<void> {
 }
 
 /**
- * Returns the fault of a program that could not be started. `searched` is the `PATH` it was looked up in, when that is
- * not our own.
+ * Returns the fault for a program that could not be started. `searchPath` is the `PATH` that was used, if it differs
+ * from the agent's.
  */
 export function spawnFault(program: string, error: unknown, searched?: string): Fault {
   const details = { uncertain: true, cause: error };
@@ -194,7 +197,7 @@ export function spawnFault(program: string, error: unknown, searched?: string): 
   });
 }
 
-/** Sends a program its input. A held program gets its first line once it is `known`. */
+/** Writes a program's input. A held program gets the line that lets it start once `registered` resolves. */
 async function feed({ child, isHeld }: Started, input?: string, known?: Promise<unknown>): Promise<void> {
   if (isHeld) await atMost(HOLD_MS, Promise.race([known, child.status]));
   const text = isHeld ? `\n${input ?? ""}` : input;
@@ -208,7 +211,7 @@ async function feed({ child, isHeld }: Started, input?: string, known?: Promise<
   }
 }
 
-/** Waits for the end of a program. Kills it when the signal aborts, and gives it up when that does not help. */
+/** Waits for a program to exit. Kills it when the signal aborts, and abandons it if it still does not exit. */
 async function endOf(
   { child, kill: killAll }: Started,
   { signal, hangs }: Pick<ExecOptions, "signal" | "hangs">,
@@ -236,23 +239,23 @@ async function endOf(
   }
 }
 
-/** Stops waiting for a process. Does nothing for a process that has ended without our knowing. */
+/** Lets this process exit without waiting for a child. Does nothing if the child has already exited. */
 function letGo(child: Child & { unref?(): void }): void {
   try {
     child.unref?.();
   } catch {
-    // A process with closed pipes keeps nobody waiting.
+    // A child whose pipes are closed does not keep this process alive.
   }
 }
 
-/** Most bytes that are kept from the beginning of a stream. */
+/** The maximum number of bytes kept from the beginning of a stream. */
 export const MAX_OUTPUT_BYTES = 64 * 1024;
 
 /** Bytes that are also kept from its end. */
 const TAIL_BYTES = 4 * 1024;
 /** Lines that are reported from that end. */
 const LAST_LINES = 5;
-/** The most that a pause of this process takes from a grace, in milliseconds. */
+/** The most that a stall of this process can deduct from a grace period. */
 const STEP_MS = 20;
 
 /** Reads a pipe to its end, so that the writer never blocks, and keeps the first 64 KiB. */
@@ -289,11 +292,11 @@ export class BoundedOutput {
   }
 
   /**
-   * Waits for the end of the stream for `graceMs` milliseconds in which this process runs. Returns false when it is
-   * still open.
+   * Waits for the end of the stream for `graceMs`, not counting stalls of this process. Returns false if it is still
+   * open.
    */
   async ended(graceMs: number): Promise<boolean> {
-    // After a pause of this process, one long timer would fire before the pipe is read, and the output would be lost.
+    // After a stall of this process, one long timer would fire before the pipe is read, and the output would be lost.
     for (let leftMs = graceMs; leftMs > 0; leftMs -= STEP_MS) {
       if (await atMost(Math.min(STEP_MS, leftMs), this.#done)) return true;
     }
@@ -306,7 +309,7 @@ export class BoundedOutput {
     await this.#done;
   }
 
-  /** Continues to read for as long as somebody writes, and keeps nothing more. */
+  /** Keeps reading for as long as there is a writer, but discards the data. */
   leave(): void {
     this.#left = true;
   }

@@ -1,5 +1,6 @@
 /**
- * Translates the plan of a dead man's switch into the settings of `dead_mans_switch.sh`.
+ * Builds the dead man's switch for Linux: translates a group's stop plan (`switch_plan.ts`) into the shell variables of
+ * `dead_mans_switch.sh`. Times are converted to ticks of 10 ms.
  *
  * @module
  */
@@ -18,10 +19,12 @@ export type GuardShell = "/bin/bash" | "/bin/sh";
 /** Shell variables. False and undefined become empty. */
 type Settings = Record<string, string | number | boolean | undefined>;
 
-/** Comments and indentation. The shell keeps several copies of its program in memory. */
+/**
+ * Matches comments and indentation, which are stripped because the shell keeps several copies of its script in memory.
+ */
 const LAYOUT = /^ *(?:#.*\n)?/gm;
 
-/** Returns the program of a switch that has `plan` carried out. */
+/** Returns the program of a switch that executes `plan`. */
 export function posixGuard(plan: SwitchPlan, shell: GuardShell = bestShell()): SwitchProgram {
   const text = `${assignments(settingsOf(plan))} # end of the plan`;
   return {
@@ -48,7 +51,7 @@ function settingsOf(plan: SwitchPlan): Settings {
     cgroup: cgroupOf(mark),
     to_fence: toFence.map(([at]) => at).join(" "),
     ...Object.fromEntries(toFence.map(([at, { fenceFile }]) => [`fence_${at}`, fenceFile])),
-    // The last line prints the acknowledgement.
+    // The output of the last command shows the script that the batch is complete.
     ip_batch: removals.length > 0 && [...removals, "link show dev lo", ""].join("\n"),
     batched: ` ${toFence.filter(([, resource]) => batchRemoval(resource).length > 0).map(([at]) => at).join(" ")} `,
 
@@ -65,7 +68,10 @@ function settingsOf(plan: SwitchPlan): Settings {
   };
 }
 
-/** Returns the lines for `ip -batch` that remove an address. One that has a deadline is listed if it is still there. */
+/**
+ * Returns the `ip -batch` lines that remove an address. If fencing depends on the removal, a further line lists the
+ * address, so that the script can see whether it is still there.
+ */
 function batchRemoval({ fencedBy, stop }: SwitchResource): string[] {
   return stop.flatMap((command) => {
     const [, removal, ip] = /^ip (addr del ([\da-f.:]+)\/\d+ dev [\w.@:-]+)$/i.exec(command.slice(-6).join(" ")) ?? [];
@@ -79,7 +85,7 @@ function assignments(settings: Settings): string {
     .join(" ");
 }
 
-/** Returns a list of commands, each as one word. */
+/** Quotes a list of commands for the shell, each as one word. */
 function commands(list: readonly (readonly string[])[]): string {
   return words(list.map(words));
 }

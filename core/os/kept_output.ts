@@ -2,9 +2,9 @@
  * Keeps the output pipes of a program open after the agent has stopped reading them.
  *
  * A daemon that a start script leaves behind inherits the agent's pipes as standard output and error. If the agent
- * closed them, the daemon's next line would end it (SIGPIPE). If the agent kept reading them, the agent's own end would
- * end the daemon, just when the daemon logs that it stops. So a separate process reads the pipes and discards the
- * output. It ends with the last writer.
+ * closed them, the daemon's next write would kill it (SIGPIPE). If the agent kept reading them, the same would happen
+ * after the agent's exit, just when the daemon logs that it is stopping. So a separate process reads the pipes and
+ * discards the output. It exits when the last writer has closed them.
  *
  * @module
  */
@@ -12,9 +12,9 @@ import { later } from "../base/callbacks.ts";
 import { commonEnvironment } from "./environment.ts";
 import { startInSession } from "./session.ts";
 
-/** The folder with the open files of this process. */
+/** The directory with the open files of this process. */
 const FILES = "/proc/self/fd";
-/** The time in which the reader has to start, in milliseconds. */
+/** The time within which the reader must start. */
 const BEGIN_MS = 2_000;
 /** The access mode of a file that is open for reading only. */
 const MAY_READ = 0;
@@ -22,7 +22,7 @@ const ACCESS = 0o3;
 
 /**
  * Opens the agent's pipes, reports that, and reads them until no writer is left. Runs in the background without a
- * parent, so that ending the agent and its children does not end it.
+ * parent, so that it survives a kill of the agent's process tree.
  */
 const READER = `exec 3<"$1" || exit 1
 if [ -n "$2" ]; then exec 4<"$2" || exit 1; fi
@@ -39,8 +39,9 @@ export class ProgramPipes {
   #names: readonly string[] = [];
 
   /**
-   * Has to be called in the step in which the program was started. Other threads open and close files too, so the files
-   * that are new here only count if the program has ended, or changed its output, already.
+   * Must be called synchronously after the spawn. It reads the pipes from the child's descriptors. Only if the child
+   * has already exited or redirected its output does it fall back to the files that are new in this process, because
+   * other threads open and close files too.
    */
   started(pid: number): void {
     const own = [1, 2].map((fd) => pipeAt(`/proc/${pid}/fd/${fd}`));

@@ -1,6 +1,6 @@
 import { killProgram } from "./windows/jobs.ts";
 
-/** Kills a program with all that it has started: its process group, or its job on Windows. */
+/** Kills a program and its descendants: its process group, or its job object on Windows. */
 export function killTree(pid: number): void {
   try {
     if (Deno.build.os === "windows") killProgram(pid);

@@ -1,6 +1,6 @@
 import { onAbort } from "../base/callbacks.ts";
 
-/** Yields the lines of a stream, without their ends. A stream that breaks has ended, and so has one that is aborted. */
+/** Yields the lines of a stream, without line endings. Ends silently if the stream breaks or `signal` aborts. */
 export async function* linesOf(
   stream: ReadableStream<Uint8Array>,
   signal: AbortSignal = new AbortController().signal,

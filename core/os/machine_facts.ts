@@ -1,6 +1,6 @@
 /**
- * Facts that distinguish a machine from its copy, and a volume from an older snapshot. They are read from the kernel
- * and from files that the cloud has left, so no service has to answer. Identifying values are kept as fingerprints.
+ * Facts that distinguish a machine from its clone, and a volume from an older snapshot. They are read from the kernel
+ * and from cloud-init's files, so they depend on no service. Identifying values are stored as hashes (fingerprints).
  *
  * @module
  */
@@ -18,13 +18,13 @@ const ASSET_TAG = "sys/class/dmi/id/board_asset_tag";
  * The instance id that cloud-init found: at this boot, then at the last one. These exist on Xen and in containers too.
  */
 const CLOUD_INIT = ["run/cloud-init/.instance-id", "var/lib/cloud/data/instance-id"];
-/** Ids that the hypervisor gives a machine; each copy has another one. The first is readable by root only. */
+/** Ids that the hypervisor gives a machine; each clone gets a new one. The first is readable by root only. */
 const UUIDS = ["sys/class/dmi/id/product_uuid", "sys/hypervisor/uuid", "proc/device-tree/vm,uuid"];
 /** Ids that are made when a system is installed, or when an image starts for the first time. */
 const INSTALLATIONS = ["etc/machine-id", "var/lib/dbus/machine-id"];
 /** The files with the serial number of a disk, on EC2 the id of its volume: NVMe, virtio, SCSI. */
 const SERIALS = ["device/serial", "serial", "wwid", "device/wwid"];
-/** Most layers of volumes (LVM, RAID, encryption) that are followed. */
+/** The maximum number of stacked devices (LVM, RAID, encryption) to follow. */
 const MAX_DEPTH = 8;
 
 /** Returns the facts of this machine and of the volume that holds `dir`, without those that can't be read. */
@@ -82,13 +82,13 @@ function serialsOf(device: string, depth: number): string[] {
       return slave === undefined ? [] : serialsOf(slave, depth + 1);
     });
   }
-  // The folder of a partition is inside that of its disk.
+  // The directory of a partition is inside that of its disk.
   const disk = read(device, "partition") === undefined ? device : join(device, "..");
   const serial = SERIALS.map((path) => read(disk, path)).find((text) => text !== undefined && text !== "");
   return serial === undefined ? [] : [serial];
 }
 
-/** Somebody has filled it in. */
+/** Returns false for a placeholder, such as all zeros or all Fs. */
 export function isUuid(text: string): boolean {
   return !/^[0f-]*$/i.test(text);
 }
@@ -123,9 +123,9 @@ function names(path: string): string[] {
   }
 }
 
-// The clock of this boot, which all processes of a machine share. It goes on while the machine is suspended.
+// The uptime clock, which all processes of a machine share. It keeps running while the machine sleeps.
 
-/** Returns the time since the boot in milliseconds, to some hundredths of a second; NaN if the system does not tell. */
+/** Returns the time since the boot in milliseconds, to some hundredths of a second; NaN if it is unavailable. */
 export function uptimeMs(): number {
   if (Deno.build.os === "windows") return Number(kernel32().GetTickCount64());
   try {

@@ -1,4 +1,4 @@
-/** Returns the names in a folder, or none when it does not exist. */
+/** Returns the names in a directory, or none when it does not exist. */
 export async function entryNames(folder: string): Promise<string[]> {
   const names: string[] = [];
   try {

@@ -10,7 +10,7 @@ export interface Nic {
   /** In lower case, separated by colons; empty when there is none. */
   mac: string;
   addresses: NicAddress[];
-  /** True when it has a link to the network; absent when the system does not say. */
+  /** True when it has a link to the network; absent when the system does not report it. */
   link?: boolean;
 }
 
@@ -24,27 +24,30 @@ export interface NicAddress {
 /** The state of an operating system service. */
 export type ServiceState = "running" | "stopped" | "starting" | "stopping" | "failed" | "missing";
 
-/** How a service is that should run. */
+/** The health of a service that should be running. */
 export interface ServiceHealth {
-  /** `idle`: it has ended by design. `changing`: its manager is starting, stopping or restarting it. */
+  /** `idle`: it has exited by design. `changing`: its manager is starting, stopping or restarting it. */
   state: "running" | "idle" | "changing" | "down";
   /** The unit that decides the state: the service, or a part of it. */
   unit?: string;
-  /** The state of that unit in a few words that follow "is". */
+  /** The state of that unit, worded to follow "is", such as "stopped". */
   detail: string;
-  /** How often the manager has restarted it by itself since it was last told to start it. */
+  /** How often the manager has restarted it automatically since the last requested start. */
   restarts: number;
-  /** A part that runs. */
+  /** A running unit that is part of the service. */
   runningPart?: string;
-  /** The requested job or the package run that has it in hand, as a clause. Absent: there is none, or it has crashed. */
+  /**
+   * Describes, as a clause, the requested job or package upgrade that is acting on the service. Absent if there is
+   * none, or if the service has crashed.
+   */
   work?: string;
-  /** Changes with each start. Absent: the manager does not tell. */
+  /** An id that changes with each start. Absent if the manager does not report one. */
   run?: string;
-  /** When its latest start ended, on the clock of `performance.now()`. Absent: the manager does not tell. */
+  /** When its latest start completed, as a `performance.now()` value. Absent if the manager does not report it. */
   startedMs?: number;
 }
 
-/** Returns the health of a service whose manager tells only its state. */
+/** Returns the health of a service whose manager reports only its state. */
 export function healthByState(service: string, state: ServiceState): ServiceHealth {
   const known = { detail: state, restarts: 0 };
   if (state !== "starting" && state !== "stopping") return { state: state === "running" ? state : "down", ...known };
@@ -55,6 +58,6 @@ export function healthByState(service: string, state: ServiceState): ServiceHeal
 export interface SelfStarts {
   atBoot: boolean;
   afterFailure: boolean;
-  /** The services or units that are set to start at boot and bring it up; it may be one of them. */
+  /** The units that start at boot and pull the service in; they may include the service itself. */
   by?: string[];
 }

@@ -1,15 +1,16 @@
 /**
- * Finds the processes of a group, or of one of its resources. Each has a mark, which names a cgroup (`linux/cgroups.ts`) and
- * stands in the environment of everything that an agent starts for it. The environment finds what has no cgroup: the
- * programs of an agent without root or cgroups, those of earlier releases, and those that were moved out of it.
+ * Finds the processes of a group, or of one of its resources, by their *mark*: a string that identifies the group or
+ * resource. The mark names a cgroup (`linux/cgroups.ts`), and is also in the environment of every program that the
+ * agent starts for it. The environment identifies processes outside the cgroup: those of an agent without root or
+ * cgroups, those of earlier releases, and those that were moved out.
  *
- * A process belongs in four cases: it is in the cgroup; its environment has the mark; it is in the session of such a
- * process (whose leader is one too, or gone); or it descends from a process that belongs. Two kinds escape: processes
- * outside the cgroup that have cleared their environment and also left their session and their parents, and processes
- * that others start (a service manager, a container engine, cron). An agent without the right to read a process's
- * environment does not see that process either.
+ * A process belongs to a mark in four cases: it is in the cgroup; its environment has the mark; it shares a session
+ * with such a process (and the session leader is marked too, or gone); or it descends from a process that belongs. Two
+ * kinds escape: processes outside the cgroup that have cleared their environment and also left their session and their
+ * parents, and processes that others start (a service manager, a container engine, cron). An agent that may not read a
+ * process's environment does not see that process either.
  *
- * The login sessions that its programs open count as a part of the cgroup (`linux/logins.ts`).
+ * The login sessions that the programs open count as part of the cgroup (`linux/logins.ts`).
  *
  * On Windows the mark names a job object instead (`windows/jobs.ts`).
  *
@@ -42,7 +43,7 @@ export function resourceMark(mark: string, resource: string): string {
   return `${mark}${resource}`;
 }
 
-/** Returns the cgroup in which a program with these variables is born; undefined if it has none. */
+/** Returns the cgroup in which a program with these variables starts; undefined if it has none. */
 export function cgroupFor(env: Readonly<Record<string, string>> = {}): string | undefined {
   const { [MARK_VARIABLE]: mark, [RESOURCE_VARIABLE]: resource } = env;
   return mark && resource ? cgroupOf(resourceMark(mark, resource)) : undefined;
@@ -54,19 +55,19 @@ export function loginLabel(env: Readonly<Record<string, string>> = {}): Record<s
   return { [LOGIN_VARIABLE]: LOGIN_PREFIX + resourceMark(env[MARK_VARIABLE]!, env[RESOURCE_VARIABLE]!) };
 }
 
-/** Returns the tag of a program with these variables, if it has a cgroup. */
+/** Returns the tag (`linux/process_tags.ts`) of a program with these variables, if it has a cgroup. */
 export function tagFor(env: Readonly<Record<string, string>> = {}): number | undefined {
   const label = loginLabel(env)[LOGIN_VARIABLE];
   return label === undefined ? undefined : tagOf(label.slice(LOGIN_PREFIX.length));
 }
 
-/** Files that are read at the same time. Each takes a thread, which has the priority of the agent. */
+/** The number of concurrent reads. Each occupies a thread that has the agent's priority. */
 const AT_ONCE = 8;
 /** Rounds of killing; a process may have started a child meanwhile. */
 const MAX_ROUNDS = 100;
-/** The time between two rounds, in milliseconds. */
+/** The delay between two rounds. */
 const ROUND_MS = 5;
-/** Looks at an environment that is being replaced. */
+/** How often an environment is read while its process is in `execve`. */
 const MAX_LOOKS = 20;
 /** PF_KTHREAD among the flags of a process. */
 const KERNEL_THREAD = 0x20_0000;
@@ -84,7 +85,7 @@ export interface ProcessRow {
 export function belonging(rows: readonly ProcessRow[], spared: number): ProcessRow[] {
   const byPid = new Map(rows.map((row) => [row.pid, row]));
   const found = new Set(rows.filter(({ marked, pid }) => marked && pid !== spared).map(({ pid }) => pid));
-  // The switch of an earlier release runs its stop commands in its own session, and must outlive them.
+  // The dead man's switch of an earlier release runs its stop commands in its own session, and must outlive them.
   const switches = new Set(rows.filter(({ name }) => name === SWITCH_NAME).map(({ session }) => session));
   const sessions = new Set(
     rows.filter(({ pid }) => found.has(pid)).map(({ session }) => session)
@@ -101,7 +102,7 @@ export function belonging(rows: readonly ProcessRow[], spared: number): ProcessR
 
 /**
  * Kills all processes that belong to `mark` and waits until they are gone. When `signal` aborts first, returns the rest
- * by name and number: each has been sent SIGKILL, but has not exited yet.
+ * as `NAME (process PID)`: each has been sent SIGKILL, but has not exited yet.
  */
 export async function killMarked(mark: string, signal: AbortSignal, proc = "/proc"): Promise<string[]> {
   if (Deno.build.os === "windows") return await killJob(mark, signal);
@@ -113,7 +114,7 @@ export async function killMarked(mark: string, signal: AbortSignal, proc = "/pro
     try {
       await pause(ROUND_MS, signal);
     } catch {
-      // One more look, to report what is left.
+      // Scan once more, to report what is left.
     }
   }
   return left.map(called);
@@ -143,7 +144,7 @@ export async function killSession(leader: number): Promise<void> {
   }
 }
 
-/** Returns the processes that belong to `mark`, by name and number. */
+/** Returns the processes that belong to `mark`, each as `NAME (process PID)`. */
 export async function marked(mark: string, signal: AbortSignal, proc = "/proc"): Promise<string[]> {
   signal.throwIfAborted();
   if (Deno.build.os === "windows") return inJob(mark);
@@ -155,7 +156,7 @@ export function pidOf(listed: string): number {
   return Number(/(\d+)\)?$/.exec(listed)?.[1]);
 }
 
-/** The members of resources on Linux. */
+/** Process tracking for single resources on Linux. */
 export const CGROUPS: Cgroups = {
   async members(mark) {
     const rows = belonging(await processes(mark, "/proc"), Deno.pid);
@@ -163,7 +164,7 @@ export const CGROUPS: Cgroups = {
     if (cgroupOf(mark) === undefined) return { all, outside: undefined };
     const inside = inCgroup(mark);
     const missing = rows.filter(({ pid }) => !inside.includes(pid));
-    // One that has ended since is in no cgroup either.
+    // A process that has exited in the meantime is missing from the cgroup too, so check that it still exists.
     const outside = await Promise.all(missing.map(({ pid }) => row(pid, "/proc")));
     return { all, outside: missing.filter((_, at) => outside[at]).map(called) };
   },
@@ -194,7 +195,7 @@ const NEVER = new AbortController().signal;
 
 async function processes(mark: string, proc: string): Promise<ProcessRow[]> {
   const rows = await (proc === "/proc" ? readOwn(NEVER) : readAll(proc));
-  // Last, so that it has the child of a daemon that forked and ended while the list of processes was read.
+  // The cgroup is read last, to catch the child of a daemon that forked and exited during the scan of /proc.
   const inside = new Set(inCgroup(mark));
   const known = new Set(rows.map(({ pid }) => pid));
   const young = [...inside].filter((pid) => !known.has(pid)).map(async (pid) =>
@@ -244,13 +245,13 @@ async function marksOf(pid: number, proc: string): Promise<string[]> {
   }
 }
 
-/** The environment reads as empty while a process starts another program, as a daemon does just after its start. */
+/** Retries, because the environment reads as empty during `execve`, which a daemon calls just after its start. */
 async function environmentOf(folder: string): Promise<string> {
   for (let looks = 1;; looks++) {
     const environment = await Deno.readTextFile(join(folder, "environ"));
     if (environment !== "" || looks === MAX_LOOKS) return environment;
     const stat = await Deno.readTextFile(join(folder, "stat"));
-    // Fields 3, 26, 50 and 51 of proc_pid_stat(5). The kernel sets the start of the code last.
+    // Fields 3, 26, 50 and 51 of proc_pid_stat(5). The kernel sets `startcode` last.
     const { 0: state, 23: code, 47: from, 48: to } = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     if (state === "Z" || (code !== "0" && from === to)) return "";
     await pause(1, new AbortController().signal);

@@ -8,10 +8,13 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { LinuxOs } from "./linux/mod.ts";
 import type { Os } from "./os.ts";
 
-/** The environment variable that names the folder of a simulated machine. */
+/** The environment variable that names the directory of a simulated machine. */
 export const SANDBOX_VARIABLE = "BATON_SANDBOX";
 
-/** Returns the simulated machine that the environment names, or else the real one. Linux loads no other. */
+/**
+ * Returns the simulated machine that the environment names, or else the real one. On Linux, the other implementations
+ * are never loaded.
+ */
 export async function createOs(
   env: Readonly<Record<string, string | undefined>> = Deno.env.toObject(),
   platform: typeof Deno.build.os = Deno.build.os,

@@ -1,6 +1,6 @@
 /**
- * The interface to the operating system: addresses, ping, services, processes, power. Linux, Windows and the simulated
- * machine of the sandbox implement it, and one conformance suite tests all three.
+ * The interface to the operating system: addresses, ping, services, processes, power, and the dead man's switch. Linux,
+ * Windows and the simulated machine of the sandbox implement it, and one conformance suite tests all three.
  *
  * Every method that waits takes a signal and throws its reason soon after it aborts. Failures are `Fault`s with the
  * command line that failed and its output.
@@ -29,7 +29,7 @@ export interface MachineFacts {
   uuid?: string;
   /** A fingerprint of the id that was made when the system was installed. */
   installation?: string;
-  /** Fingerprints of the serial numbers of the disks under a folder. */
+  /** Fingerprints of the serial numbers of the disks that hold a directory. */
   volumes?: string[];
 }
 
@@ -39,12 +39,15 @@ export interface Os extends ServiceControl {
   hostname(): string;
   /** Returns the facts of this machine and of the volume that holds `dir`. Absent: nothing is known. */
   facts?(dir: string): MachineFacts | Promise<MachineFacts>;
-  /** Returns an id that every boot of the machine changes. Absent, or undefined: the system does not tell. */
+  /** Returns an id that changes with every boot. Absent, or undefined, if the system has none. */
   boot?(): string | undefined;
-  /** The service of systemd that this process belongs to; undefined when it is none. */
+  /** Returns the systemd service that this process belongs to, if any. */
   ownService?(): Promise<string | undefined>;
   nics(signal: AbortSignal): Promise<Nic[]>;
-  /** Returns false if an interface may have lost its link. It costs much less than `nics`. Absent: nothing does. */
+  /**
+   * Returns false if an interface may have lost its link. It costs much less than `nics`. Absent if there is no cheaper
+   * way.
+   */
   isLinkUp?(nic: string): Promise<boolean>;
   /** Returns the routes as the system prints them, for people. Absent: there are none. */
   routes?(signal: AbortSignal): Promise<string>;
@@ -73,26 +76,30 @@ export interface Os extends ServiceControl {
   /** Returns the command line that removes `ip` from `nic` without the agent, for the dead man's switch. */
   removeAddressCommand(nic: string, ip: string): readonly [string, ...string[]];
   /**
-   * Asks the network of `nic` which machine has `ip` (ARP, or neighbour discovery for IPv6). Returns the hardware
-   * address of the machine that answered, or null when none did within `timeoutMs`. Only for addresses that this
-   * machine does not have.
+   * Finds out on the network of `nic` which machine has `ip` (ARP, or neighbour discovery for IPv6). Returns the
+   * hardware address of the machine that answered, or null when none did within `timeoutMs`. Only for addresses that
+   * this machine does not have.
    */
   whoHas(nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null>;
   /**
-   * Announces to the neighbours of `nic` that `ip` is here now: they may remember another machine. Returns false when
-   * the system can't do more than it does by itself for an address that is added with `detect`.
+   * Announces to the neighbours of `nic` that `ip` is here now, because they may have cached another machine's address.
+   * Returns false if the system can only announce an address automatically, when it is added with `detect`.
    */
   announceAddress(nic: string, ip: string, signal: AbortSignal): Promise<boolean>;
   /** Returns the round trip in milliseconds, or null when no answer came within `timeoutMs`. */
   ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null>;
   /**
-   * Kills every process that belongs to `mark` (`marked_processes.ts`), whatever its group, session and parents.
-   * Resolves when they are gone, or soon after `signal` aborts, with those that are left.
+   * Kills every process that has `mark`, the string that identifies the processes of a group or resource
+   * (`marked_processes.ts`), whatever its process group, session and parents. Resolves when they are gone, or soon
+   * after `signal` aborts, with those that are left.
    */
   killMarked(mark: string, signal: AbortSignal): Promise<string[]>;
-  /** Returns the processes that {@linkcode Os.killMarked} would kill, by name and number. */
+  /** Returns the processes that {@linkcode Os.killMarked} would kill, each as `NAME (process PID)`. */
   marked(mark: string, signal: AbortSignal): Promise<string[]>;
-  /** Absent: only the processes of a whole group can be told from others, and they can't be asked to end. */
+  /**
+   * Process tracking for single resources. If absent, only whole groups are tracked, and their processes can't be
+   * terminated gracefully.
+   */
   readonly cgroups?: Cgroups | undefined;
   /** Runs a program without a shell. Kills it with all its children when the signal aborts. */
   exec(
@@ -104,17 +111,17 @@ export interface Os extends ServiceControl {
   /** Returns the watchdog device of that name, or null when the system has none. */
   watchdog(device: string): WatchdogDevice | null;
   /**
-   * Turns the machine off or reboots it at once. Nothing else in the agent can. Tries harsher ways when one fails or
-   * has not ended the machine in its share of `withinMs`. Throws when all have failed.
+   * Powers off or reboots the machine immediately; the agent has no other way to do that. Escalates to a more forceful
+   * method when one fails or uses up its share of `withinMs`. Throws if all have failed.
    */
   power(action: "shutdown" | "reboot", reason: string, withinMs: number): Promise<void>;
-  /** Returns the ways in which a dead man's switch does the same, each harsher than the one before. */
+  /** Returns the commands with which a dead man's switch does the same, each more forceful than the previous one. */
   powerCommands?(action: "shutdown" | "reboot", reason: string): CommandLines;
-  /** Does ahead what makes switches slow to start. `dir` is the state folder. Absent: nothing does. */
+  /** Does the slow part of starting dead man's switches in advance, if there is one. `dir` is the state directory. */
   prepareSwitches?(dir: string): Promise<void>;
   /**
-   * Starts the dead man's switch: a small process that carries out `plan` as soon as the agent is gone, or has not
-   * reported in time that it lives. It first kills the programs that the agent was running.
+   * Starts a dead man's switch: a small process that stops a group according to `plan` ("fires") as soon as the agent
+   * dies or fails to call `alive` in time. It first kills the programs that the agent was running.
    */
   deadMansSwitch(plan: SwitchPlan | FormerSwitchPlan): Promise<DeadMansSwitch>;
 }
@@ -122,48 +129,52 @@ export interface Os extends ServiceControl {
 /** Programs with their arguments; never text for a shell. */
 type CommandLines = readonly (readonly [string, ...string[]])[];
 
-/** A dead man's switch that is armed. */
+/**
+ * An armed dead man's switch. If it can't fence its group by the deadline, it reboots or shuts down the machine (the
+ * *last resort*). After a successful stop it may send the other servers a *release*, so that they can take over early.
+ */
 export interface DeadMansSwitch {
   readonly pid: number;
-  /** The reason why it could not leave the cgroup or job of the agent: then whatever kills that ends the switch too. */
+  /** Why it could not leave the agent's cgroup or job object. If set, whatever kills that also kills the switch. */
   readonly tied?: string | undefined;
   /** Resolves with the reason if the switch can still fence, but probably can't run the stop commands. */
   readonly weakened?: Promise<string>;
-  /** Resolves when the switch has ended: disarmed, fired, or killed from outside. */
+  /** Resolves when the switch has exited: disarmed, fired, or killed from outside. */
   readonly ended: Promise<void>;
-  /** Resolves with true when the switch begins to fire, or with false when it has ended without that. */
+  /** Resolves with true when the switch begins to fire, or with false if it exits without firing. */
   readonly fired: Promise<boolean>;
   /**
-   * Says whether the agent has nothing in flight for the group, so that the switch may release it. At first it may not.
-   * Resolves when the switch will learn this even if the agent dies.
+   * Reports whether the agent has nothing in flight for the group; only then may the switch send the release. Initially
+   * false. Resolves once the switch would receive this even if the agent died.
    */
   settle(settled: boolean): Promise<void>;
-  /** Replaces the `input` of its release. It is ASCII without white space. */
+  /** Replaces the signed release that the switch would send. `input` is ASCII without white space. */
   reseal(input: string): void;
   /** From now on the switch fires unless the agent calls again within `ms`. Before the first call it waits for ever. */
   alive(ms: number): void;
   /** Sets the deadline, by which the group has to be fenced, to `ms` from now. */
   deadline?(ms: number): void;
   /**
-   * Says whether the resource with this index in the plan is known to be down, so that a failure of its stop is no
-   * reason for the last resort. Resolves when the switch will learn this even if the agent dies.
+   * Reports whether the resource with this index in the plan is known to be down, so that a failure of its stop does
+   * not cause the last resort. Resolves once the switch would receive this even if the agent died.
    */
   excuse?(resource: number, isDown?: boolean): Promise<void>;
-  /** Lets the last resort take the `otherWays`: the agent has begun that end of the machine itself. */
+  /**
+   * Makes the last resort use the other power action (`otherWays` in the plan), because the agent has itself begun that
+   * action.
+   */
   yieldWays?(): Promise<void>;
   /** Reports that nothing of the group can act any more, so the switch needs no last resort. */
   fenced?(): void;
-  /** Takes {@linkcode DeadMansSwitch.hurry} and {@linkcode DeadMansSwitch.fenced} back. */
+  /** Revokes {@linkcode DeadMansSwitch.hurry} and {@linkcode DeadMansSwitch.fenced}. */
   calm?(): void;
   /**
-   * Reports that the stop time is running and the agent is using it. If the switch fires now, it removes the addresses
-   * and kills at once, and runs the stop commands afterwards in the time that is left.
+   * Reports that the agent has begun to self-fence, so the stop time is already running. If the switch fires now, it
+   * removes the addresses and kills at once, and runs the stop commands afterwards in the time that is left.
    */
   hurry(): void;
-  /**
-   * Lets the switch outlive the agent, and fire at this time since the boot. Resolves with false if it has fired instead.
-   */
+  /** Lets the switch outlive the agent, and fire at this system uptime. Resolves with false if it has already fired. */
   detach?(uptimeMs: number): Promise<boolean>;
-  /** Ends the switch without running its commands. Resolves when it is gone. */
+  /** Terminates the switch without running its commands. Resolves when it is gone. */
   disarm(): Promise<void>;
 }

@@ -1,11 +1,11 @@
 /**
- * Keeps the running program available, to start it again as a helper. Its path can change meanwhile: an update may
- * put another file there (`mv`) whose helpers this agent would not understand, or the file may be gone.
+ * Keeps the running executable available, so that the agent can start it as a helper process. An update may replace the
+ * file at its path (`mv`) with an incompatible version, or remove it.
  *
- * `/proc/PID/exe` is always the running program, and is enough for the runtime alone. A compiled executable also reads
- * the rest of itself from the path that it was started from. So the running file gets an additional name: a hard link,
- * or a copy when the folder is on another file system. On Windows an update renames the running file. Of the
- * package of npm, the scripts are copied.
+ * `/proc/PID/exe` is always the running program, and is enough for the plain runtime. But a compiled executable also
+ * reads its embedded code from the path that it was started from. So the running file gets an additional name: a hard
+ * link, or a copy if the directory is on another file system. On Windows, an update renames the running file. For the
+ * npm package, the scripts are copied.
  *
  * @module
  */
@@ -19,13 +19,16 @@ import { secondName } from "./windows/second_name.ts";
 
 /** The prefix of the names; a fingerprint of the file follows. */
 const PREFIX = "running-";
-/** The folder with the scripts of the package. */
+/** The subdirectory for the scripts of the npm package. */
 const SCRIPTS = "scripts";
-/** The running program, whatever has happened to its path. Not `self`: another program starts it (`os/session.ts`). */
+/**
+ * The running program, whatever has happened to its path. Not `/proc/self`, because a wrapper such as `setsid` executes
+ * this path (`os/session.ts`).
+ */
 const EXE = `/proc/${Deno.pid}/exe`;
 
 let kept: string | undefined;
-/** An agent that starts again within its process must not copy the scripts of a later version. */
+/** An agent that restarts within the same process must not copy the scripts of a later version. */
 let hasScripts = false;
 
 /** Returns the program to start. */
@@ -35,8 +38,9 @@ export function ownProgram(): string {
 }
 
 /**
- * Keeps the running program under a name in `folder`, or else in its own folder, until {@linkcode letGoOfOwnProgram}.
- * Removes the leftovers of earlier runs from both. Returns the reason when that failed, without a full stop.
+ * Links or copies the running executable into `directory`, or else into its own directory, until {@linkcode
+ * releaseOwnProgram}. Removes the leftovers of earlier runs from both. On failure, returns the reason, without a full
+ * stop.
  */
 export async function keepOwnProgram(
   folder: string,
@@ -50,7 +54,7 @@ export async function keepOwnProgram(
     const path = await Deno.readLink(exe);
     const inFolder = join(folder, `${PREFIX}${dev}-${ino}`);
     await removeOthers(inFolder, PREFIX);
-    // Several agents, also of other machines, may share the executable's folder. Each removes only its own names.
+    // Several agents, also of other machines, may share the executable's directory. Each removes only its own names.
     const owner = createHash("sha256").update(`${hostname}:${resolve(folder)}`).digest("hex").slice(0, 16);
     const ownPrefix = `.baton-${PREFIX}${owner}-`;
     const beside = join(dirname(path), `${ownPrefix}${dev}-${ino}`);
@@ -73,7 +77,7 @@ export async function keepOwnProgram(
   }
 }
 
-/** They stay after the end of the agent: a dead man's switch may still need them. */
+/** The copies stay after the agent exits, because a dead man's switch may still need them. */
 async function keepScripts(copy: string): Promise<void> {
   if (hasScripts) return;
   await rm(copy, { recursive: true, force: true });
@@ -82,7 +86,7 @@ async function keepScripts(copy: string): Promise<void> {
   hasScripts = true;
 }
 
-/** Removes the name. */
+/** Removes the link or copy. */
 export async function letGoOfOwnProgram(): Promise<void> {
   const path = kept;
   kept = undefined;
@@ -95,11 +99,11 @@ async function made(place: string, make: () => Promise<void>, exe: string): Prom
     await Deno.remove(place).catch(() => {});
     await make();
     const [of, runs] = await Promise.all([Deno.stat(place), Deno.stat(exe)]);
-    // The path may have got another file between two checks, so the copy is compared with the running program.
+    // The file at the path may have been replaced meanwhile, so the result is compared with the running program.
     if (of.size !== runs.size || (of.nlink! > 1 && of.ino !== runs.ino)) {
       throw new Error(`${place} differs from the running executable`);
     }
-    // Fails too when the file system does not allow programs to run.
+    // This also fails on a `noexec` file system.
     await access(place, constants.X_OK);
     return undefined;
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Turns off or reboots this machine. A command that reports success has only promised it: as long as this process runs,
- * so does the machine. So each way gets a share of the time, and then the next, harsher one is tried.
+ * Powers off or reboots this machine. A command's success proves nothing: as long as this process runs, so does the
+ * machine. So each method gets a share of the time, and then the next, more forceful one is tried.
  *
  * @module
  */
@@ -8,20 +8,20 @@ import { measured } from "../base/durations.ts";
 import { pause } from "../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 
-/** One way to end the machine. */
+/** One method of powering off or rebooting the machine. */
 export interface PowerStep {
   name: string;
-  /** Throws when it fails. Its signal asks it to end; it is not waited for when it ignores that. */
+  /** Throws on failure. The caller does not wait for a step that ignores its signal. */
   take(signal: AbortSignal): Promise<void>;
 }
 
-/** The time in which the last way has to end the machine before it counts as failed, in milliseconds. */
+/** The time within which the last step must take the machine down before it counts as failed. */
 const LAST_MS = 5_000;
 
 /**
- * Takes the steps in order until one ends the machine; the last begins `withinMs` from now at the latest. After a step
- * that fails, the next begins at once and the rest of its time is shared by the others. Throws when the machine still
- * runs after all of them.
+ * Runs the steps in sequence until one takes the machine down; the last begins `withinMs` from now at the latest. If a
+ * step fails, the next begins immediately, and the remaining steps share its unused time. Throws if the machine is
+ * still running after all of them.
  */
 export async function endMachine(action: string, steps: readonly PowerStep[], withinMs: number): Promise<never> {
   const untilMs = performance.now() + withinMs;
@@ -40,12 +40,12 @@ export async function endMachine(action: string, steps: readonly PowerStep[], wi
   );
 }
 
-/** Takes one step. Returns why it did not end the machine: at once when it failed, otherwise after `ms`. */
+/** Runs one step. Returns why the machine is still up: immediately if the step failed, otherwise after `ms`. */
 async function failureOf(step: PowerStep, ms: number): Promise<string> {
   const own = new AbortController();
   const patience = new AbortController();
   const failed = (async () => await step.take(own.signal))().then(
-    // The step reports success; now the machine has to end.
+    // The step has succeeded; wait for the machine to go down.
     () => new Promise<never>(() => {}),
     (error: unknown) => error instanceof Error ? error.message : String(error),
   );

@@ -3,7 +3,8 @@
  * more work than processors, an ordinary process can wait for its turn much longer than a lease lasts.
  *
  * Programs that the agent starts for a group get ordinary priority: a service is not more urgent because Baton has
- * started it. Only the dead man's switch, the supervisor and its stop commands keep the agent's priority.
+ * started it. Only the helpers that stop groups without the agent (the dead man's switch and the supervisor) and their
+ * stop commands keep the agent's priority.
  *
  * Linux may share the processors between sessions first, and only then between the processes of each (`sched(7)`, "The
  * autogroup feature"). The priority of a process then counts within its session alone, so the session is raised too.
@@ -43,17 +44,17 @@ export function ordinaryOomScore(): string | undefined {
   return inheritedOomScore;
 }
 
-/** Raises the priority of this process. Returns false when it may not (that takes root). */
+/** Raises the priority of this process. Returns false if it lacks the permission (root). */
 export function goAhead(): boolean {
   ahead = set(0, os.constants.priority.PRIORITY_HIGH);
   // This thread waits for the runtime's helper threads, such as those of the garbage collector.
   for (const thread of ahead ? threads() : []) set(thread, os.constants.priority.PRIORITY_HIGH);
-  // A session that the agent does not lead belongs to somebody's terminal.
+  // A session that the agent does not lead belongs to a user's terminal.
   if (leadsSession()) takeSessionAhead(Deno.pid);
   return ahead;
 }
 
-/** Gives the session of `pid` the priority of the agent, if the agent has gone ahead. Never throws. */
+/** Gives the session of `pid` the agent's priority, if that has been raised. Never throws. */
 export function takeSessionAhead(pid: number): void {
   if (!ahead || Deno.build.os !== "linux") return;
   try {
@@ -99,7 +100,7 @@ function threads(): number[] {
   }
 }
 
-// 0 is the calling thread, which also starts the programs.
+// Thread 0 is the calling thread, which also spawns the programs.
 function set(thread: number, priority: number): boolean {
   try {
     os.setPriority(thread, priority);

@@ -1,5 +1,6 @@
 /**
- * The programs that this process is running. A dead man's switch kills them before it takes anything down.
+ * Tracks the child programs that the agent is running, and reports them to the dead man's switches (the listeners). A
+ * switch that fires kills these programs before it stops the group.
  *
  * @module
  */
@@ -7,29 +8,30 @@ import { AsyncLocalStorage } from "node:async_hooks";
 
 /** Is called for every program. `pid` leads a process group of its own. */
 export interface ProgramListener {
-  /** The mark of its group. Absent: it has none. */
+  /** The mark (`marked_processes.ts`) that identifies the listener's group, if it has one. */
   mark?: string | undefined;
-  /** A promise resolves when the listener would know of the program even after the death of this process. */
+  /** May return a promise that resolves once the listener would know of the program even if this process died. */
   begun(pid: number): unknown;
   ended(pid: number): void;
 }
 
-/** The running programs, each with the mark of its group and the listeners that know of it. */
+/** The running programs, each with the mark of its group and the listeners that were notified. */
 const running = new Map<number, { mark: string | undefined; told: Set<ProgramListener> }>();
 const listeners = new Set<ProgramListener>();
 const scopes = new AsyncLocalStorage<{ mark: string | undefined; activates: boolean }>();
 
 /**
- * Runs `work`, whose programs concern only the switch of the group with `mark`, if that is armed. If every switch heard
- * of every program, a hundred groups would need ten thousand lines to start.
+ * Runs `work`, and reports its programs only to the switch of the group with `mark`, if that switch is armed. If every
+ * switch were notified of every program, starting a hundred groups would take ten thousand messages.
  */
 export function startingFor<T>(mark: string | undefined, work: () => T): T {
   return scopes.run({ mark, activates: false }, work);
 }
 
 /**
- * The same for the start of a resource. Its programs are held until the switch knows of them. Otherwise one could
- * outlive an agent that dies at that moment, and bring the service up after the switch has run the stop command.
+ * Like {@linkcode startingFor}, for the start of a resource. Its programs are *held*: they don't execute until the
+ * switch has their process ids. Otherwise one could outlive an agent that dies at that moment, and bring the service up
+ * after the switch has run the stop command.
  */
 export function activatingFor<T>(mark: string | undefined, work: () => T): T {
   return scopes.run({ mark, activates: true }, work);
@@ -40,9 +42,9 @@ export function mustHoldProgram(): boolean {
   return scopes.getStore()?.activates === true && listeners.size > 0;
 }
 
-/** A program of which the listeners were told. */
+/** A program that has been reported to the listeners. */
 export interface BegunProgram {
-  /** Resolves when all of them know. */
+  /** Resolves when all listeners have received the report. */
   known: Promise<unknown>;
   /** Records its end. */
   end(): void;

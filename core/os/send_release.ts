@@ -1,7 +1,8 @@
 /**
- * The last step of a dead man's switch whose commands have all succeeded: this executable under a hidden command. It
- * looks whether the group is really down, and then sends the release that the agent has sealed
- * (`core/cluster/votes/switch_release.ts`). It has no key, and can't make a release itself.
+ * The hidden command that a dead man's switch runs after all of its stop commands have succeeded. It verifies that the
+ * group is really down, and then sends the other servers the *release*: a message that lets them take over without
+ * waiting for the detection time (`core/cluster/votes/switch_release.ts`). The agent has signed it in advance, because
+ * this process has no cluster key.
  *
  * @module
  */
@@ -11,9 +12,9 @@ import type { CommandLine } from "./exec.ts";
 import { marked } from "./marked_processes.ts";
 import { RELEASE_MS } from "./switch_lines.ts";
 
-/** One release for one path to another server. */
+/** The release for one network path to another server. */
 export interface ReleasePacket {
-  /** The own address from which it is sent. */
+  /** The local source address. */
   from: string;
   host: string;
   port: number;
@@ -29,10 +30,10 @@ export interface ReleaseOrder {
   packets: readonly ReleasePacket[];
 }
 
-/** Nobody acknowledges a release, so it is sent several times. */
+/** A release is not acknowledged, so it is sent several times. */
 const COPIES = 3;
 const APART_MS = 20;
-/** Processes that were killed a moment ago may still be there. Looks for them. */
+/** How often to check for remaining processes; those that were just killed may not have exited yet. */
 const LOOKS = 10;
 
 /** Runs the hidden command. Its argument lists commands that must succeed first, as JSON. Returns the exit status. */

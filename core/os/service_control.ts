@@ -12,7 +12,7 @@ export interface StopOptions {
   keepsLeftovers?: boolean;
 }
 
-/** A request to be told early that a starting service listens. */
+/** A request to be notified as soon as a starting service listens on its port. */
 export interface ListenerWatch {
   port: number;
   /** Is called at most once, when only the service's own processes listen on the TCP port, and they can be fenced. */
@@ -23,30 +23,33 @@ export interface ListenerWatch {
 export interface ServiceControl extends Fencing {
   serviceState(service: string, signal: AbortSignal): Promise<ServiceState>;
   /**
-   * Returns how a service and its parts are. It is cheap while nothing changes. Absent: the state is all that is known.
-   * `fresh` also finds a job that has not ended the main process yet.
+   * Returns the health of a service and its parts. Cheap while nothing changes. If absent, only `serviceState` is
+   * available. With `fresh`, it also detects a job that has not stopped the main process yet.
    */
   serviceHealth?(service: string, signal: AbortSignal, options?: { fresh: boolean }): Promise<ServiceHealth>;
-  /** Returns the last lines that a unit has just logged, as one short line; empty if they can't be had quickly. */
+  /** Returns the last lines that a unit has just logged, as one short line; empty if they can't be read quickly. */
   serviceLog?(unit: string, signal: AbortSignal): Promise<string>;
   /**
-   * Returns the processes of a service that runs, by name and number; none if it, or a part of it, has no process.
-   * Absent: Baton sees all of every service.
+   * Returns the processes of a running service, each as `NAME (process PID)`; none if the service, or a part of it, has
+   * no process. Absent if Baton can always see the whole service.
    */
   serviceMembers?(service: string, signal: AbortSignal): Promise<string[]>;
-  /** Returns whether an administrator has forbidden all starts of a service. It runs no program. Absent: there is no such way. */
+  /**
+   * Returns whether an administrator has forbidden all starts of a service. It runs no program. Absent if the system
+   * has no masking.
+   */
   isServiceMasked?(service: string): Promise<boolean>;
-  /** Returns the other units that are paused, killed and stopped with a service. Only Linux tells. */
+  /** Returns the other units that are paused, killed and stopped with a service. Linux only. */
   relatedUnits?(service: string, signal: AbortSignal): Promise<string[]>;
-  /** Returns when the manager starts a service that nobody has asked for. Absent: it never does. */
+  /** Returns when the manager starts a service automatically. Absent if it never does. */
   selfStarts?(service: string, signal: AbortSignal): Promise<SelfStarts>;
-  /** Returns the services that a stop of this one stops too, and that its start does not start. Only Windows tells. */
+  /** Returns the services that a stop of this one stops too, and that its start does not start. Windows only. */
   dependentServices?(service: string, signal: AbortSignal): Promise<string[]>;
   /** Keeps a shutdown of the machine from stopping a service before the agent. Absent: the agent is first anyway. */
   holdAtShutdown?(service: string, signal: AbortSignal): Promise<void>;
   /** Yields when a running service has crashed, until `signal` aborts. It may miss a crash. Absent: it has to be polled. */
   serviceCrashes?(service: string, signal: AbortSignal): AsyncIterable<void>;
-  /** Resolves once the service runs. Only Linux heeds `listening`. */
+  /** Resolves once the service runs. Only Linux supports `listening`. */
   startService(service: string, signal: AbortSignal, listening?: ListenerWatch): Promise<void>;
   /** Resolves once the service is stopped and its processes are gone. Succeeds when it is stopped already. */
   stopService(service: string, signal: AbortSignal, options?: StopOptions): Promise<void>;

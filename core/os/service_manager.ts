@@ -1,8 +1,11 @@
 /** The program that has started the agent and keeps it running: systemd, or the service manager of Windows. */
 export interface ServiceManager {
-  /** Reports that the agent runs and answers. */
+  /** Reports that the agent is up and responsive. */
   ready(): void;
-  /** Resolves with whether the stop that has begun is part of a restart. Absent: it can't tell. Never rejects. */
+  /**
+   * Resolves with whether the stop that has begun is part of a restart. Absent if that can't be determined. Never
+   * rejects.
+   */
   isRestarting?: (() => Promise<boolean>) | undefined;
   /** Resolves with true if the agent can't find the unit in which it runs. Never rejects. */
   isUnitUnknown?: (() => Promise<boolean>) | undefined;
@@ -12,9 +15,9 @@ export interface ServiceManager {
 
 /** The name of the service. */
 export const SERVICE_NAME = "baton";
-/** The time in which the agent has to stop its groups and end, in milliseconds. */
+/** The time within which the agent must stop its groups and exit. */
 export const SERVICE_STOP_MS = 600_000;
-/** The pause before an agent that has failed is started again, in milliseconds. */
+/** The delay before a failed agent is restarted. */
 export const SERVICE_RESTART_MS = 2_000;
 
 /** A service of the agent that `baton install` did not create, such as that of a package. */
@@ -30,7 +33,7 @@ export interface ServiceInstaller {
   startCommand: string;
   /** Lets `command` run at each boot. Replaces what an earlier call has set up, and starts nothing. */
   install(command: readonly [string, ...string[]], signal: AbortSignal): Promise<void>;
-  /** Stops the service in order, and removes it. Returns false if there is none. */
+  /** Stops the service gracefully, and removes it. Returns false if there is none. */
   uninstall(signal: AbortSignal): Promise<boolean>;
   /** Returns the service if `uninstall` would leave it alone. Absent: there can be no such service. Never rejects. */
   foreign?(signal: AbortSignal): Promise<ForeignService | undefined>;

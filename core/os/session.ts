@@ -1,15 +1,16 @@
 /**
- * Starts a program in a session and process group of its own. So the whole group can be killed, and Ctrl-C in the
+ * Starts a program in its own session and process group, so that the whole group can be killed, and Ctrl-C in the
  * agent's terminal does not reach it.
  *
- * `Deno.Command` holds up the calling thread, which renews the leases, until the kernel has loaded the program. That
- * never ends if its file is on a disk that hangs. With `detached` it also copies the agent (fork), which takes seconds
- * on an overloaded machine. So the thread only starts `setsid`, which needs no copy (vfork), and that process goes on
- * by itself:
+ * `Deno.Command` blocks the calling thread, which renews the leases, until the kernel has loaded the program. That
+ * takes for ever if the file is on a disk that hangs. With `detached` it also copies the agent (fork), which takes
+ * seconds on an overloaded machine. So the thread only starts `setsid`, which needs no copy (vfork), and that process
+ * does the rest:
  *
- *     setsid [env -C FOLDER] [sh, which enters a cgroup and drops the agent's OOM protection] nice -n N PROGRAM ...
+ *     setsid [env -C DIRECTORY] [sh, which enters a cgroup and drops the agent's OOM protection] nice -n N PROGRAM ...
  *
- * Each of them replaces the one before, so the process id stays. A system without them starts the program directly.
+ * Each of these execs the next, so the process id stays the same. A system without these tools starts the program
+ * directly.
  *
  * @module
  */
@@ -22,14 +23,14 @@ import { niceToOrdinary, ordinaryOomScore, sessionPriority } from "./priority.ts
 
 /** Options of {@linkcode startInSession}. A stream that is not named is `null`. */
 export interface SessionOptions extends Pick<Deno.CommandOptions, "stdin" | "stdout" | "stderr"> {
-  /** All of its variables. */
+  /** Its complete environment. */
   env: Record<string, string>;
   cwd?: string | undefined;
-  /** The folder of the cgroup in which it is born. */
+  /** The directory of the cgroup in which it starts. */
   cgroup?: string | undefined;
   /** The tag that its descendants inherit (`linux/process_tags.ts`). Only with a cgroup. */
   tag?: number | undefined;
-  /** It keeps the priority of the agent, and its protection from the OOM killer. */
+  /** If true, it keeps the agent's priority and its protection from the OOM killer. */
   urgent?: boolean;
   /** The program waits for a first line on its standard input, and never runs if that pipe closes instead. */
   held?: boolean;
@@ -40,7 +41,7 @@ export interface Session {
   child: Deno.ChildProcess;
   /** True if it waits for that line. A program that is started directly can't be held. */
   isHeld: boolean;
-  /** Kills it with all that it has started. */
+  /** Kills it and its descendants. */
   kill(): void;
 }
 
@@ -49,7 +50,7 @@ const [NO_FOLDER, NOT_EXECUTABLE, NOT_FOUND] = [125, 126, 127];
 
 let tools: { setsid: string; env: string; nice: string } | null | undefined;
 
-/** Starts a program. If that fails, this throws, or its result says so later: see {@linkcode startError}. */
+/** Starts a program. A failure to start either throws, or shows in the exit result: see {@linkcode startError}. */
 export function startInSession(command: readonly [string, ...string[]], options: SessionOptions): Session {
   const { cwd, cgroup, tag, urgent = false, held = false, ...rest } = options;
   const common = { stdin: "null", stdout: "null", stderr: "null", ...rest, clearEnv: true } as const;
@@ -63,7 +64,7 @@ export function startInSession(command: readonly [string, ...string[]], options:
     child = new Deno.Command(program, { ...common, ...defined({ cwd }), args, detached: true }).spawn();
     if (oomScore !== undefined) setOomScore(child.pid, oomScore);
   } else {
-    // Only the root folder can't hang.
+    // Entering any directory other than the root may hang, so `env` does that in the child.
     const [own, enter] = cwd === undefined || cwd === "/" ? [defined({ cwd }), []] : [{}, [tools.env, "-C", cwd]];
     const lower = [tools.nice, "-n", String(urgent ? 0 : niceToOrdinary())];
     const born = entering(options.env, cgroup, oomScore, tag, held ? common.stdin : "");
@@ -79,14 +80,14 @@ export function startInSession(command: readonly [string, ...string[]], options:
         // It may not lead its group yet.
         child.kill("SIGKILL");
       } catch {
-        // It has ended, but what it has started may still run.
+        // It has exited, but its descendants may still be running.
       }
       killTree(child.pid);
     },
   };
 }
 
-/** Returns the words before a program that give it its cgroup, OOM score, tag and priority before it can fork. */
+/** Returns the command prefix that sets a program's cgroup, OOM score, tag and priority before it can fork. */
 function entering(
   env: Readonly<Record<string, string>>,
   cgroup = "",
@@ -96,7 +97,7 @@ function entering(
 ): string[] {
   const priority = sessionPriority();
   if (cgroup === "" && oomScore === "" && priority === undefined && hold === "") return [];
-  // Other shells drop the variables whose names they could not use themselves.
+  // Shells other than bash drop variables whose names are not valid shell identifiers.
   const isOdd = Object.keys(env).some((name) => !/^[A-Za-z_]\w*$/.test(name));
   const shell = isOdd && existsSync("/bin/bash") ? ["/bin/bash", "-p"] : ["/bin/sh"];
   return [...shell, "-c", ENTER, "baton-enter", cgroup, oomScore, String(tag ?? ""), String(priority ?? ""), hold];
@@ -110,7 +111,7 @@ function setOomScore(pid: number, score: string): void {
   }
 }
 
-/** Returns the error if this is the result of a program that was never started, as `Deno.Command` would throw it. */
+/** If this result shows that the program never started, returns the error that `Deno.Command` would have thrown. */
 export function startError(
   { status, stdout, stderr }: Pick<ExecResult, "status" | "stdout" | "stderr">,
   program: string,

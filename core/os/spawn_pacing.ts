@@ -1,13 +1,13 @@
 /**
- * Spreads the starts of many programs over time. Each start holds up the thread that renews leases for a millisecond or
- * more, and a hundred groups may start or stop their programs in the same step. On a saturated machine a start can take
- * most of a second, because the thread waits until the child has had a processor.
+ * Paces the spawning of many programs. Each spawn blocks the thread that renews leases for a millisecond or more, and a
+ * hundred groups may spawn programs at the same moment. On a saturated machine a spawn can take most of a second,
+ * because the thread waits until the child has been scheduled.
  *
  * @module
  */
 import { afterIo, later } from "../base/callbacks.ts";
 
-/** Timers and sockets get their turn after this many programs, or after this time in milliseconds. */
+/** The event loop gets to run timers and I/O after this many spawns, or after this time. */
 const [PER_TURN, TURN_MS] = [8, 50];
 
 const waiting: (() => void)[] = [];
@@ -16,8 +16,8 @@ let started = 0;
 let beganMs = 0;
 
 /**
- * Returns undefined if a program may start at once; otherwise a promise of that moment. The caller must not wait for
- * anything else before it starts the program. Programs keep their order.
+ * Returns undefined if a program may start immediately; otherwise a promise that resolves when it may. The caller must
+ * not await anything else before it starts the program. Programs start in FIFO order.
  */
 export function turnToStart(): Promise<void> | undefined {
   if (waiting.length === 0 && admit()) return undefined;

@@ -1,39 +1,46 @@
 /**
- * The name of a switch in the process list; the name of its group follows. It must not contain "baton", because `pkill
- * -9 baton` kills the agent and must not kill its switch. The kernel keeps 15 characters.
+ * The line protocol and the constants that the agent shares with its dead man's switches (`dead_mans_switch.ts`).
+ *
+ * @module
+ */
+
+/**
+ * The process name of a dead man's switch; the group's name follows. It must not contain "baton", because `pkill -9
+ * baton` kills the agent and must not kill its switch. The kernel keeps 15 characters.
  */
 export const SWITCH_NAME = "deadmans-switch";
 /**
- * The length of each line to a switch in bytes, with the line feed: a shell that can only count bytes reads lines one
- * by one.
+ * The fixed length of each line to a switch, including the line feed, so that a shell can read exactly one line by
+ * counting bytes.
  */
 export const LINE_BYTES = 16;
-/** The unit of a deadline, which counts from the boot of the machine: that of `/proc/uptime`. */
+/** The unit of deadlines, which count from the boot of the machine. It is the resolution of `/proc/uptime`. */
 export const TICK_MS = 10;
-/** The word that a switch leaves in place of its process id when it has taken its group down. */
+/** The word that a switch writes into its PID file when it has stopped its group. */
 export const DOWN = "down";
 /** The longest wait that fits into a line, in milliseconds. */
 const MAX_WAIT_MS = 99_999_999;
 
 /**
- * The lines that a switch understands:
+ * The protocol from the agent to a dead man's switch, the process that stops a group ("fires") if the agent dies or
+ * hangs. The *last resort* is a reboot or shutdown. The *release* lets other servers take over early.
  *
- *     disarm           end without running anything
- *     alive 00001.500  fire unless the next line comes within that many seconds
- *     begun 12345      a program of the agent runs, as leader of that process group
- *     ended 12345      it has ended
- *     hurry            the stop time runs already: kill before asking to stop
+ *     disarm           exit without running anything
+ *     alive 00001.500  fire unless the next line arrives within that many seconds
+ *     begun 12345      the agent has started a program, which leads that process group
+ *     ended 12345      that program has exited
+ *     hurry            the agent is already self-fencing: kill before running stop commands
  *     fenced           the agent has fenced the group: no last resort is needed
- *     calm             takes both back
+ *     calm             revokes `hurry` and `fenced`
  *     by 123456        the deadline, in ticks since the boot: the group is fenced by then, or the last resort follows
  *     at 123456        the agent restarts: read only its successor's lines, and fire at this tick (Linux only)
  *     down 2           the resource with this index is known to be down
- *     up 2             not any more
- *     other            the last resort takes its other ways
- *     settled          the agent has nothing in flight: release the group if the agent dies
- *     unsettled        not any more
+ *     up 2             revokes `down`
+ *     other            the last resort uses the other power action (shutdown instead of reboot, or vice versa)
+ *     settled          the agent has nothing in flight: send the release if the agent dies
+ *     unsettled        revokes `settled`
  *     to 12345         the process id of the supervisor (Linux only)
- *     release TEXT     a new input for the release; this line has no fixed length (Windows only)
+ *     release TEXT     a new signed release; this line has no fixed length (Windows only)
  */
 export const LINES = {
   disarm: () => line("disarm"),
@@ -72,7 +79,7 @@ function line(text: string): string {
 }
 
 /**
- * The time for the command that sends the release, in milliseconds. It starts a runtime, which may take longer than a
- * short stop time. A late release does no harm, but would hardly be sooner than the silence.
+ * The timeout of the command that sends the release. It starts a runtime, which may take longer than a short stop time.
+ * A later release would do no harm, but would hardly beat the detection time.
  */
 export const RELEASE_MS = 8_000;

@@ -1,6 +1,6 @@
 /**
- * The plan of a dead man's switch: the stop plan of its group, with commands that work without the agent.
- * `switch_run.ts` carries it out.
+ * The plan of a dead man's switch, the process that stops a group if the agent dies or hangs: the group's stop plan,
+ * with commands that work without the agent. `switch_run.ts` executes it.
  *
  * @module
  */
@@ -19,14 +19,14 @@ export interface SwitchResource extends PlannedResource {
   /** The standard input of its stop commands, and further variables. Neither shows in the process list. */
   input?: string;
   env?: Readonly<Record<string, string>>;
-  /** Their working folder. */
+  /** Their working directory. */
   cwd?: string;
   /** The address that it puts on this machine. */
   ip?: string;
-  /** `ServiceFence.file` of its processes, and the option of `ServiceFence.kill`. */
+  /** `ServiceFence.file` of its processes, and the `cleansUp` option for `ServiceFence.kill`. */
   fenceFile?: string;
   cleansUp?: boolean;
-  /** A graceful stop does not wait for its members. */
+  /** If true, a graceful stop does not wait for its remaining processes. */
   keepsLeftovers?: boolean;
 }
 
@@ -35,26 +35,32 @@ export interface SwitchPlan extends SwitchTimes {
   group: string;
   /** In their stop order. */
   resources: readonly SwitchResource[];
-  /** The mark of the group's processes. */
+  /** The mark that identifies the group's processes (`marked_processes.ts`). */
   mark?: string;
   lastResort?: LastResort;
   /** The file with the process id of the switch. When the group is down, the switch writes `down` into it instead. */
   pidFile?: string;
-  /** Runs last, with `input` as its standard input, if the agent died while settled and every stop has succeeded. */
+  /**
+   * The command that notifies the other servers that they can take over (`send_release.ts`). It runs last, with `input`
+   * as its standard input, if the agent died with nothing in flight and every stop has succeeded.
+   */
   release?: { command: Command; env: Record<string, string>; input: string };
 }
 
 /** The power action for a group that is not fenced by the deadline. */
 export interface LastResort {
   action: "shutdown" | "reboot";
-  /** Each is harsher than the one before. They share `withinMs`. */
+  /** The commands for `action`, each more forceful than the previous one. They share `withinMs`. */
   ways: readonly Command[];
-  /** Those of the other action. */
+  /** The commands for the other action (shutdown instead of reboot, or vice versa). */
   otherWays?: readonly Command[];
   withinMs: number;
-  /** A file that may move the deadline: the process id of the switch, and a time in ticks since the boot. */
+  /**
+   * A file through which the agent can postpone the deadline. It holds the switch's process id, and a time in ticks
+   * since the boot.
+   */
   later?: string;
-  /** The file in which the switch leaves its reason. */
+  /** The file in which the switch records why it took the power action. */
   reasonFile?: string;
 }
 
@@ -89,13 +95,16 @@ function shown(command: Command, { programs, input }: SwitchResource): string {
   return (!programs && flag === "-c" && name || program).replaceAll(/\s+/g, " ");
 }
 
-/** The end of a command. */
+/** The result of a command. */
 export interface Outcome {
   status: number;
   stderr: string;
 }
 
-/** Returns the lines of the reason file for an entry that is not fenced. Without an outcome, it was cut off. */
+/**
+ * Returns the lines of the reason file for an entry that is not fenced. Without an outcome, its command counts as
+ * killed.
+ */
 export function reasonLines(entry: SwitchEntry, { status, stderr }: Outcome = { status: 137, stderr: "" }): string[] {
   const last = stderr.split("\n").map((line) => line.replaceAll("\0", "").trim()).filter(Boolean).slice(-STDERR.lines);
   return [

@@ -1,6 +1,7 @@
 /**
- * Carries out the plan of a dead man's switch that has fired. It connects the rules of a switch
- * (`core/cluster/stopping/switch_rules.ts`) and the stop executor with the commands of the plan.
+ * Stops a group after its dead man's switch has fired, that is, after the agent has died or hung. It executes the
+ * commands of the plan (`switch_plan.ts`) under the control of the switch's rules
+ * (`core/cluster/stopping/switch_rules.ts`) and the stop executor.
  *
  * @module
  */
@@ -24,7 +25,7 @@ import {
 } from "./switch_plan.ts";
 
 const POLL_MS = 50;
-/** The longest wait for the disk at the end. */
+/** The timeout for the final write of the PID file. */
 const DISK_MS = 2_000;
 /** The statuses that a shell reports for a command that was killed, or could not be started. */
 const [KILLED, NOT_STARTED] = [137, 127];
@@ -35,11 +36,11 @@ export interface SwitchState extends AgentReport {
   pid: number;
   /** The indexes of the resources that are known to be down. */
   excused: ReadonlySet<number>;
-  /** Returns whether the agent has died with nothing in flight. */
+  /** Returns whether the agent has died with nothing in flight, so that the release may be sent (`send_release.ts`). */
   mayRelease(): boolean;
 }
 
-/** A step forward, for a process that would have to take over. */
+/** A progress report, for the process that would have to take over if this one died. */
 export type SwitchProgress =
   /** The first kill has been tried. */
   | { kind: "killed" }
@@ -53,18 +54,20 @@ export type SwitchProgress =
 export interface SwitchMachine {
   /** Removes the address of a resource or kills its processes, without a program. Returns whether that has fenced it. */
   fence?(entry: SwitchEntry, how: "remove" | "kill"): boolean;
-  /** Runs a command of a resource. Default: `exec`. */
+  /** Runs a command of a resource. Default: `exec` of `exec.ts`. */
   exec?(command: CommandLine, options: ExecOptions, entry: SwitchEntry): Promise<Outcome>;
-  /** Returns whether a process with the mark is left; with `entry`, one that has to end with that resource. */
+  /**
+   * Returns whether a process of the group with this mark is left; with `entry`, one that must exit with that resource.
+   */
   hasMembers(mark: string, entry?: SwitchEntry): boolean | Promise<boolean>;
   /** Kills the processes of a mark without waiting for their exit. Returns whether that has worked. */
   killMembers(mark: string, signal: AbortSignal): boolean | Promise<boolean>;
-  /** Takes the last resort. `reason` has the lines that explain it. */
+  /** Reboots or shuts down the machine. `reason` has the lines that explain why. */
   endMachine(lastResort: LastResort, reason: string[]): Promise<void>;
   report?(progress: SwitchProgress): void;
 }
 
-/** The latest read of a later deadline. A disk that hangs must not take a thread for each switch. */
+/** Serializes the reads of the deadline files, so that a disk that hangs does not block one thread for each switch. */
 let reading: Promise<unknown> = Promise.resolve();
 
 export class SwitchRun {
@@ -92,7 +95,9 @@ export class SwitchRun {
     this.#membersCanAct = this.#entries.some(({ programs }) => programs);
   }
 
-  /** Takes the group down, releases it if it may, and leaves word for the next agent. Returns whether it is down. */
+  /**
+   * Stops the group, sends the release if allowed, and records the stop for the next agent. Returns whether it is down.
+   */
   async fire(): Promise<boolean> {
     const { plan: { overtimeMs, pidFile }, state, signal } = this;
     let isDown = await this.#follow();
@@ -100,7 +105,7 @@ export class SwitchRun {
     isDown = await this.#step({ do: "reap-members" }, overtimeMs) && isDown;
     if (signal.aborted) await Promise.all(this.#steps);
     if (!isDown || signal.aborted) return false;
-    // A new one may have come during the stop.
+    // The agent may have replaced the release during the stop.
     const { release } = this.plan;
     if (release && this.#failures.size === 0 && state.mayRelease()) {
       const { command, env, input: stdin } = release;
@@ -110,7 +115,7 @@ export class SwitchRun {
     return true;
   }
 
-  /** Follows the rules to their end. Returns whether the group is down. */
+  /** Runs the switch's rules to completion. Returns whether the group is down. */
   async #follow(): Promise<boolean> {
     const { plan, plan: { lastResort }, state, machine, signal } = this;
     const { promise, resolve } = Promise.withResolvers<boolean>();
@@ -134,7 +139,7 @@ export class SwitchRun {
     return isDown;
   }
 
-  /** An agent that holds the lease writes later deadlines to a file. */
+  /** Polls the file to which an agent that still holds the lease writes later deadlines. */
   async #watchDeadline(firing: SwitchFiring, { later: file }: LastResort, ended: AbortSignal): Promise<void> {
     const signal = AbortSignal.any([ended, this.#groupFenced.signal]);
     let { deadlineMs } = this.state;
@@ -163,8 +168,8 @@ export class SwitchRun {
   }
 
   /**
-   * Runs the executor on those of `entries` that are not down. `done` learns whether nothing is left. Without `fenced`,
-   * it passes over failures, and proves nothing.
+   * Runs the executor on those of `entries` that are not down, and calls `done` with whether all of them are down.
+   * Without `fenced`, this is a best-effort cleanup that ignores failures and proves nothing.
    */
   #run(
     request: Omit<StopRequest, "resources">,
@@ -199,7 +204,7 @@ export class SwitchRun {
   #fence(entry: SwitchEntry, how: "remove" | "kill"): boolean {
     const isFenced = (how === "kill" && this.#killed.has(entry)) || this.machine.fence?.(entry, how) === true;
     if (isFenced) this.#fenced.add(entry);
-    // The other resources are fenced first.
+    // Deferred, so that the other resources are fenced first.
     soon("the report of a switch", () => this.#reportChange(how === "kill"));
     return isFenced;
   }
@@ -260,14 +265,14 @@ export class SwitchRun {
     if (this.#down.has(entry)) return true;
     // A clean-up that has failed, such as the unmount of a busy file system, needs force.
     if (this.#groupFenced.signal.aborted && this.#failures.has(entry)) await this.#kill(entry, signal);
-    // Addresses are removed while the members are killed, so their commands must not be members.
+    // Addresses are removed while the group's processes are being killed, so their commands must not have the mark.
     const marks = entry.address
       ? {}
       : defined({ [MARK_VARIABLE]: this.plan.mark, [RESOURCE_VARIABLE]: entry.programs && entry.name });
     const options = { env: { ...entry.env, ...marks }, signal, ...defined({ stdin: entry.input, cwd: entry.cwd }) };
     const outcome = entry.stop && await this.#outcomeOf(entry.stop, options, entry);
     if (!outcome?.status) this.#failures.delete(entry);
-    // A retry that is cut off says less than the failure before it.
+    // A retry that was killed is less informative than the previous failure.
     else if (outcome.status !== KILLED || !this.#failures.has(entry)) this.#failures.set(entry, outcome);
     if (!outcome?.status || entry.excused) {
       this.#down.add(entry);
@@ -295,7 +300,7 @@ export class SwitchRun {
     try {
       signal.throwIfAborted();
       const running = this.machine.exec?.(command, options, entry) ?? exec(command, options);
-      // The switch ends only when its commands have, but a deadline waits for none.
+      // The switch exits only after its commands have, but a step does not wait for them beyond its deadline.
       const ended: Promise<unknown> = running.catch(() => {}).then(() => this.#steps.delete(ended));
       this.#steps.add(ended);
       return await until(running, signal);

@@ -1,9 +1,9 @@
 /**
  * The watchdog device of a Linux machine. Once it is open, it resets the machine unless it is written to in time.
  *
- * However the process ends that has it open, only the letter `V`, written last, stops the watchdog, and not even that
- * when the driver was loaded with `nowayout` (Linux watchdog API). `wdctl` (util-linux) sets the timeout, because an
- * ioctl is not possible from here; it is read back from /sys.
+ * The exit of the process does not stop the watchdog. Only writing `V` before the close does ("magic close"), and not
+ * even that if the driver was loaded with `nowayout`. `wdctl` (util-linux) sets the timeout, because an ioctl is not
+ * possible from here; it is read back from /sys.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { basename, join } from "node:path";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { checked } from "./exec.ts";
 
-/** The places of devices and of their attributes. */
+/** The directories of the devices and of their sysfs attributes. */
 export interface WatchdogPlaces {
   dev: string;
   sys: string;
@@ -19,7 +19,7 @@ export interface WatchdogPlaces {
   wdctl: string;
 }
 
-/** The places on Linux. */
+/** The paths on Linux. */
 const WATCHDOG_PLACES: WatchdogPlaces = { dev: "/dev", sys: "/sys/class/watchdog", wdctl: "wdctl" };
 
 /** The facts about a device that can be read without opening it. */

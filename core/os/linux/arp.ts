@@ -1,9 +1,9 @@
 /**
- * Probes for an IPv4 address and announces it, with the packets of RFC 5227, sections 2.1 and 2.3. It also
- * announces an IPv6 address, which the kernel does only after duplicate address detection.
+ * Probes for an IPv4 address and announces it, with the packets of RFC 5227, sections 2.1 and 2.3. It also announces an
+ * IPv6 address, which the kernel does only after duplicate address detection.
  *
  * The kernel can't be made to send an announcement, and its neighbours ignore other packets for a second after they
- * have learnt an address (`locktime` in `arp(7)`). `arping` is often missing, and takes a second for each packet.
+ * have cached an address (`locktime` in `arp(7)`). `arping` is often missing, and takes a second for each packet.
  *
  * @module
  */
@@ -32,7 +32,7 @@ export async function probe(nic: string, ip: string, timeoutMs: number, signal: 
   return null;
 }
 
-/** Sends one announcement. Returns false if the interface has no neighbours of that kind. */
+/** Sends one announcement. Returns false if the interface has no Ethernet address. */
 export function announce(nic: string, ip: string): boolean {
   using socket = new PacketSocket(nic, bytesOf(ip));
   if (socket.mac.length !== MAC_BYTES) return false;

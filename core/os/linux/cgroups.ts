@@ -1,11 +1,12 @@
 /**
- * The cgroups (version 2) in which the programs of resources are born. Nothing leaves one by itself, whatever becomes
- * of its environment, its session and its parents. Only PAM moves a process out, into a login session (`logins.ts`).
+ * The cgroups (version 2) in which the programs of resources start. A process stays in its cgroup whatever happens to
+ * its environment, its session and its parents. Only PAM moves a process out, into a login session (`logins.ts`).
  *
  *     MOUNT/baton-groups/MARK/NAME.resource
  *
- * They lie outside the cgroup of the agent's unit and outlive the agent. The mark (`core/os/marked_processes.ts`) keeps the
- * agents of one machine apart. A program makes its cgroup as it enters it, so anybody may remove one that is empty.
+ * These cgroups are outside that of the agent's unit, and outlive the agent. The *mark* (`core/os/marked_processes.ts`)
+ * identifies a group and its agent, so several agents can share a machine. A program creates its cgroup as it enters
+ * it, so an empty one may be removed at any time.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import { thaw } from "./freezer.ts";
 import { marksIn, readLogins } from "./logins.ts";
 
 export const TOP = "baton-groups";
-/** The ending of a resource's cgroup. No file of the kernel has it. */
+/** The suffix of a resource's cgroup, which no kernel file has. */
 const RESOURCE_ENDING = ".resource";
 
 let mounted: string | null | undefined;
@@ -33,7 +34,7 @@ function findMount(): string | null {
   return points.find((point) => attempt(() => (accessSync(join(point, "cgroup.procs"), constants.W_OK), true))) ?? null;
 }
 
-/** Returns the folder of the cgroup for the mark of a group or of a resource; undefined if there can be none. */
+/** Returns the directory of the cgroup for the mark of a group or of a resource; undefined if there can be none. */
 export function cgroupOf(mark: string): string | undefined {
   const [, group, resource] = /^:([\w-]+):([^/\n]*)$/.exec(mark) ?? [];
   const mount = mountPoint();
@@ -65,8 +66,8 @@ function processesIn(cgroup: string): number[] {
 
 /**
  * Sends SIGKILL to all processes in the cgroup of a mark and in its login sessions. Returns false if it can't: there
- * are no cgroups, or no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill. One that was
- * paused is thawed afterwards, because stop commands are born in it.
+ * are no cgroups, or no `cgroup.kill` (before Linux 5.14). A cgroup that does not exist has nothing to kill. One that
+ * was paused is unfrozen afterwards, because stop commands start in it.
  */
 export function killCgroup(mark: string): boolean {
   const cgroup = cgroupOf(mark);
@@ -83,7 +84,9 @@ function killAll(cgroup: string): boolean {
   return true;
 }
 
-/** Kills a resource that an earlier agent has left paused. It must not run again, and its stop command must. */
+/**
+ * Kills a resource that an earlier agent has left paused. It must not resume, but its stop command must be able to run.
+ */
 export function killIfPaused(mark: string): void {
   const cgroup = cgroupOf(mark);
   if (cgroup !== undefined && isPaused(cgroup)) killCgroup(mark);
@@ -110,7 +113,9 @@ async function remove(cgroup: string): Promise<void> {
   await Deno.remove(cgroup).catch(() => {});
 }
 
-/** Returns the names of the logins in which something runs, except those that a resource is known to have opened. */
+/**
+ * Returns the names of the login sessions that have processes, except those that a resource is known to have opened.
+ */
 export function logins(mount = mountPoint()): string[] {
   if (mount === undefined) return [];
   const scopes = childrenOf(join(mount, "user.slice")).flatMap(childrenOf);
@@ -124,7 +129,7 @@ function isPopulated(cgroup: string): boolean {
   return read(join(cgroup, "cgroup.events")).includes("populated 1");
 }
 
-/** These files are in kernel memory, so reading them needs no disk or network. A thread would cost far more. */
+/** Synchronous, because these files are in kernel memory and can't block. An asynchronous read would cost far more. */
 function read(path: string): string {
   return attempt(() => Deno.readTextFileSync(path)) ?? "";
 }
@@ -144,17 +149,17 @@ function attempt<T>(work: () => T): T | undefined {
 
 // The interface to the cgroups of resources.
 
-/** The processes of single resources. Without root or cgroups of version 2, only their environment shows them. */
+/** Tracks the processes of single resources. Without root or cgroup v2, only their environment identifies them. */
 export interface Cgroups {
-  /** Returns the processes of a mark, and those of them that are outside its cgroup: undefined if it can have none. */
+  /** Returns all processes of a mark, and those outside its cgroup (undefined if it can't have a cgroup). */
   members(mark: string): Promise<{ all: string[]; outside: string[] | undefined }>;
   /** Sends SIGKILL to the cgroups of a mark, without a scan and without waiting. Returns false if it can't. */
   kill(mark: string): boolean;
-  /** Asks the processes of a mark to end. */
+  /** Sends SIGTERM and SIGCONT to the processes of a mark. */
   terminate(mark: string): Promise<void>;
-  /** Sends SIGCONT to the cgroups of a mark, without a scan. Processes that a pause has frozen are killed. */
+  /** Sends SIGCONT to the cgroups of a mark, without a scan. Paused processes are killed. */
   wake(mark: string): void;
-  /** Returns the names of the logins in which something runs, and that belong to no resource. */
+  /** Returns the names of the login sessions that have processes and belong to no resource. */
   logins(): Promise<string[]>;
   /** Removes the empty cgroups of a group. Without a mark: all that agents of this machine have left. */
   removeEmpty(mark?: string): Promise<void>;

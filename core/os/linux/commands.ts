@@ -20,7 +20,7 @@ export function addAddress(nic: string, ip: string, detect = false): CommandLine
   const add: CommandLine = ["ip", "addr", "add", hostBlock(ip), "dev", nic];
   if (!ip.includes(":")) return add;
   // The kernel would choose it as the source of this server's own connections, unless it is deprecated. Duplicate
-  // address detection keeps it unusable for a second or two; in a VPC nothing answers that.
+  // address detection keeps it unusable for a second or two; in a VPC nothing responds to it.
   return [...add, "preferred_lft", "0", ...detect ? [] : ["nodad"]];
 }
 
@@ -34,7 +34,7 @@ export function removeAddress(nic: string, ip: string): CommandLine {
   return ["ip", "addr", "del", hostBlock(ip), "dev", nic];
 }
 
-/** Deletes the kernel's entry for a neighbour, so that the next packet to it asks the network again. */
+/** Deletes the kernel's entry for a neighbour, so that the next packet to it triggers a new lookup. */
 export function forgetNeighbour(nic: string, ip: string): CommandLine {
   return ["ip", "neigh", "del", ip, "dev", nic];
 }
@@ -44,7 +44,7 @@ export function showNeighbour(nic: string, ip: string): CommandLine {
   return ["ip", "-j", "neigh", "show", "to", ip, "dev", nic];
 }
 
-/** Makes the kernel ask the network of `nic` which machine has `ip`, as it would before sending a packet there. */
+/** Makes the kernel resolve `ip` on `nic`, as it would before sending a packet there. */
 export function askForNeighbour(nic: string, ip: string): CommandLine {
   return ["ip", "neigh", "replace", ip, "dev", nic, "nud", "none", "use"];
 }
@@ -70,7 +70,7 @@ export function startUnits(units: readonly string[]): CommandLine {
   return ["systemctl", "start", "--", ...units];
 }
 
-/** Stops units and waits for them. With `atOnce`, they wait for no other unit, and take none with them. */
+/** Stops units and waits for them. With `ignoresDependencies`, they neither wait for nor stop other units. */
 export function stopUnits(units: readonly string[], atOnce: boolean): CommandLine {
   return ["systemctl", "stop", ...atOnce ? ["--job-mode=ignore-dependencies"] : [], "--", ...units];
 }

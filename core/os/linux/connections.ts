@@ -23,7 +23,7 @@ export async function closeAddress(ip: string, signal: AbortSignal): Promise<voi
     else await checked(["ip", "route", "flush", "table", "local", `${ip}/32`], { signal });
     await reset(ip, [], signal);
   } finally {
-    // Without that route the address would look healthy to a later start.
+    // Remove the address in any case: without that route it is unusable, but would look healthy to a later start.
     dropAddress(ip);
   }
 }

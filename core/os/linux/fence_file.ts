@@ -1,6 +1,7 @@
 /**
- * The files in memory through which the agent tells a dead man's switch how to fence a resource (`ServiceFence.file`).
- * One has the lines for the shell. A second one beside it has the state of the fence as JSON, for the supervisor.
+ * The files in /run in which the agent publishes how to fence a resource if it dies or hangs (`ServiceFence.file`). One
+ * has instructions for the dead man's switch, which is a shell script. A second one has the state of the fence as JSON,
+ * for the supervisor (`supervisor_main.ts`).
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { FENCING_DIR } from "./run_directory.ts";
 /** A supervisor may outlive an upgrade of the agent, and ignores a state that has another format. */
 const FORMAT = 1;
 
-/** Returns the path of the file for the resource with this mark. */
+/** Returns the path of the file for the resource that `mark` identifies. */
 export function fenceFileOf(mark: string, service = ""): string {
   return join(FENCING_DIR, `${createHash("sha256").update(`${mark}\n${service}`).digest("hex").slice(0, 24)}.fence`);
 }

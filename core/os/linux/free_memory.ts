@@ -14,6 +14,6 @@ export async function returnFreeMemory(): Promise<void> {
     const libc = Deno.dlopen("libc.so.6", SYMBOLS);
     await libc.symbols.malloc_trim(0n).finally(() => libc.close());
   } catch {
-    // A C library without the call: the agent only stays larger.
+    // The C library lacks the call, so the agent just uses more memory.
   }
 }

@@ -1,19 +1,21 @@
 /**
- * Freezes, thaws and kills a cgroup (version 2) with its descendants. A cgroup that does not exist counts as empty.
+ * Pauses, resumes and kills a cgroup (version 2) and its descendants, through the kernel's cgroup freezer. A cgroup
+ * that does not exist counts as empty.
  *
- * **When a freeze is confirmed.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every thread
- * (`cgroup_freeze_task` in kernel/cgroup/freezer.c), and later children are born with it. A thread runs into the trap on
- * its way back to user mode, where it would also meet a SIGKILL. So a thread that is seen asleep even once after the
- * write executes no further instruction of its program. It may complete the system call that it is in, as a killed one
- * may, but can't tell anybody the result. This matters on suspended storage: a thread that waits for I/O does not reach
- * the trap, and `cgroup.events` never says `frozen 1`. That line is only a shortcut, and only for a cgroup without
+ * **When a freeze is confirmed.** Before the write to `cgroup.freeze` returns, the kernel has set a trap on every
+ * thread (`cgroup_freeze_task` in kernel/cgroup/freezer.c), and later children inherit it. A thread hits the trap on
+ * its way back to user mode, where it would also handle a SIGKILL. So a thread that is seen asleep even once after the
+ * write executes no further instruction of its program. Like a killed thread, it may complete its current system call,
+ * but can't report the result. This matters when storage I/O is suspended: a thread that waits for I/O does not reach
+ * the trap, and `cgroup.events` never shows `frozen 1`. That line is only a shortcut, and only for a cgroup without
  * children: for a parent, the kernel sets it when either its own threads or its children are frozen.
  *
  * **Why a freeze lasts.** Systemd may thaw a unit's cgroup before it stops, restarts or reloads the unit. A process is
- * frozen while its cgroup or any ancestor is, and stays frozen when it moves between two frozen cgroups. So `secure`
- * moves the processes into a frozen child that systemd does not know. They still belong to the unit.
+ * frozen while its cgroup or any ancestor is, and stays frozen when it moves between two frozen cgroups. So
+ * `moveToFrozenChild` moves the processes into a frozen child that systemd does not know. They still belong to the
+ * unit.
  *
- * **Why a kill needs no thaw.** SIGKILL ends a frozen process without letting it return to user mode.
+ * **Why a kill needs no thaw.** SIGKILL terminates a frozen process without letting it return to user mode.
  *
  * @module
  */
@@ -23,9 +25,11 @@ import { pause } from "../../base/deadline.ts";
 /** The name of the child that holds paused processes. */
 const PAUSED = "baton-paused";
 const CONFIRM_POLL_MS = 2;
-/** So many threads or processes are handled between two turns of the event loop. A turn for each is slow under load. */
+/**
+ * The number of threads or processes handled per turn of the event loop. One turn for each would be slow under load.
+ */
 const BATCH = 32;
-/** A fork that was under way can add a process while the list is worked through, so it is read up to this often. */
+/** The maximum number of passes over the process list, to which a fork in progress can still add a process. */
 const ROUNDS = 4;
 
 /** Requests the freeze. */
@@ -33,7 +37,7 @@ export function freeze(cgroup: string): void {
   write(cgroup, "cgroup.freeze", 1);
 }
 
-/** Lets later processes of a cgroup run. Those that `secure` has moved stay frozen. */
+/** Lets later processes of a cgroup run. Those that `moveToFrozenChild` has moved stay frozen. */
 export function unfreeze(cgroup: string): void {
   write(cgroup, "cgroup.freeze", 0);
 }
@@ -43,7 +47,7 @@ export function isFrozen(cgroup: string): boolean {
   return read(cgroup, "cgroup.freeze").startsWith("1");
 }
 
-/** Returns whether `secure` has left a frozen child in a cgroup. */
+/** Returns whether `moveToFrozenChild` has left a frozen child in a cgroup. */
 export function isSecured(cgroup: string): boolean {
   return pausedChildren(cgroup).some(isFrozen);
 }
@@ -86,7 +90,7 @@ export async function secure(cgroup: string, signal: AbortSignal): Promise<void>
       Deno.mkdirSync(child, { recursive: true });
       freeze(child);
       while (pids.length > 0) {
-        // The first move waits for all processors; those that follow it at once do not.
+        // The first move waits for all processors, so it is asynchronous. Those that immediately follow it do not wait.
         const [first, ...rest] = pids.splice(0, BATCH);
         await Deno.writeTextFile(join(child, "cgroup.procs"), String(first), { create: false }).catch(ignoreGone);
         signal.throwIfAborted();
@@ -96,10 +100,11 @@ export async function secure(cgroup: string, signal: AbortSignal): Promise<void>
   }
 }
 
-/** Undoes `secure` and `freeze`. All processes resume together, each in its original cgroup. */
+/** Undoes `moveToFrozenChild` and `freeze`. All processes resume together, each in its original cgroup. */
 export function thaw(cgroup: string): void {
   for (const child of pausedChildren(cgroup)) {
-    // First, so that nothing stays frozen: an exiting process can't be moved, and a move by `secure` may be in flight.
+    // First, so that nothing stays frozen: an exiting process can't be moved, and a move by `moveToFrozenChild` may be
+    // in flight.
     write(child, "cgroup.freeze", 0);
     for (let round = 0; round < ROUNDS && !tryRemove(child); round++) {
       for (const pid of ids(child, "cgroup.procs")) write(dirname(child), "cgroup.procs", pid);

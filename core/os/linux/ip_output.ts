@@ -40,7 +40,8 @@ export function parseDetection(output: string): "in progress" | "failed" | "pass
 }
 
 /**
- * Returns the hardware address from the output of `ip -j neigh show` for one neighbour, or null when nobody answered.
+ * Returns the hardware address from the output of `ip -j neigh show` for one neighbour, or null if there was no
+ * response.
  */
 export function parseNeighbour(output: string): string | null {
   const neighbours: { lladdr?: string; state?: string[] }[] = output.trim() === "" ? [] : JSON.parse(output);

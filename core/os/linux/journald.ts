@@ -18,21 +18,21 @@ const MAX_VALUE = 16_000;
 
 /**
  * Returns whether the standard error of this process goes to the journal. A program also inherits the variable if its
- * output was sent elsewhere, so the file counts (systemd.exec(5), `$JOURNAL_STREAM`).
+ * output was sent elsewhere, so the variable is compared with the actual file (systemd.exec(5), `$JOURNAL_STREAM`).
  */
 export async function logsToJournald(stream = Deno.env.get("JOURNAL_STREAM")): Promise<boolean> {
   const file = stream ? await Deno.stat("/proc/self/fd/2").catch(() => undefined) : undefined;
   return file !== undefined && stream === `${file.dev}:${file.ino}`;
 }
 
-/** Returns a function that sends one entry. That one waits while the journal is busy, and throws if it is not there. */
+/** Returns a function that sends one entry. It waits while journald is busy, and throws if journald is not running. */
 export function openJournald(path = SOCKET): ((entry: Entry) => Promise<void>) & Disposable {
   const socket = Deno.listenDatagram({ transport: "unixpacket", path: "" });
   const send = async (entry: Entry) => void await socket.send(encode(entry), { transport: "unixpacket", path });
   return Object.assign(send, { [Symbol.dispose]: () => socket.close() });
 }
 
-/** Each value goes with its length, so no line break in it can begin another field. */
+/** Each value is length-prefixed, so a line break in it can't begin another field. */
 function encode(entry: Entry): Uint8Array {
   return Buffer.concat(
     Object.entries(entry).flatMap(([name, value]) => {

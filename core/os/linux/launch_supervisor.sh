@@ -1,8 +1,8 @@
 # shellcheck shell=sh
 # Usage: PROGRAM... Starts the supervisor without a parent, prints its process id, and exits. Its descriptor 4 is a new
-# pipe for the orders of the switches, so they can be told about it before its runtime has started.
+# pipe for the `fire` lines of the dead man's switches, so they can connect to it before its runtime has started.
 
-# A service manager terminates what is left of a dead agent just when the commands have to run. They inherit this.
+# A service manager signals a dead agent's remaining processes just when the stop commands must run. They inherit this.
 trap '' HUP INT TERM
 # A background program has no standard input unless it is given one.
 exec 3<&0

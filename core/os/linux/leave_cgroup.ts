@@ -1,10 +1,10 @@
 /**
- * Takes a process out of the cgroup that a service manager made for the agent. `systemctl kill`,
- * `KillMode=control-group` and a lack of memory (`memory.oom.group`, systemd-oomd) kill everything in a cgroup at once,
- * whatever the process tree looks like, and no setting of a unit forbids the first.
+ * Moves a helper that must survive the agent, such as a dead man's switch, out of the cgroup of the agent's service.
+ * `systemctl kill`, `KillMode=control-group` and a lack of memory (`memory.oom.group`, systemd-oomd) kill everything in
+ * a cgroup at once, regardless of the process tree, and no unit setting prevents the first.
  *
- * There are three ways, tried in this order: into the top of the hierarchy, into a cgroup beside the agent's, and into
- * a scope of its own that systemd creates.
+ * Three targets are tried in this order: the root cgroup, a sibling of the agent's cgroup, and a new scope that systemd
+ * creates.
  *
  * @module
  */
@@ -22,21 +22,21 @@ import {
   systemdCgroup,
 } from "./process_cgroups.ts";
 
-/** Systemd answers within this, or is not waited for. In milliseconds. */
+/** The timeout for systemd. */
 const SYSTEMD_MS = 2_000;
-/** The time between two checks whether the process has moved, in milliseconds. */
+/** The interval between checks whether the process has moved. */
 const LOOK_MS = 20;
 /**
- * The time that systemd gives a switch at a shutdown of the machine: as long as the agent had before it. In
- * microseconds, systemd's unit.
+ * The time that systemd gives a dead man's switch to exit at a shutdown of the machine: the same as the agent's stop
+ * timeout. In microseconds, systemd's unit.
  */
 const SCOPE_STOP_US = 600_000_000;
 
-/** The parts of the machine that this module uses. */
+/** The paths and functions that tests can replace. */
 export interface CgroupParts {
-  /** The folder where the kernel shows processes. */
+  /** The mount point of procfs. */
   proc?: string;
-  /** A folder that exists when systemd manages the machine. */
+  /** A directory that exists when systemd manages the machine. */
   systemd?: string;
   /** The account of this process. */
   uid?: number;
@@ -90,11 +90,11 @@ export async function leaveCgroup(pid: number, parts: CgroupParts = {}): Promise
       `asking systemd to move the helper ${failure === undefined ? "had no effect" : `failed: ${failure}`}`,
     );
   }
-  // A group that was soon down again needs its switch no more.
+  // The helper may have exited meanwhile, if its group was stopped right after its start.
   return await hasEnded(proc, pid) ? undefined : failures.join("; ");
 }
 
-/** Waits until the process has left all of `places`; systemd answers before it has moved it. */
+/** Waits until the process has left the agent's cgroups; systemd responds before it has moved the process. */
 async function movedSoon(pid: number, proc: string): Promise<boolean> {
   for (const untilMs = performance.now() + SYSTEMD_MS; performance.now() < untilMs;) {
     const still = await Promise.all((await places(proc)).map((place) => isWithin(proc, pid, place)));
@@ -116,7 +116,7 @@ async function ownCgroups(proc: string): Promise<{ rows: string; mounts: CgroupM
   return { rows, mounts: cgroupMounts(mountinfo) };
 }
 
-/** Returns the cgroups of this process other than the top of what it can see. */
+/** Returns the cgroups of this process, except those that are the root of the visible hierarchy. */
 async function places(proc: string): Promise<Place[]> {
   const { rows, mounts } = await ownCgroups(proc);
   return HIERARCHIES.flatMap((hierarchy) => {
@@ -127,7 +127,7 @@ async function places(proc: string): Promise<Place[]> {
     );
     if (found === undefined) return [];
     const path = found.root === "/" ? name : name.slice(found.root.length);
-    // A container sees only its own top; killing that ends the whole container anyway.
+    // A container sees only its own root cgroup; killing that stops the whole container anyway.
     return path === "" || path === "/" || path.startsWith("/..") ? [] : [{ hierarchy, mount: found.mount, path, name }];
   });
 }
@@ -143,8 +143,8 @@ function isAtOrBelow(path: string, cgroup: string): boolean {
 }
 
 /**
- * Returns true when `pid` has ended. Until its parent has seen that, the kernel shows its last cgroup, and accepts
- * every move without making it.
+ * Returns true if `pid` has exited. For a zombie, the kernel still shows its last cgroup, and accepts moves without
+ * performing them.
  */
 async function hasEnded(proc: string, pid: number): Promise<boolean> {
   const stat = await Deno.readTextFile(join(proc, String(pid), "stat")).catch(() => "");
@@ -161,7 +161,7 @@ async function write(path: string, text: string): Promise<string | undefined> {
   }
 }
 
-/** Asks systemd to put `pid` into a scope, which it ends after the agent at a shutdown of the machine. */
+/** Asks systemd to put `pid` into a scope, which it stops after the agent at a shutdown of the machine. */
 async function askSystemd(pid: number, unit: string | undefined, parts: CgroupParts): Promise<string | undefined> {
   const run = parts.run ?? ((command) => exec(command, { signal: AbortSignal.timeout(SYSTEMD_MS) }));
   const manager = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1", "org.freedesktop.systemd1.Manager"];
@@ -183,7 +183,7 @@ async function askSystemd(pid: number, unit: string | undefined, parts: CgroupPa
         "StartTransientUnit",
         "ssa(sv)a(sa(sv))",
       ],
-      // `systemctl kill 'baton*'` does not find it by that name.
+      // The name does not match `systemctl kill 'baton*'`.
       ...[`${SWITCH_NAME}-${pid}.scope`, "fail", String(properties.length), ...properties.flat(), "0"],
     ] as [string, ...string[]]);
     return status === 0 ? undefined : stderr.trim().split("\n").at(-1) || `busctl exited with status ${status}`;

@@ -19,7 +19,9 @@ export interface Listener {
 /** The socket states LISTEN and CLOSE, as `/proc/net` prints them. */
 const LISTENING = { tcp: "0A", udp: "07" } as const;
 
-/** A server opens its listeners early, and may have very many connections after them. */
+/**
+ * How many of a process's descriptors are read. A server opens its listeners early, and may have very many connections.
+ */
 const FILES_READ = 256;
 
 /** Returns the names of the first files that a process has open; none if it has ended. */
@@ -52,7 +54,7 @@ export async function readListeners(signal: AbortSignal): Promise<Listener[]> {
   return sockets.filter(({ file }) => !own.has(file)).map(({ protocol, ip, port }) => ({ protocol, ip, port }));
 }
 
-/** Yields the listeners in these tables of `/proc/net`. `file` is the name that an open file shows for the socket. */
+/** Yields the listeners in these tables of `/proc/net`. `file` is the socket's link target in `/proc/PID/fd`. */
 export async function* listeningSockets(
   tables: readonly string[],
   signal: AbortSignal,
@@ -95,7 +97,7 @@ function parseIp(hex: string): string {
   return canonicalIp(bytes.join("").match(/.{4}/g)!.join(":"));
 }
 
-/** Returns the one spelling of an IP address by which it can be compared. */
+/** Returns the canonical spelling of an IP address, for comparisons. */
 export function canonicalIp(ip: string): string {
   return URL.parse(`http://[${ip}]`)?.hostname.slice(1, -1) ?? ip;
 }

@@ -1,14 +1,16 @@
 /**
- * The login sessions that resources open. PAM moves `su` and `runuser -l` out of the resource's cgroup into a new scope,
- * and they clear the environment, so a daemon that they start has neither cgroup nor mark.
+ * Attributes login sessions to the resources that opened them. PAM moves `su` and `runuser -l` out of the resource's
+ * cgroup into a new scope, and they clear the environment. A daemon that they start therefore has neither the cgroup
+ * nor the mark by which Baton normally tracks it (`core/os/marked_processes.ts`).
  *
- * A session belongs to a resource only if it descends from it, whatever else began at the same time. Two things show
- * that. Both are kept in /run, so the dead man's switch and a later agent find the same sessions.
+ * A session belongs to a resource only if it descends from it; starting at the same time is not enough. There are two
+ * kinds of evidence. Both are stored in /run, so the dead man's switch and a later agent find the same sessions.
  *
- * - Its label. pam_systemd(8) takes the desktop name of a session from `XDG_SESSION_DESKTOP` of the program that opens
- *   it, and logind keeps that name until the last process has exited. Baton puts the mark of a script there.
- * - The tag of one of its processes (`process_tags.ts`). Units have only that, and it also survives `sudo`. It counts
- *   only in a session that a change of user has opened: the logins of a managed SSH server belong to their users.
+ * - The session's label. pam_systemd(8) takes the desktop name of a session from `XDG_SESSION_DESKTOP` of the program
+ *   that opens it, and logind keeps that name until the last process has exited. Baton puts the mark of a script there.
+ * - The tag of one of its processes (`process_tags.ts`). Systemd units have only this, and it also survives `sudo`. It
+ *   counts only in a session that a change of user has opened: the logins of a managed SSH server belong to their
+ *   users.
  *
  * @module
  */
@@ -21,7 +23,7 @@ export const LOGIN_VARIABLE = "XDG_SESSION_DESKTOP";
 export const LOGIN_PREFIX = "baton";
 /** The PAM services that change the user of a program. */
 const USER_CHANGES: readonly string[] = ["su", "su-l", "runuser", "runuser-l", "sudo", "sudo-i"];
-/** So many processes of a session are asked for their tag. */
+/** The maximum number of processes per session whose tag is read. */
 const TAGS_READ = 32;
 
 /** A login session. */
@@ -50,7 +52,7 @@ export function readLogins(processesOf: (scope: string) => number[], folder = SE
   });
 }
 
-/** Returns the marks that the mark of a resource answers to: that of its group, and its own. */
+/** Returns the marks under which a resource's processes are found: that of its group, and its own. */
 export function marksIn(mark: string): string[] {
   const group = /^:[\w-]+:/.exec(mark)?.[0];
   return group === undefined ? [] : [group, mark];
@@ -58,7 +60,7 @@ export function marksIn(mark: string): string[] {
 
 function recordsIn(folder: string): string[] {
   try {
-    // The folder also has FIFOs, and reading one would block.
+    // The directory also has FIFOs, and reading one would block.
     return [...Deno.readDirSync(folder)].filter(({ isFile }) => isFile).map(({ name }) => read(join(folder, name)));
   } catch {
     // There is no logind.

@@ -1,3 +1,8 @@
+/**
+ * The Linux implementation of the `Os` interface, which `core/os/os.ts` documents.
+ *
+ * @module
+ */
 import type { ExecResult } from "../exec_result.ts";
 import { isTimeout, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
@@ -46,7 +51,7 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   async whyUnpausable(service: string | undefined, signal: AbortSignal): Promise<string | undefined> {
-    // The agent may have the rights that this process lacks.
+    // This process can't judge without root, which the agent may well have.
     if (Deno.uid() !== 0) return undefined;
     return service === undefined ? whyNoProgramFence(":any:") : await this.predictObstacle(service, signal);
   }
@@ -100,8 +105,8 @@ export class LinuxOs extends Systemd implements Os {
   }
 
   /**
-   * Removes only host addresses (/32, /128), as `addAddress` makes them. An address with another prefix is the server's
-   * own: a wrong configuration must not be able to cut the server off its network.
+   * Removes only host addresses (/32, /128), as `addAddress` creates them. An address with another prefix is the
+   * server's own: a wrong configuration must not be able to cut the server off its network.
    */
   async removeAddress(ip: string, signal: AbortSignal): Promise<void> {
     for (const nic of await this.nics(signal)) {
@@ -146,7 +151,7 @@ export class LinuxOs extends Systemd implements Os {
       throw error;
     }
     if (result.status === 0) return parsePing(result.stdout) ?? result.elapsedMs;
-    // Status 1: no answer. Status 2 includes an unreachable network, which is an answer too.
+    // Status 1: no response. Status 2 includes an unreachable network, which counts as no response too.
     if (result.status === 1 || /unreachable|no route/i.test(result.stderr)) return null;
     const { message, symptom } = commandFault(command, result);
     throw new Fault(FAULT_CODES.internal, message, { symptom, uncertain: true });

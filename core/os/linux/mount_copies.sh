@@ -2,8 +2,9 @@
 # Finds processes that still have a disk mounted after this process has unmounted it: a container has its own copy of
 # the mounts that it was given. A process with such a copy keeps the whole file system in use.
 #
-# `$1` is the number of the disk, `$2` a process to spare, and `$3` the signal to send. If the first process of the
-# machine has the disk too, it is no container that was left behind, but the machine itself: then nobody is killed.
+# `$1` is the device number (major:minor), `$2` a process to spare, and `$3` the signal to send. Without `$3`, prints
+# the process ids. If PID 1 has the disk mounted too, this is the host itself, not a leftover container, and nothing is
+# killed.
 row="^[0-9]* [0-9]* $1 "
 if grep -q -- "$row" /proc/self/mountinfo; then exit 0; fi
 grep -q -- "$row" /proc/1/mountinfo

@@ -18,7 +18,9 @@ export function parseMounts(mountinfo: string): Mount[] {
   });
 }
 
-/** Returns whether other servers may use a mounted file system. FUSE does not say whether they do. */
+/**
+ * Returns whether other servers may use a mounted file system. FUSE counts as shared, because that can't be determined.
+ */
 export function isShared({ fsType }: Mount): boolean {
   return /^(?:nfs4?|cifs|smb3|ceph|lustre|gfs2|ocfs2|gpfs|beegfs|afs|9p|virtiofs|fuse(?:\..*)?)$/.test(fsType);
 }

@@ -1,19 +1,20 @@
 # shellcheck shell=sh
-# Finds the processes that keep a file system from being unmounted, by the links that the kernel has for their folders
-# and open files. No file system is touched for that, so it works when one hangs. It is a program for a shell, because
-# the dead man's switch needs it without the agent.
+# Finds the processes that keep a file system from being unmounted, by the links in /proc to their directories and open
+# files. This touches no file system, so it works when one hangs. It is a shell script because the dead man's switch
+# needs it without the agent.
 #
-# A process in another mount namespace may have another file system at the same path: a container with a `/data` of its
-# own. So a process only counts when its own table of mounts has this file system on top at this path.
+# A process in another mount namespace may have another file system at the same path, such as a container with its own
+# `/data`. So a process counts only if its own mount table has this file system on top at this path.
 #
-# `$1` is the path as the kernel writes it in the table, `$2` the same path as a pattern of `find`, `$3` the path
-# itself, `$4` a process to spare, and `$5` the signal to send. Without `$5`, prints the numbers of the processes.
+# `$1` is the path as the kernel writes it in the table, `$2` the same path as a pattern for `find`, `$3` the path
+# itself, `$4` a process to spare, and `$5` the signal to send. Without `$5`, prints the process ids.
 #
-# Folders and open files come first, because an emergency stop may have time for nothing else; then files that are only
-# mapped into memory, such as programs and libraries. Shells read the files of `/proc` byte by byte, so `grep` does it.
+# Directories and open files come first, because self-fencing may have time for nothing else; then files that are only
+# mapped into memory, such as programs and libraries. Shells read the files of `/proc` byte by byte, so `grep` reads
+# them instead.
 #
-# SIGKILL comes with `umount -f` for network file systems. It ends requests that wait for a server that is gone, which
-# would keep even a killed process, and the next attempt to unmount.
+# With SIGKILL, network file systems also get `umount -f`. It aborts requests to a server that is gone, which would
+# block even a killed process, and the next attempt to unmount.
 found_by() {
   if [ "$source" = links ]; then
     find /proc/[0-9]*/cwd /proc/[0-9]*/root /proc/[0-9]*/exe /proc/[0-9]*/fd -maxdepth 1 \

@@ -1,6 +1,6 @@
 /**
- * Neighbours on Linux: finds the machine that has an address, and announces the one that has it now. For IPv6 the
- * kernel asks when it is given a reason to; `arp.ts` has the other packets.
+ * Neighbour resolution on Linux: finds the machine that has an address, and announces that an address has moved here.
+ * For IPv6, the kernel is made to send the query; `arp.ts` builds the other packets.
  *
  * @module
  */
@@ -14,11 +14,11 @@ import { parseDetection, parseIpAddr, parseNeighbour } from "./ip_output.ts";
 import type { Nic } from "../machine_state.ts";
 
 const ENGLISH = { LC_ALL: "C" };
-/** The time between two checks of duplicate address detection, in milliseconds. */
+/** The interval between checks of duplicate address detection or of a neighbour entry. */
 const LOOK_PAUSE_MS = 50;
 /** Detection takes a second or two, far less than this many checks. */
 const MAX_LOOKS = 200;
-/** The "discard" port, where nobody listens: the datagram only makes the kernel ask for the neighbour. */
+/** The "discard" port, where nothing listens: the datagram only makes the kernel resolve the neighbour. */
 const DISCARD_PORT = 9;
 
 /** Returns the network interfaces. */
@@ -34,12 +34,12 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
   if (!ip.includes(":")) return await (await import("./arp.ts")).probe(nic, ip, timeoutMs, signal);
   // Fails when there is no entry to delete.
   await exec(commands.forgetNeighbour(nic, ip), { env: ENGLISH, signal });
-  // Without a link-local address the kernel asks for IPv6 neighbours only on behalf of a packet.
+  // Without a link-local address, the kernel resolves an IPv6 neighbour only when it has a packet to send.
   await sendFrom(nic, ip, signal);
-  // iproute2 before 5.16 refuses this, and the packet has asked already.
+  // iproute2 before 5.16 rejects this command, but the packet has already triggered the query.
   await exec(commands.askForNeighbour(nic, ip), { env: ENGLISH, signal });
   const untilMs = performance.now() + timeoutMs;
-  // An answer comes at once if it comes at all, and each look costs a program.
+  // Back off quickly: a response comes immediately if at all, and each poll spawns a program.
   for (let pauseMs = LOOK_PAUSE_MS;; pauseMs *= 4) {
     const last = performance.now() + pauseMs >= untilMs;
     await pause(Math.max(0, Math.min(pauseMs, Math.ceil(untilMs - performance.now()))), signal);
@@ -92,11 +92,11 @@ async function sendFrom(nic: string, ip: string, signal: AbortSignal): Promise<v
   const own = nics.find((one) => one.name === nic)?.addresses.find((one) =>
     /:/.test(one.ip) && !/^fe80:/i.test(one.ip)
   );
-  // An unreachable network is an answer too: then nobody there has the address.
+  // An unreachable network is not an error here: no machine there has the address.
   if (own !== undefined) await sendDatagram(own.ip, ip).catch(() => {});
 }
 
-/** Sends one byte from an address of this machine. The kernel first asks the network for `to` on behalf of `from`. */
+/** Sends one byte from a local address, which makes the kernel resolve `to` with `from` as the source. */
 function sendDatagram(from: string, to: string): Promise<void> {
   const socket = createSocket("udp6");
   return new Promise<void>((resolve, reject) => {

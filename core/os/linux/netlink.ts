@@ -120,7 +120,7 @@ function interfaceName(index: number): string | undefined {
   return libc().if_indextoname(index, name) === null ? undefined : name.toString("utf8", 0, name.indexOf(0));
 }
 
-/** Sends one request. Returns the payloads of the answer, and the name of the error if it has failed. */
+/** Sends one request. Returns the payloads of the response, and the name of the error if it has failed. */
 function request(type: number, flags: number, payload: Buffer): { entries: Buffer[]; error?: string } {
   const { socket, send, recv, close, __errno_location } = libc();
   const errno = new Deno.UnsafePointerView(__errno_location()!);

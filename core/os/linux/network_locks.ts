@@ -1,5 +1,5 @@
 /**
- * Finds file locks that other servers can see. The kernel keeps renewing them for a frozen process, so they would block
+ * Finds file locks that other servers can see. The kernel keeps renewing them for a paused process, so they would block
  * a takeover. Only /proc is read: the file system itself may be unreachable.
  *
  * @module
@@ -23,7 +23,7 @@ export async function networkLockOf(pids: readonly number[]): Promise<string | u
   const locks = locksIn(await read("locks"));
   const own = locks.find(({ pid }) => pids.includes(pid));
   if (own !== undefined || locks.length === 0) return own?.path;
-  // A lock of an open file names no process, or one that has passed the file on.
+  // An open file description lock (OFD, flock) lists no process, or one that has since passed the descriptor on.
   for (const pid of pids) {
     for (const fd of await entryNames(`/proc/${pid}/fdinfo`)) {
       const [lock] = locksIn(await read(`${pid}/fdinfo/${fd}`));
@@ -33,7 +33,7 @@ export async function networkLockOf(pids: readonly number[]): Promise<string | u
   return undefined;
 }
 
-/** Returns the mount table of the first process that has one. For an exiting process, the kernel answers EINVAL. */
+/** Returns the mount table of the first process that has one. For an exiting process, the kernel returns EINVAL. */
 async function mountTableOf(pids: readonly number[]): Promise<string> {
   for (const pid of pids) {
     const table = await read(`${pid}/mountinfo`).catch((error: Error) => {

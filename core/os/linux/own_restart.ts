@@ -1,5 +1,5 @@
 /**
- * Tells `systemctl restart` of the agent's unit from a stop or a shutdown. All three send the same signal.
+ * Distinguishes `systemctl restart` of the agent's unit from a stop or a shutdown. All three send the same signal.
  *
  * @module
  */

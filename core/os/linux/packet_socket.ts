@@ -16,7 +16,7 @@ const SYMBOLS = {
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   sendto: { parameters: ["i32", "buffer", "usize", "i32", "buffer", "u32"], result: "isize" },
   recv: { parameters: ["i32", "buffer", "usize", "i32"], result: "isize" },
-  // The kernel waits for all processors before it lets go of such a socket.
+  // Asynchronous, because the kernel waits for all processors before it releases such a socket.
   close: { parameters: ["i32"], result: "i32", nonblocking: true },
   __errno_location: { parameters: [], result: "pointer" },
 } as const;
@@ -24,10 +24,10 @@ const SYMBOLS = {
 /** The same on x64 and arm64, which are both little-endian. */
 const [AF_PACKET, SOCK_DGRAM, SOCK_NONBLOCK, SOCK_CLOEXEC] = [17, 2, 0o4000, 0o2000000];
 const [SOL_SOCKET, SO_ATTACH_FILTER, ETH_P_ARP, ETH_P_IPV6] = [1, 26, 0x0806, 0x86dd];
-/** The size of `sockaddr_ll`, and the places of its hardware address and of the length of that. */
+/** The size of `sockaddr_ll`, and the offsets of its hardware address and of that address's length. */
 const [ADDRESS_BYTES, MAC_AT, MAC_LENGTH_AT] = [20, 12, 11];
 
-/** The size of an ARP packet for IPv4 on Ethernet, and the place of the sender's IP address in it (RFC 826). */
+/** The size of an ARP packet for IPv4 on Ethernet, and the offset of the sender's IP address in it (RFC 826). */
 export const [ARP_BYTES, SENDER_IP_AT] = [28, 14];
 
 let library: Deno.DynamicLibrary<typeof SYMBOLS> | undefined;

@@ -1,5 +1,5 @@
 /**
- * The ways to turn off or reboot a Linux machine. No other file names them.
+ * The commands that power off or reboot a Linux machine. No other file contains them.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import type { PowerStep } from "../power.ts";
 /** Messages are parsed in some places, so they must not be translated. */
 const ENGLISH = { LC_ALL: "C" };
 
-/** The kernel's trigger for an immediate end, and how to tell whether it would end this machine only. */
+/** The kernel's SysRq trigger, and the paths that show whether this process is in a container. */
 export interface KernelDoor {
-  /** Accepts `b` (reboot) and `o` (off), and acts without asking anything. */
+  /** Accepts `b` (reboot) and `o` (off), and acts immediately. */
   trigger: string;
   /** The network namespaces of this process and of the machine's first process. They differ in a container. */
   own: string;
@@ -26,10 +26,10 @@ export const KERNEL_DOOR: KernelDoor = {
 };
 
 /**
- * Returns the commands that turn the machine off or reboot it, each harsher than the one before. The first skips the
- * orderly stop of services, which may be what hangs, but still kills processes and unmounts file systems, and waits
- * long for processes that ignore it. The second asks the kernel at once. The third does the same where there is no
- * systemd.
+ * Returns the commands that power off or reboot the machine, each more forceful than the previous one. The first skips
+ * the graceful stop of services, which may be what hangs, but still kills processes and unmounts file systems, and
+ * waits a long time for processes that don't exit. The second calls the kernel immediately. The third does the same
+ * where there is no systemd.
  */
 export function linuxPowerLines(action: "shutdown" | "reboot", reason: string): CommandLine[] {
   const verb = action === "shutdown" ? "poweroff" : "reboot";
@@ -41,7 +41,7 @@ export function linuxPowerLines(action: "shutdown" | "reboot", reason: string): 
   ];
 }
 
-/** Returns the steps of `lines`, and then the kernel's own trigger. */
+/** Returns a step for each of `lines`, followed by SysRq. */
 export function linuxPower(
   action: "shutdown" | "reboot",
   lines: readonly CommandLine[],
@@ -55,9 +55,9 @@ export function linuxPower(
 }
 
 /**
- * Triggers the kernel, unless this process has a network namespace of its own: then it is in a test bed or a container,
- * and the rest of the machine must live. Nothing is synced to disk first, because a hanging disk may be the reason for
- * all this.
+ * Triggers SysRq, unless this process has its own network namespace: then it is in a test environment or a container,
+ * and the host must keep running. Nothing is synced to disk first, because a hanging disk may be the cause of the power
+ * action.
  */
 async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<void> {
   const [own, first] = await Promise.all([Deno.readLink(door.own), Deno.readLink(door.first)]);
@@ -76,7 +76,8 @@ async function knock(action: "shutdown" | "reboot", door: KernelDoor): Promise<v
 }
 
 /**
- * Returns the command that does what {@linkcode knock} does, for the dead man's switch. It starts no further program.
+ * Returns the equivalent of {@linkcode triggerSysRq} as a command for the dead man's switch. It uses only shell
+ * built-ins.
  */
 export function knockCommand(action: "shutdown" | "reboot", { trigger, own, first }: KernelDoor): CommandLine {
   const script = '[ "$1" -ef "$2" ] && printf %s "$4" >"$3"';

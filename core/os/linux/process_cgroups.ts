@@ -37,8 +37,8 @@ export function cgroupMounts(mountinfo: string): CgroupMount[] {
 }
 
 /**
- * Returns the cgroup of a process in the hierarchy that its systemd uses. As for systemd, the mounts decide. The paths
- * can't: in a container, the other hierarchy may name a service of the host.
+ * Returns the cgroup of a process in the hierarchy that its systemd uses. Like systemd, this decides by the mounts. The
+ * paths are no guide: in a container, the other hierarchy may name a service of the host.
  */
 export function systemdCgroup(rows: string, mounts: readonly CgroupMount[]): string | undefined {
   const usesV1 = mounts.some(({ hierarchy }) => hierarchy === "name=systemd") &&

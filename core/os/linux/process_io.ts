@@ -12,7 +12,7 @@ export interface ProcessIo {
   readBytes: number;
 }
 
-/** Returns undefined if the process has ended, or the kernel does not tell. */
+/** Returns undefined if the process has exited, or the kernel does not report its I/O. */
 export async function ioOf(pid: number): Promise<ProcessIo | undefined> {
   const text = await Deno.readTextFile(`/proc/${pid}/io`).catch(() => undefined);
   if (text === undefined) return undefined;
@@ -20,7 +20,7 @@ export async function ioOf(pid: number): Promise<ProcessIo | undefined> {
   return { diskBytes: field("read_bytes") + field("write_bytes"), readBytes: field("rchar") };
 }
 
-/** The place of `num_threads` among the fields that follow the name (proc_pid_stat(5)). */
+/** The index of `num_threads` among the fields that follow the name (proc_pid_stat(5)). */
 const THREADS_FIELD = 17;
 
 /** Returns the states of the threads of a process. `D` waits for a disk, and `R` runs or waits for a processor. */

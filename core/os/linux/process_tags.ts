@@ -1,13 +1,14 @@
 /**
- * Tags show which resource a process descends from, after PAM has moved it out of the resource's cgroup.
+ * A *tag* is a unique timer slack value that shows which resource a process descends from, after PAM has moved the
+ * process out of the resource's cgroup.
  *
- * By then, nothing else may be left of its origin: `sudo su -` clears the environment, resets the limits and starts a
- * new session, and a daemon outlives its parents. But every process inherits the timer slack of its parent, also
- * across a change of user, and root can read it (PR_SET_TIMERSLACK in prctl(2)). So each resource gets a slack of its
- * own, at most 10 microseconds above the kernel's default. A program that sets its slack, or has a real-time priority,
- * loses the tag.
+ * By then, no other trace of its origin may be left: `sudo su -` clears the environment, resets the limits and starts a
+ * new session, and a daemon outlives its parents. But every process inherits the timer slack of its parent, even across
+ * a change of user, and root can read it (PR_SET_TIMERSLACK in prctl(2)). So each resource gets its own slack, at most
+ * 10 microseconds above the kernel's default. A program that sets its slack, or has a real-time priority, loses the
+ * tag.
  *
- * A file named after each tag reserves it, and holds the owner.
+ * A file named after each tag reserves it, and contains the owner.
  *
  * @module
  */

@@ -1,11 +1,12 @@
 /**
- * Pauses, resumes and kills a resource that is made of programs, and that declares `pausable: true`.
+ * Self-fencing for a resource that consists of programs and declares `pausable: true`: pauses, resumes and kills its
+ * processes.
  *
  * A fenced resource can't act, because
  *
- * 1. its processes are all there is to it, by that declaration;
+ * 1. it consists only of its processes, as that declaration promises;
  * 2. they are in its cgroup and its login sessions (`cgroups.ts`), unless its start has shown otherwise (`disable`);
- * 3. the processes there are frozen or killed (`freezer.ts`), and only Baton starts programs in that cgroup.
+ * 3. the processes there are paused or killed (`freezer.ts`), and only Baton starts programs in that cgroup.
  *
  * The sessions are looked up after the resource's own cgroup was fenced, so a process that PAM moves meanwhile is not
  * missed. A session that appears later ends the pause.
@@ -20,10 +21,12 @@ import * as freezer from "./freezer.ts";
 import { networkLockOf } from "./network_locks.ts";
 import { kernelHas } from "./unit_reach.ts";
 
-/** The intervals at which a pause checks the cgroups, and the file locks. */
+/** The intervals at which the cgroups and the file locks are checked during a pause. */
 const [KERNEL_POLL_MS, LOCKS_POLL_MS] = [50, 2_000];
 
-/** The state that the fence publishes for the supervisor, while a kill of the cgroups fences the resource. */
+/**
+ * The state that is published for the supervisor (`fence_file.ts`) while killing the cgroups would fence the resource.
+ */
 export interface ProgramFenceState {
   mark: string;
 }
@@ -75,7 +78,7 @@ export class ProgramFence implements ServiceFence {
 
   async hold(signal: AbortSignal): Promise<string> {
     const [own, ...sessions] = this.#frozen;
-    // Systemd thaws a session before it stops it.
+    // Systemd thaws a session's cgroup before it stops the session.
     for (const cgroup of sessions) await freezer.secure(cgroup, signal);
     for (let locksDueMs = 0;; await pause(KERNEL_POLL_MS, signal)) {
       const populated = this.#frozen.filter(freezer.isPopulated);

@@ -13,7 +13,7 @@ const MLOCK_ONFAULT = 1;
 /** Matches a private, read-only mapping of a file in proc_pid_maps(5). */
 const CODE = /^([\da-f]+)-([\da-f]+) r-[x-]p \S+ \S+ [1-9]/gm;
 
-/** Locks the executable and its libraries, as far as this process may. Never throws. */
+/** Locks the executable and its libraries, as far as this process is permitted to. Never throws. */
 export function keepCodeResident(): void {
   if (Deno.build.os !== "linux") return;
   try {

@@ -1,2 +1,2 @@
-/** The directory in memory for all files of fencing. Nothing in it survives a reboot. */
+/** The in-memory directory for all files that self-fencing uses. Nothing in it survives a reboot. */
 export const FENCING_DIR = "/run/baton-fencing";

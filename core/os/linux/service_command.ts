@@ -1,6 +1,7 @@
 /**
  * The command lines that stop and kill a service without the agent (`os.stopServiceCommand`). The agent and the
- * supervisor recognize them, and do the work without starting a program. Anywhere else they run a hidden command.
+ * supervisor (`supervisor_main.ts`) recognize them, and do the work in-process. Executed anywhere else, they run a
+ * hidden subcommand of Baton.
  *
  * @module
  */
@@ -11,7 +12,7 @@ import type { CommandLine } from "../exec.ts";
 export const SERVICE_ACTIONS = ["stop", "keep", "kill"] as const;
 export type ServiceAction = (typeof SERVICE_ACTIONS)[number];
 
-/** The path of the executable differs between processes, so a fixed beginning identifies the command. */
+/** The path of the executable differs between processes, so a fixed prefix identifies the command. */
 function beginningOf(action: ServiceAction): CommandLine {
   return ["sh", "-c", 'exec "$@"', action === "kill" ? "kill-service" : "stop-service"];
 }
@@ -20,7 +21,7 @@ export function serviceCommand(action: ServiceAction, service: string): CommandL
   return [...beginningOf(action), ...ownCommand([SERVICE_COMMAND, action, service])];
 }
 
-/** Returns the meaning of a command from {@linkcode serviceCommand}; undefined for any other, and for a wrapped one. */
+/** Parses a command from {@linkcode serviceCommand}; undefined for any other, and for a wrapped one. */
 export function parseServiceCommand(command: CommandLine): { action: ServiceAction; service: string } | undefined {
   const [hidden, word, service] = command.slice(-3);
   const action = SERVICE_ACTIONS.find((one) => one === word);

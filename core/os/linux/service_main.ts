@@ -1,5 +1,5 @@
 /**
- * The hidden command behind `service_command.ts`.
+ * The hidden subcommand that stops or kills a systemd service without the agent (`service_command.ts`).
  *
  * @module
  */

@@ -1,9 +1,10 @@
 /**
- * The agent's side of the supervisor (`supervisor_main.ts`). One runs while any dead man's switch is armed, and is
- * replaced if it dies. A switch that finds it hung starts another one for its own group.
+ * The agent's side of the supervisor (`supervisor_main.ts`), the helper process that stops a group when its dead man's
+ * switch fires. One supervisor runs while any switch is armed, and is replaced if it dies. A switch that finds it hung
+ * starts another one for its own group.
  *
- * No group waits for its runtime to start. Its plan and the order of its switch wait in pipes, so it needs nothing more
- * from an agent that hangs right after arming the switch.
+ * A group's start does not wait for the supervisor's runtime to start. The stop plan and the switch's `fire` request
+ * wait in pipes, so the supervisor needs nothing more from an agent that hangs right after arming the switch.
  *
  * @module
  */
@@ -19,13 +20,16 @@ import LAUNCH from "./launch_supervisor.sh" with { type: "text" };
 import { leaveCgroup } from "./leave_cgroup.ts";
 import { SUPERVISOR_NAME, supervisorCommand } from "./supervisor_lines.ts";
 
-/** The time in which a supervisor has to take a plan that does not fit into its pipe. A slow machine starts it late. */
+/**
+ * The time within which a supervisor must read a plan that does not fit into its pipe. It may start late on a slow
+ * machine.
+ */
 const ANSWER_MS = 30_000;
-/** The longest time that a group waits for that. Its switch can start a supervisor by itself. */
+/** The longest time that a group's start waits for that. Its switch can start a supervisor by itself. */
 const INTRODUCE_MS = 2_000;
-/** The pause before a supervisor is replaced doubles from the first to the second while new ones fail. */
+/** The delay before a supervisor is replaced doubles from the first value to the second while new ones keep failing. */
 const [AGAIN_MS, MAX_AGAIN_MS] = [50, 10_000];
-/** An operator is told when this many replacements in a row have not started. */
+/** The operator is warned when this many replacements in a row have failed to start. */
 const TOLERATED_FAILURES = 3;
 
 type Leave = (pid: number) => Promise<string | undefined>;
@@ -35,14 +39,16 @@ export class Supervisor {
   readonly #plans = new Map<ArmedSwitch, SwitchPlan>();
   /** The switches whose plans the running supervisor lacks. */
   readonly #unsent = new Set<ArmedSwitch>();
-  /** Each resolves when its switch knows a supervisor, or when none could be started. */
+  /**
+   * Each resolves when its switch has been sent the supervisor's process id, or when no supervisor could be started.
+   */
   readonly #introduced = new Map<ArmedSwitch, () => void>();
   #wake = (): void => {};
-  /** Aborts when the last switch has ended. Undefined while there is none. */
+  /** Aborts when the last switch has exited. Undefined while there is none. */
   #needed: AbortController | undefined;
   #kept: Promise<void> = Promise.resolve();
 
-  /** `leave` takes a process out of the agent's cgroup. */
+  /** `leaveAgentCgroup` moves a process out of the agent's cgroup. */
   constructor(private readonly leave: Leave = leaveCgroup) {}
 
   async arm(plan: SwitchPlan): Promise<ArmedSwitch> {
@@ -111,7 +117,7 @@ export class Supervisor {
 
 /** One supervisor, with its pipes. */
 class SupervisorProcess {
-  /** Rejects when it has ended, or is not needed any more. */
+  /** Rejects when it has exited, or is not needed any more. */
   readonly failure: Promise<never>;
   readonly #starter: ReturnType<typeof startInSession>;
   readonly #pipe: WritableStreamDefaultWriter<Uint8Array>;
@@ -145,7 +151,7 @@ class SupervisorProcess {
     this.#hasPlan = true;
   }
 
-  /** Kills a supervisor that hangs. */
+  /** Waits for `work`, and kills the supervisor if it times out. */
   async #inTime<T>(work: Promise<T>): Promise<T> {
     const result = Promise.race([work, this.failure]);
     if (await atMost(ANSWER_MS, result)) return await result;
@@ -162,7 +168,9 @@ class SupervisorProcess {
     throw new Error("it exits at once");
   }
 
-  /** A supervisor that a switch knows of ends by itself after the last one, which may be waiting for the next agent. */
+  /**
+   * A supervisor that has a plan is not killed: it exits by itself after the last switch, which may outlive this agent.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#hasPlan) this.#starter.kill();
     this.#closing.abort();

@@ -1,6 +1,7 @@
 /**
- * Linux as the supervisor finds it when it stops one group. It fences with the agent's own code, from the state that the
- * agent has last published for each resource (`ServiceFence.file`).
+ * The Linux operations with which the supervisor (`supervisor_main.ts`) stops one group after the agent has died or
+ * hung. It fences with the agent's own code, from the state that the agent last published for each resource
+ * (`ServiceFence.file`).
  *
  * @module
  */
@@ -44,18 +45,23 @@ export class SupervisorMachine implements SwitchMachine {
     return inCgroup(own).length > 0 || (await marked(own, NEVER)).length > 0;
   }
 
-  /** Reading /proc may hang. That must not cost the machine once the cgroups are killed; the clean-up scans again. */
+  /**
+   * Scanning /proc may hang. Once the cgroups are killed, that must not cause a power action; the cleanup scans again.
+   */
   async killMembers(mark: string, signal: AbortSignal): Promise<boolean> {
     const areCgroupsKilled = killCgroup(mark);
     return await until(signalMarked(mark, signal), signal).catch(() => areCgroupsKilled);
   }
 
-  /** The switch takes the last resort, because it has the same deadline and outlives a supervisor. */
+  /**
+   * Does nothing: the dead man's switch takes the power action, because it has the same deadline and outlives a
+   * supervisor.
+   */
   endMachine(): Promise<void> {
     return Promise.resolve();
   }
 
-  /** Uses the calls of a stop once, without changing anything. */
+  /** Exercises the code of a stop once, without changing anything, so that it is compiled and in memory. */
   async warmUp(): Promise<void> {
     tryEach(["0.0.0.0"], hasHostAddress);
     cgroupOf(":none:");

@@ -1,9 +1,10 @@
 /**
- * The supervisor: one process that stops the groups of a server when their dead man's switches fire. It is this
- * executable under a hidden command, and runs the same executor and the same code for units as the agent.
+ * The supervisor: one process per server that stops a group when its dead man's switch fires, that is, when the agent
+ * has died or hangs. It is a hidden subcommand of Baton, and runs the same stop executor and systemd code as the agent.
+ * `supervisor_lines.ts` describes its protocol, and `dead_mans_switch.sh` the switch's file descriptors.
  *
- * It waits with its code in memory, because a machine on which the agent hangs may be too slow to start a program. It
- * keeps nothing but the plans, so another one can take its place at any time. It ends with the last switch.
+ * It is started in advance and keeps its code in memory, because a machine on which the agent hangs may be too slow to
+ * start a program. Its only state is the stop plans, so it can be replaced at any time. It exits after the last switch.
  *
  * @module
  */
@@ -21,13 +22,13 @@ import { keepCodeResident } from "./resident.ts";
 import { FOR_ONE_SWITCH, ORDERS_PIPE, SUPERVISOR_NAME } from "./supervisor_lines.ts";
 import { SupervisorMachine } from "./supervisor_machine.ts";
 
-/** The interval at which a run checks that its switch still lives. */
+/** The interval at which a stop checks that its switch is still alive. */
 const SWITCH_POLL_MS = 10;
 const NEVER = new AbortController().signal;
 
 /** The plans by the process ids of their switches. */
 const plans = new Map<number, SwitchPlan>();
-/** The orders that have come before their plans. */
+/** The `fire` requests that have arrived before their plans. */
 const orders = new Map<number, string>();
 const runs = new Set<Promise<unknown>>();
 
@@ -44,10 +45,10 @@ export async function main([role]: readonly string[]): Promise<number> {
   return 0;
 }
 
-/** Follows the agent and all of its switches, until each has closed its pipe. */
+/** Reads the lines of the agent and of all switches, until each has closed its pipe. */
 async function serve(): Promise<void> {
   keepCodeResident();
-  // While the agent lives, the pipe must not end for lack of a switch.
+  // Keeps the pipe open while the agent is alive, so that it does not reach EOF when there is no switch.
   const keeper = new PipeEnd(ORDERS_PIPE, constants.O_WRONLY);
   const switches = await Deno.open(ORDERS_PIPE);
   const following = [follow(switches.readable), follow(Deno.stdin.readable).then(() => keeper[Symbol.dispose]())];
@@ -79,8 +80,8 @@ function begin(pid: number): void {
 }
 
 /**
- * Lets one supervisor at a time work for a switch. A late one may wake up beside its replacement, and two runs would
- * repeat and kill each other's commands. The lock lasts until the switch ends or its holder dies.
+ * Lets only one supervisor at a time work for a switch. A stalled one may wake up next to its replacement, and the two
+ * would repeat and kill each other's commands. The lock lasts until the switch exits or the lock's holder dies.
  */
 async function exclusively(pid: number, work: () => Promise<void>): Promise<void> {
   using lock = attempt(() => Deno.openSync(successorPipe(pid), { write: true }));
@@ -103,13 +104,13 @@ function stateOf(pid: number, order: string): SwitchState {
 }
 
 /**
- * Works for as long as the switch lives: an agent ends that process to call the stop off, and starts the group again
- * only after its end.
+ * Stops the group, for as long as the switch is alive: an agent cancels the stop by killing the switch, and restarts
+ * the group only after the switch has exited.
  */
 async function stopGroup(plan: SwitchPlan, state: SwitchState): Promise<void> {
   const { pid } = state;
   using events = new PipeEnd(successorPipe(pid), constants.O_WRONLY);
-  // The agent waits for the end of this pipe, and so for the commands that run here.
+  // The agent waits for EOF on this pipe, so holding it open makes the agent wait for the commands that run here.
   using _output = new PipeEnd(`/proc/${pid}/fd/3`, constants.O_WRONLY);
   const ended = new AbortController();
   let reason = "";
@@ -142,7 +143,7 @@ function lineOf(progress: SwitchProgress): string {
   }
 }
 
-/** Stops a group that consists of nothing, so that the code for a real one is compiled and in memory. */
+/** Stops an empty dummy group, so that the code for a real one is compiled and in memory. */
 async function rehearse(): Promise<void> {
   const resource = { name: "", address: false, fencedBy: "processes", timeoutMs: 1_000, stop: [], kill: [] } as const;
   const plan: SwitchPlan = { group: "", resources: [resource], sharesMs: 1_000, overtimeMs: 1_000 };
@@ -155,7 +156,7 @@ async function rehearse(): Promise<void> {
   await machine.warmUp();
 }
 
-/** A process that has exited has no open files, even before its parent has noticed. */
+/** Checks an open file of the switch, because a zombie has none. */
 function isAlive(pid: number): boolean {
   try {
     return Deno.lstatSync(`/proc/${pid}/fd/4`).isSymlink;
@@ -164,13 +165,13 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Returns whether the agent's pipe to a switch has ended, with no line left that the switch has not read. */
+/** Returns whether the agent's pipe to a switch is at EOF, with no unread line left. */
 function hasAgentDied(pid: number): boolean {
   using input = new PipeEnd(`/proc/${pid}/fd/9`, constants.O_RDONLY);
   return input.hasEnded();
 }
 
-/** A pipe of another process. No call blocks or throws, because that would hold up other groups. */
+/** A pipe of another process. No call blocks or throws, because that would delay other groups. */
 class PipeEnd {
   readonly #fd: number | undefined;
 

@@ -1,6 +1,6 @@
 /**
- * Runs `systemctl`. When systemd executes itself anew, as it does during an upgrade of libc, its clients lose their
- * connection while their jobs go on. That says nothing about a unit, so the command is repeated.
+ * Runs `systemctl`. When systemd re-executes itself, as it does during an upgrade of libc, its clients lose their
+ * connection while their jobs continue. That says nothing about a unit, so the command is retried.
  *
  * @module
  */
@@ -16,7 +16,7 @@ const LOST_CONNECTION = /connection (?:terminated|reset by peer|refused)|endpoin
 const ATTEMPTS = 5;
 const RETRY_MS = 200;
 
-/** `hasEnded` tells whether the job of an interrupted command has ended meanwhile. The command then succeeds. */
+/** `hasEnded` returns whether the job of an interrupted command has ended meanwhile. The command then succeeds. */
 export async function systemctl(
   command: CommandLine,
   signal: AbortSignal,
@@ -37,7 +37,7 @@ export async function systemctlOutput(command: CommandLine, signal: AbortSignal)
   return result.stdout;
 }
 
-/** Returns the function that asks systemd about units. */
+/** Returns a function that queries units with `systemctl show`. */
 export function shower(signal: AbortSignal): ShowUnits {
   return async (names) => parseUnits(await systemctlOutput(showUnits(names, UNIT_PROPERTIES), signal));
 }

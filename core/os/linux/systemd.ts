@@ -1,6 +1,9 @@
 /**
- * Services under systemd. A service is the whole family of its unit (`unit_family.ts`), and it is stopped only when
- * none of their processes is left: with `KillMode=process` or `none`, or in a login session, they outlive their unit.
+ * Starts, stops and monitors systemd services. A service comprises the *family* of its unit: the unit, its parts and
+ * triggers (the *core*), and the units that stop with it (`unit_family.ts`). It counts as stopped only when none of
+ * their processes is left: with `KillMode=process` or `none`, or in a login session, processes outlive their unit.
+ *
+ * A *bar* is a flag file that keeps systemd from starting a unit (`unit_bar.ts`).
  *
  * @module
  */
@@ -51,24 +54,24 @@ import { endedUnits, UnitStarts } from "./unit_starts.ts";
 import { ExternalProcesses } from "./unit_external.ts";
 import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
-/** The pauses between two looks at the kernel, and between two questions to systemd, in milliseconds. */
+/** The intervals for polling the kernel and for polling systemd. */
 const [LOOK_MS, ASK_MS] = [20, 200];
-/** The longest wait for systemd to execute the program of a service that it calls started, in milliseconds. */
+/** The longest wait for systemd to execute the program of a service that it already reports as started. */
 const EXEC_MS = 2_000;
-/** A start fails when systemd has had to repeat it this often. */
+/** A start fails when systemd has had to restart the service this often. */
 const START_RESTARTS = 2;
-/** Systemd is asked again after this time, even if the kernel shows no change. In milliseconds. */
+/** A healthy service is queried again after this time, even if the kernel shows no change. */
 const KNOWN_MS = 30_000;
-/** The steps around a start share an answer of systemd for this long, in milliseconds. */
+/** The steps around a start share one result from systemd for this long. */
 const RECENT_MS = 1_000;
 /**
- * While a job runs, an answer is reused for this many times as long as it took, up to a limit. On a slow machine the
- * questions would otherwise take the processor from the restart that they watch.
+ * While a job runs, a result is reused for this multiple of the query's duration, up to a limit. On a slow machine, the
+ * queries would otherwise take CPU time from the restart that they are watching.
  */
 const DURING_JOB = { times: 10, mostMs: 5_000 };
-/** Older log lines say nothing about a failure, in milliseconds. */
+/** Older log lines are not relevant to a failure. */
 const LOG_MS = 60_000;
-/** The pause between two searches for a starting service's listener is this share of the wait so far, within bounds. */
+/** The interval between checks for a starting service's listener is this fraction of the wait so far, within bounds. */
 const LISTENER_POLL = { share: 0.05, leastMs: 10, mostMs: 500 };
 /** The timeout for finding out whether the end of a unit was a crash, in milliseconds. */
 const CRASH_QUERY_MS = 5_000;
@@ -77,30 +80,40 @@ const STOP_ATTEMPTS = 3;
 
 /** The service manager of Linux. */
 export class Systemd implements ServiceControl {
-  /** The services that were well when systemd was last asked. */
+  /** The services that were healthy at the last query. */
   readonly #well = new Map<string, { health: ServiceHealth; vital: Unit[]; starts: number; untilMs: number }>();
   readonly #external = new ExternalProcesses((name) => this.#isManaged(name));
   readonly #starts = new UnitStarts();
   /** The latest family of each service that is a resource. */
   readonly #families = new Map<string, readonly Unit[]>();
   readonly #standbyBars = new StandbyBars(this.#families);
-  /** The restarts that a service had when it was started: systemd counts on if it was stopped between two of them. */
+  /**
+   * The restart count of each service at its start: systemd does not reset it if the service was stopped between two
+   * restarts.
+   */
   readonly #restartsBefore = new Map<string, number>();
-  /** The family of a service just before or after its start. A failover need not wait for the same answer twice. */
+  /**
+   * The family of a service just before or after its start, so that a failover need not wait for the same query twice.
+   */
   readonly #recent = new Map<string, { family: Unit[]; untilMs: number }>();
-  /** The latest answer if it showed work or a failure. A fresh look reuses it: no recovery waits for it twice. */
+  /**
+   * The last result, if it showed a job or a failure. Even a `fresh` check reuses it, so a recovery need not query
+   * twice.
+   */
   readonly #unwell = new Map<string, { health: ServiceHealth; family: Unit[]; untilMs: number; isCrash?: true }>();
-  /** The question about a service that is in flight. Its monitors all fail at once, and share the answer. */
+  /** The query in flight for each service. Its monitors all fail at the same time, and share the result. */
   readonly #asking = new Map<string, Promise<unknown>>();
-  /** For each unit, the latest run that a stop job is known to have ended. The journal may be too slow next time. */
+  /**
+   * For each unit, the latest invocation that a stop job is known to have ended. The journal may be too slow next time.
+   */
   readonly #stoppedRuns = new Map<string, string>();
   /** The fences by service and mark. */
   readonly #fences = new Map<string, Map<string, UnitFence>>();
   /** The units whose drop-ins a reload has not loaded. Another reload would not either. */
   readonly #unbarrable = new Set<string>();
-  /** Without the agent: the only units that are known to be no other resource. */
+  /** In a helper process: the service's own units. Any other unit might belong to another resource. */
   #ownUnits: readonly string[] | undefined;
-  /** Without the agent: the fence that the agent has published. */
+  /** In a helper process: the fence that the agent has published. */
   adoptedFence: ServiceFence | undefined;
 
   /** Returns the manager for a process that stops one service without the agent. `fenceFile` is that of the service. */
@@ -125,7 +138,7 @@ export class Systemd implements ServiceControl {
       show: (names, signal) => shower(signal)(names),
       family: async (signal) => {
         const family = await this.#withDropIns(service, await this.#recentFamily(service, signal), signal);
-        // A pause that an earlier agent has left must not be adopted as a running service.
+        // A service that an earlier agent has left paused must not be adopted as running.
         if (![...this.#fences.keys()].some((name) => this.#isFenced(name))) killFenced(family);
         this.#remember(service, family);
         return family;
@@ -172,7 +185,7 @@ export class Systemd implements ServiceControl {
     this.#well.delete(service);
     const family = await this.#familyOf(service, signal);
     await this.#external.learn(targetsOf(vitalUnits(family)), signal);
-    // On a standby, such a process is left alone.
+    // On a standby, a process that runs outside its unit is left alone.
     if (this.#fencesOf(service).some(({ isRunning }) => isRunning)) {
       // A failure must not hide the state of the service. The stop tries again.
       await this.#external.adopt(targetsOf(coreOf(family)), signal).catch(() => {});
@@ -183,7 +196,7 @@ export class Systemd implements ServiceControl {
     if (uptimeMs > 0) health.startedMs = performance.now() - Math.max(0, Deno.osUptime() * 1_000 - uptimeMs);
     const work = jobOf(family) ?? (health.state === "down" ? await this.#packageWork(family, signal) : undefined);
     if (work !== undefined) health.work = work;
-    // The process of a package manager can outlive its work, and its number can be reused.
+    // The process of a package manager can outlive its work, and its process id can be reused.
     if ((await withPackageBar(family)).length > 0 && !await runningPackageManager()) {
       await liftPackageBars(family).catch(() => {});
     }
@@ -210,7 +223,7 @@ export class Systemd implements ServiceControl {
     }
   }
 
-  /** An orderly stop is left to the regular check: an administrator may be about to start the service again. */
+  /** A graceful stop is left to the regular check: an administrator may be about to start the service again. */
   async #isCrash(service: string, signal: AbortSignal): Promise<boolean> {
     const { state, work } = await this.serviceHealth(service, signal);
     const unwell = this.#unwell.get(service);
@@ -254,7 +267,7 @@ export class Systemd implements ServiceControl {
 
   async holdAtShutdown(service: string, signal: AbortSignal): Promise<void> {
     const agent = await unitOf();
-    // The unit of a user's own manager has no order with those of the machine.
+    // A unit of a per-user manager can't be ordered against system units.
     if (agent === undefined || agent.startsWith("user@") || Deno.uid() !== 0) return;
     const show = shower(signal);
     const [[own], [former]] = await Promise.all([show([agent]), show([holdOf(service)])]);
@@ -281,7 +294,8 @@ export class Systemd implements ServiceControl {
       await this.stopService(service, signal);
       return await this.startService(service, signal, listening);
     }
-    // A stop has ended the triggers, and the service may count on the socket that the boot has opened.
+    // The previous stop also stopped the triggers, and the service may rely on a socket that is normally opened at
+    // boot.
     const triggers = coreOf(before).filter((unit) =>
       isTrigger(unit) && isDown(unit) && unit.UnitFileState === "enabled" &&
       before.every((other) => !unit.Triggers.includes(other.Id) || isDown(other))
@@ -345,12 +359,12 @@ export class Systemd implements ServiceControl {
     const stopping = family.filter((unit) => !unit.isDependent || !isDown(unit));
     const names = loadedNames(inStopOrder(stopping));
     if (!keepsLeftovers) await this.#external.adopt(targetsOf(coreOf(family)), signal);
-    // A session without a tag is recognized only while its leader runs.
+    // A login session without a tag (`process_tags.ts`) is recognized only while its leader runs.
     const extras = extraCgroupsOf(targetsOf(stopping));
     const processes = (): Promise<number[]> =>
       processesOfUnits(stopping, [...extras, ...extraCgroupsOf(targetsOf(stopping))]);
     const cleaning = this.#fencesOf(service).flatMap((fence) => fence.cleaning);
-    // The stop would thaw a paused unit, and wait for stop commands that have nothing left to stop.
+    // The stop would resume a paused unit, and wait for stop commands that have nothing left to stop.
     using _killing = keepKilling(killFenced(family.filter(({ Id }) => !cleaning.includes(Id))));
     // A process that got SIGSTOP can't react to the stop command, and systemd continues it only after that has timed
     // out. This does not thaw a frozen cgroup.
@@ -359,7 +373,7 @@ export class Systemd implements ServiceControl {
     if (manager) await setPackageBars(coreOf(family), manager.pid).catch(() => {});
     for (const step of isShutdown || names.length === 0 ? names.map((name) => [name]) : [names]) {
       const command = commands.stopUnits(step, isShutdown);
-      // A stop replaces the jobs of others, but a later one of theirs replaces the stop.
+      // A stop replaces other pending jobs, but a later job replaces the stop.
       for (let attempt = 1;; attempt++) {
         const result = await systemctl(command, signal);
         if (result.status === 0 || (await show(step)).every((unit) => isDown(unit) && unit.Job === "")) break;
@@ -368,7 +382,7 @@ export class Systemd implements ServiceControl {
     }
     this.#well.delete(service);
     if (!keepsLeftovers) {
-      // Systemd has not told them to stop.
+      // Systemd does not signal the processes that were adopted from outside the unit.
       send(targetsOf(stopping).map(externalCgroupOf).flatMap(processesOf), "SIGTERM");
       await endLeftovers(processes, signal);
     }
@@ -388,7 +402,7 @@ export class Systemd implements ServiceControl {
     return serviceCommand("kill", service);
   }
 
-  /** Carries out one of those two commands in this process. Returns undefined for any other command. */
+  /** Executes one of those two commands in this process. Returns undefined for any other command. */
   runServiceCommand(command: CommandLine, signal: AbortSignal): Promise<ExecResult> | undefined {
     const parsed = parseServiceCommand(command);
     if (parsed === undefined) return undefined;
@@ -404,7 +418,7 @@ export class Systemd implements ServiceControl {
     });
   }
 
-  /** During a shutdown, an ordinary stop would wait for the agent. */
+  /** Also detects a shutdown, during which an ordinary stop would wait for the agent to exit (`unit_order.ts`). */
   async #familyToStop(service: string, signal: AbortSignal): Promise<{ family: Unit[]; isShutdown: boolean }> {
     const others = [holdOf(service), SHUTDOWN];
     const shown = await shower(signal)([service, ...this.#relativesOf(service), ...others]);
@@ -432,7 +446,7 @@ export class Systemd implements ServiceControl {
     return await this.#familyFrom(service, await shower(signal)([service, ...this.#relativesOf(service)]), signal);
   }
 
-  /** Returns the other units of the latest family. Asking for them at once saves a round of `systemctl`. */
+  /** Returns the other units of the latest family. Including them in the first query saves a `systemctl` call. */
   #relativesOf(service: string): string[] {
     return (this.#families.get(service) ?? []).slice(1).map(({ Id }) => Id);
   }
@@ -478,7 +492,7 @@ export class Systemd implements ServiceControl {
     }
   }
 
-  /** Returns the family as it was last shown, while somebody else's job runs for it. */
+  /** Returns the cached family while a job that Baton did not request is running for it. */
   async #familyDuringJob(service: string, signal: AbortSignal): Promise<Unit[] | undefined> {
     await until(this.#asking.get(service) ?? Promise.resolve(), signal);
     const unwell = this.#unwell.get(service);
@@ -494,12 +508,12 @@ export class Systemd implements ServiceControl {
     return recent && performance.now() < recent.untilMs ? recent.family : await this.#familyOf(service, signal);
   }
 
-  /** Installs the drop-ins where it can, and returns the family as it is then. */
+  /** Installs Baton's systemd drop-in files where it can, and returns the updated family. */
   async #withDropIns(service: string, family: Unit[], signal: AbortSignal): Promise<Unit[]> {
     const lacking = () =>
       targetsOf(family).filter((unit) => missingDropIns(unit).length > 0 && !this.#unbarrable.has(unit.Id));
     if (!await writeDropIns(lacking()).catch(() => false)) return family;
-    // Systemd reads the files of an unused unit each time, so a standby may need no reload.
+    // Systemd rereads the files of an inactive unit on each query, so a standby may need no reload.
     family = await this.#familyOf(service, signal);
     if (lacking().length === 0) return family;
     if ((await systemctl(commands.reloadUnits(), signal)).status !== 0) return family;
@@ -517,7 +531,7 @@ function startFault(service: string, unit: string, reason: string, log: string):
   });
 }
 
-/** Waits until the main processes run their programs. Returns false if one has ended instead. */
+/** Waits until the main processes run their programs. Returns false if one has exited instead. */
 async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<boolean> {
   for (const untilMs = performance.now() + EXEC_MS;; await pause(LOOK_MS, signal)) {
     const states = await Promise.all(units.map(mainProcessOf));
@@ -536,7 +550,7 @@ function send(pids: readonly number[], name: Deno.Signal): void {
   }
 }
 
-/** Waits for the processes that a stop has left, and ends them if they take too long. */
+/** Waits for the processes that a stop has left, and terminates them if they take too long. */
 async function endLeftovers(list: () => Promise<number[]>, signal: AbortSignal): Promise<void> {
   const kill = async () => {
     for (let pids; (pids = await list()).length > 0; await pause(LOOK_MS, signal)) send(pids, "SIGKILL");
@@ -544,18 +558,19 @@ async function endLeftovers(list: () => Promise<number[]>, signal: AbortSignal):
   await endProcesses({ list, terminate: (pids) => send(pids, "SIGTERM"), kill }, signal, remainingMs(signal));
 }
 
-// Tells systemd that the agent is ready, and that its loop still turns. The protocol is that of sd_notify(3).
+// Notifies systemd that the agent is ready, and that its event loop is still running (sd_notify(3)).
 
-/** Returns systemd, or undefined if it waits for no message of this process. */
+/** Connects to systemd's notification socket. Returns undefined if systemd expects no notifications. */
 export function joinSystemd(env: Readonly<Record<string, string>> = Deno.env.toObject()): ServiceManager | undefined {
   const { NOTIFY_SOCKET: path, WATCHDOG_USEC: limit } = env;
   if (!path || Deno.build.os !== "linux") return undefined;
-  // The kernel names a socket with an empty path. Without any path, Deno 2.7 leaves a file that blocks the next start.
+  // An empty path makes the kernel choose an abstract name. Without any path, Deno 2.7 leaves a file that blocks the
+  // next start.
   const socket = Deno.listenDatagram({ transport: "unixpacket", path: "" });
   let waiting = 0;
   const send = async (text: string) => {
     waiting++;
-    // If systemd hears nothing, it ends the agent, and says why.
+    // Errors are ignored: if systemd receives nothing, it kills the agent and logs why.
     await socket.send(new TextEncoder().encode(text), { transport: "unixpacket", path: path.replace(/^@/, "\0") })
       .catch(() => {});
     waiting--;

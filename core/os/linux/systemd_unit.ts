@@ -1,5 +1,5 @@
 /**
- * The unit of the agent.
+ * Generates, installs and removes the systemd unit of the agent.
  *
  * @module
  */
@@ -71,7 +71,7 @@ WantedBy=multi-user.target
 `;
 }
 
-/** Returns `baton reload` for the program and the file of a `baton run`. It waits less long than systemd does. */
+/** Returns the `baton reload` command that matches a `baton run` command. Its timeout is shorter than systemd's. */
 function reloadCommand(command: readonly string[]): string[] {
   const [run, file] = [command.lastIndexOf("run"), command.lastIndexOf("-c")];
   return [...command.slice(0, run), "reload", ...file > run ? command.slice(file, file + 2) : [], "--wait", "120"];
@@ -100,7 +100,7 @@ export const SYSTEMD: ServiceInstaller = {
       await checked(["systemctl", "disable", "--now", "--no-reload", SERVICE_NAME], { signal });
       await Deno.remove(PATH);
     }
-    // The unit of a package is not ours to stop, and its agent needs the helpers.
+    // If a package's unit is running, leave it and the helpers that its agent needs alone.
     if ((await exec(["systemctl", "is-active", "--quiet", SERVICE_NAME], { signal })).status === 0) return isOurs;
     await checked(["systemctl", "stop", ...HELPERS], { signal });
     await removeBars();
@@ -109,7 +109,7 @@ export const SYSTEMD: ServiceInstaller = {
   },
   async foreign(signal) {
     const show = ["systemctl", "show", "--property=LoadState,ActiveState,FragmentPath", SERVICE_NAME] as const;
-    // If systemd is missing, `uninstall` says so.
+    // If systemd is missing, `uninstall` reports that.
     return foreignUnitIn(await checked(show, { signal }).catch(() => ""));
   },
 };
@@ -121,7 +121,7 @@ export function foreignUnitIn(shown: string): ForeignService | undefined {
   return { path, isRunning: !/^ActiveState=(?:inactive|failed)$/m.test(shown) };
 }
 
-/** Throws if the unit is not for this process to change. */
+/** Returns whether Baton's unit file exists. Throws if this process can't or must not change it. */
 async function isInstalled(): Promise<boolean> {
   if (!await Deno.stat("/run/systemd/system").catch(() => false)) {
     const remedy = "configure your service manager to run `baton run` and restart it when it fails";

@@ -1,12 +1,14 @@
 /**
- * The bar keeps systemd from starting a fenced unit, whether for `Restart=`, a socket, a timer or an operator. A runtime
- * drop-in, installed in advance, refuses each start while a flag file exists. So setting the bar only creates a file.
- * Without the flag the drop-in has no effect, and neither survives a reboot. The flag of a dependent is a link to that
- * of its service: systemd may have forgotten the dependent by the time that the bar is lifted.
+ * The *bar* is a flag file that keeps systemd from starting a fenced unit, whether for `Restart=`, a socket, a timer or
+ * an operator. A runtime systemd drop-in, installed in advance, refuses every start while the flag exists. So setting
+ * the bar only creates a file. Without the flag the drop-in has no effect, and neither survives a reboot. The flag of a
+ * dependent unit (`unit_family.ts`) is a link to that of its service, because systemd may have forgotten the dependent
+ * by the time that the bar is lifted.
  *
- * A package upgrade may start a unit long after Baton has stopped it and released its group. So a stop during a package
- * run sets a second flag, the package bar. It makes systemd skip a start instead of failing it, which would fail the
- * upgrade. It is a link to the package manager's folder in /proc, so it ends with that process, also without an agent.
+ * A package upgrade may start a unit long after Baton has stopped it and released its group. So a stop while a package
+ * manager is running sets a second flag, the *package bar*. It makes systemd skip a start instead of failing it, which
+ * would fail the upgrade. It is a link to the package manager's directory in /proc, so it expires with that process,
+ * even without an agent.
  *
  * @module
  */
@@ -19,11 +21,13 @@ import { DEFAULT_SLACK_NS, tagOf } from "./process_tags.ts";
 import { FENCING_DIR } from "./run_directory.ts";
 import type { Unit } from "./unit_family.ts";
 
-/** The folder of the flags, which are named after their units. */
+/** The directory of the flags, which are named after their units. */
 export const BARS_DIR = `${FENCING_DIR}/barred`;
-/** The folder of the package bars. */
+/** The directory of the package bars. */
 export const PACKAGE_BARS_DIR = `${FENCING_DIR}/upgrading`;
-/** The folder of the flags of a standby (`unit_standby.ts`). Systemd's journal quotes it as the reason for a skip. */
+/**
+ * The directory of the flags of a standby (`unit_standby.ts`). Systemd's journal quotes it as the reason for a skip.
+ */
 export const STANDBY_DIR = `${FENCING_DIR}/group-not-active-here`;
 export const RUNTIME_UNITS = "/run/systemd/system";
 
@@ -63,7 +67,7 @@ export function missingDropIns(unit: Unit): (typeof START)[] {
   return [...barDropIns(unit), STANDBY, ...tagging].filter((dropIn) => !isLoaded(unit, dropIn));
 }
 
-/** Returns whether systemd has loaded the drop-ins of the bar. */
+/** Returns whether systemd has loaded the drop-ins that enforce the bar. */
 export function canBar(unit: Unit): boolean {
   return barDropIns(unit).every((dropIn) => isLoaded(unit, dropIn));
 }
@@ -79,7 +83,7 @@ export async function writeDropIns(services: readonly Unit[]): Promise<boolean> 
   let hasWritten = false;
   for (const unit of services) {
     for (const dropIn of missingDropIns(unit)) {
-      // Under another root the check might not find its program, and would then refuse every start.
+      // Under another root directory, the check might not find `test`, and would then refuse every start.
       if (dropIn === RESTART && unit.RootDirectory + unit.RootImage !== "") continue;
       const path = join(RUNTIME_UNITS, `${unit.Id}.d`, dropIn.name);
       await Deno.mkdir(dirname(path), { recursive: true });
@@ -112,7 +116,7 @@ export function setBar(unit: Unit): void {
   if (canBar(unit) && !unit.isDependent) Deno.writeTextFileSync(barOf(unit), "");
 }
 
-/** Makes the flags of the dependents follow that of their service. */
+/** Links the flags of the dependents to that of their service. */
 export function linkBars(units: readonly Unit[]): void {
   const service = units.find((unit) => canBar(unit) && !unit.isDependent);
   for (const unit of units) {
@@ -148,7 +152,7 @@ export async function setPackageBars(units: readonly Unit[], pid: number): Promi
   }
 }
 
-/** Returns those of these units that have a package bar, also one whose process has ended. */
+/** Returns those of these units that have a package bar, even if its package manager has exited. */
 export async function withPackageBar(units: readonly Unit[]): Promise<Unit[]> {
   const names = await entryNames(PACKAGE_BARS_DIR).catch((): string[] => []);
   return units.filter(({ Id }) => names.includes(Id));

@@ -1,13 +1,15 @@
 /**
- * Decides whether the `ExecStopPost=` of a killed unit may run, as it would after a crash. It may remove a lock or an
- * address. For that, the fence thaws the unit's cgroup right after the kill.
+ * Decides whether the `ExecStopPost=` command of a unit that self-fencing has killed may run, as it would after a
+ * crash. It may remove a lock or an address. To let it run, `unit_fence.ts` thaws the unit's cgroup right after the
+ * kill.
  *
- * This can't revive the service. All of its processes have been sent SIGKILL, and its bar is set. No start is past that
- * bar, because the unit is still in the run in which it was seen active. The decision can't wait for an answer from
- * systemd: since version 255, systemd itself blocks until a command that it starts in a frozen cgroup is killed.
+ * This can't revive the service. All of its processes have been sent SIGKILL, and its bar (the flag that blocks starts,
+ * `unit_bar.ts`) is set. No start has slipped past the bar, because the unit still has the invocation id with which it
+ * was seen active. The decision can't wait for a query to systemd: since version 255, systemd itself blocks until a
+ * command that it starts in a frozen cgroup is killed.
  *
  * Another server may be active by then, and Baton can't know which files the command changes. So it does not run where
- * a shared file system is mounted, or in a group whose storage admits a second writer (`group_fences.ts`).
+ * a shared file system is mounted, or in a group whose storage allows a second writer (`group_fences.ts`).
  *
  * @module
  */

@@ -1,11 +1,12 @@
 /**
- * Finds a service that runs outside its unit, as after `pg_ctl start`, and moves it into a cgroup of the unit's resource.
- * From then on it is paused, killed and stopped with that resource, no matter which user started it.
+ * Finds a service that runs outside its unit, as after `pg_ctl start`, and moves it into a cgroup of the unit's
+ * resource. From then on it is paused, killed and stopped with that resource, no matter which user started it.
  *
- * This ends somebody else's process, so the evidence must identify the service itself. A passing check does not.
+ * Baton will then kill a process that it did not start, so the evidence must identify the service itself; a passing
+ * health check is not enough. One of these must hold:
  *
  * - The unit's PID file names the process, and was written after the process began, by its user or by root.
- * - Or the process runs the unit's program, and listens on a TCP address that this agent saw the unit listen on.
+ * - The process runs the unit's program, and listens on a TCP address that this agent saw the unit listen on.
  *
  * @module
  */
@@ -18,7 +19,7 @@ import { cgroupIn } from "./process_cgroups.ts";
 import { isDown } from "./unit_family.ts";
 import { externalCgroupOf, extraCgroupsOf, processesWith, type Target } from "./unit_reach.ts";
 
-/** The longest pause between two attempts to find the listeners of a unit that has none yet. */
+/** The longest interval between two attempts to find the listeners of a unit that has none yet. */
 const MAX_RETRY_MS = 300_000;
 /** The error of a start time that is computed from the uptime. */
 const CLOCK_ERROR_MS = 2_000;
@@ -34,12 +35,12 @@ interface Listening {
 /** The external processes of all units of one agent. */
 export class ExternalProcesses {
   readonly #known = new Map<string, Listening>();
-  /** For each unit, its current run and when to examine that. */
+  /** For each unit, its current invocation id and when to look up its listeners. */
   readonly #runs = new Map<string, { run: string; sinceMs: number; dueMs: number }>();
 
   constructor(private readonly isManaged: (unit: string) => boolean) {}
 
-  /** Notes where running units listen. It is cheap to call often. */
+  /** Records where running units listen. It is cheap to call often. */
   async learn(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const nowMs = performance.now();
     for (const unit of units.filter((one) => !isDown(one) && Number(one.MainPID) > 0)) {
@@ -57,7 +58,7 @@ export class ExternalProcesses {
     }
   }
 
-  /** Takes the external processes of those units that have none of their own into the resource. */
+  /** For each unit that has no processes of its own, moves its external processes into the resource's cgroup. */
   async adopt(units: readonly Target[], signal: AbortSignal): Promise<void> {
     const extras = extraCgroupsOf(units);
     for (const unit of units.filter((one) => processesWith(one, extras).length === 0)) {
@@ -91,7 +92,7 @@ export class ExternalProcesses {
   }
 }
 
-/** Returns the address of each listening TCP socket, by the name that an open file shows for it. */
+/** Returns the address of each listening TCP socket, by its link target in `/proc/PID/fd`. */
 async function listeners(signal: AbortSignal): Promise<Map<string, string>> {
   const sockets = await Array.fromAsync(listeningSockets(["tcp", "tcp6"], signal));
   return new Map(sockets.map(({ file, ip, port }) => [file, `${ip} ${port}`]));
@@ -101,7 +102,7 @@ async function addressesOf(pid: string, sockets: ReadonlyMap<string, string>): P
   return (await firstOpenFiles(pid)).flatMap((file) => sockets.get(file) ?? []);
 }
 
-/** An upgrade may have replaced the file. */
+/** Returns the executable of a process, even if an upgrade has replaced the file. */
 async function programOf(pid: string): Promise<string | undefined> {
   return (await Deno.readLink(`/proc/${pid}/exe`).catch(() => undefined))?.replace(/ \(deleted\)$/, "");
 }
@@ -119,7 +120,7 @@ async function namedInPidFile({ PIDFile: path }: Target): Promise<number[]> {
   return isFresh && (file.uid === 0 || file.uid === Number(user)) ? [Number(pid)] : [];
 }
 
-/** Parents go first, so that their later children are born in the cgroup. */
+/** Parents go first, so that their later children start in the cgroup. */
 async function moveWithDescendants(roots: readonly number[], cgroup: string, signal: AbortSignal): Promise<void> {
   await Deno.mkdir(cgroup, { recursive: true });
   const moved = new Set<number>();

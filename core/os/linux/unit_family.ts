@@ -33,7 +33,7 @@ const WORDS = [
   ...["Transient", "TimerSlackNSec", "PIDFile", "ControlPID"],
 ] as const;
 
-/** The properties that are asked for. */
+/** The properties that are queried. */
 export const UNIT_PROPERTIES: readonly string[] = [...WORDS, ...LISTS];
 
 /** A unit as systemd shows it. A property that it does not have is empty. */
@@ -48,7 +48,7 @@ const NEVER_DEPENDENT = new RegExp(
     "network.*|(?:local|remote)-fs.*|nss-.*|time-.*)\\.target)$",
 );
 
-/** Asks systemd about units. */
+/** Queries systemd for the properties of units. */
 export type ShowUnits = (names: readonly string[]) => Promise<Unit[]>;
 
 /** Returns the units in the output of `systemctl show`. */
@@ -67,7 +67,7 @@ export function parseUnits(output: string): Unit[] {
   });
 }
 
-/** Returns a function that asks systemd only if a unit is not among those that it has just shown. */
+/** Wraps `show`, so that systemd is queried only if a unit is not among `shown`. */
 export function showerWith(shown: readonly Unit[], show: ShowUnits): ShowUnits {
   return (names) => {
     const found = names.flatMap((name) => shown.find(({ Id }) => Id === name) ?? []);
@@ -75,7 +75,7 @@ export function showerWith(shown: readonly Unit[], show: ShowUnits): ShowUnits {
   };
 }
 
-/** Returns `units`, and behind them all that `next` leads to from there. Asks once for each step. */
+/** Returns `units`, followed by all units that are transitively reachable through `next`. Queries once per level. */
 export async function reached(
   units: readonly Unit[],
   next: (unit: Unit) => readonly string[],
@@ -90,12 +90,15 @@ export async function reached(
   }
 }
 
-/** Returns the next of kin of a unit. The unit that a socket, timer or path has started is one: it outlives them. */
+/**
+ * Returns the core units directly related to a unit. They include the unit that a socket, timer or path has started,
+ * because it outlives its trigger.
+ */
 export function kinOf({ Id, ConsistsOf, TriggeredBy, Triggers }: Unit): string[] {
   return [...ConsistsOf, ...TriggeredBy, .../\.(?:socket|timer|path)$/.test(Id) ? Triggers : []];
 }
 
-/** Returns the family of the units `first`. It never reaches through a unit that `isForeign`. */
+/** Returns the family of the units `first`. The search does not enter a unit for which `isForeign` is true. */
 export async function familyFrom(
   first: readonly Unit[],
   show: ShowUnits,
@@ -146,9 +149,9 @@ export function inStopOrder(family: readonly Unit[]): Unit[] {
 }
 
 /**
- * Returns the units that must be well for the first of a family to be: itself, the units of the family that it
- * requires, and if it has no lasting process, the parts that it wants. A unit that a condition has skipped is not meant
- * for this machine.
+ * Returns the units that must be healthy for the family's main (first) unit to be healthy: that unit, the units of the
+ * family that it requires, and, if it has no long-running process, the parts that it wants. A unit that a condition has
+ * skipped is not meant for this machine.
  */
 export function vitalUnits(family: readonly Unit[]): Unit[] {
   const vital = new Set(family.slice(0, 1));
@@ -163,12 +166,12 @@ export function vitalUnits(family: readonly Unit[]): Unit[] {
   return [...vital];
 }
 
-/** Returns the services of a family that are up and have no parts. One without a process has handed its work on. */
+/** Returns the services of a family that are up and have no parts. If one has no process, its work runs elsewhere. */
 export function workingUnits(family: readonly Unit[]): Unit[] {
   return family.filter((unit) => unit.Id.endsWith(".service") && !isDown(unit) && unit.ConsistsOf.length === 0);
 }
 
-/** Returns how the first unit of a family is. */
+/** Returns the health of a family's main (first) unit. */
 export function healthOf(family: readonly Unit[]): ServiceHealth {
   const vital = vitalUnits(family);
   const all = vital.map((unit) => ({ unit: unit.Id, ...judged(unit, family) }));
@@ -193,7 +196,7 @@ function judged(unit: Unit, family: readonly Unit[]): Pick<ServiceHealth, "state
     return { state: "running", detail: "waiting to be triggered" };
   }
   if (ActiveState === "activating" || (Job !== "" && isDown(unit))) return { state: "changing", detail: "starting" };
-  // Without a job, its main process has ended, and systemd clears away the rest.
+  // Without a job, its main process has exited, and systemd is cleaning up.
   if (ActiveState === "deactivating" && (Job !== "" || !["", "no"].includes(Restart))) {
     return { state: "changing", detail: "stopping" };
   }
@@ -207,7 +210,7 @@ function isSkipped({ ActiveState, ConditionResult, ConditionTimestampMonotonic, 
   return ActiveState === "inactive" && (isUnmet || Result === "exec-condition");
 }
 
-// The processes of a systemd unit, as the kernel shows them. To read them starts no program.
+// The processes of a systemd unit, read from the kernel without spawning a program.
 
 /** Where systemd's hierarchy may be mounted: cgroup v2, both versions, v1. */
 export const CGROUP_MOUNTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"] as const;
@@ -219,7 +222,7 @@ export async function membersOf(units: readonly Unit[]): Promise<number[]> {
   return [...new Set((await Promise.all(folders.map(processesBelow))).flat())];
 }
 
-/** Returns those of these processes that still run, by name and number. */
+/** Returns those of these processes that still run, each as `NAME (process PID)`. */
 export async function named(pids: readonly number[]): Promise<string[]> {
   const programs = await Promise.all(pids.map((pid) => programOf(String(pid))));
   return programs.flatMap((program, at) => program === undefined ? [] : [`${program} (process ${pids[at]})`]);
@@ -235,7 +238,7 @@ export function cgroupOf({ Id, ControlGroup, Slice }: Unit): string | undefined 
 }
 
 async function processesBelow(folder: string): Promise<number[]> {
-  // A cgroup that is being removed answers with ENODEV, and one of threads with EOPNOTSUPP.
+  // Reading a cgroup that is being removed fails with ENODEV, and a threaded one with EOPNOTSUPP.
   const text = await readIfThere(join(folder, "cgroup.procs")).catch((error) => {
     if (/os error (?:19|95)\b/.test(String(error))) return undefined;
     throw error;
@@ -246,15 +249,15 @@ async function processesBelow(folder: string): Promise<number[]> {
   return [...text.split("\n").map(Number).filter((pid) => pid > 0), ...below.flat()];
 }
 
-/** Returns the link to a unit's `InvocationID`. Systemd keeps it from the first process of a run to its end. */
+/** Returns the link to a unit's `InvocationID`. Systemd keeps it from the first process of an invocation to its end. */
 export function invocationLinkOf({ Id }: Unit): string {
   return `/run/systemd/units/invocation:${Id}`;
 }
 
-/** Returns true while a unit is in the run in which it was shown, with the same main process. */
+/** Returns true while a unit has the same invocation id and main process as when it was queried. */
 export async function isUnchanged(unit: Unit): Promise<boolean> {
   const { Id, InvocationID, MainPID } = unit;
-  // They have no run of their own on record, and change only on request.
+  // These units have no invocation link, and change only on request.
   if (/\.(?:target|timer|path|socket)$/.test(Id)) return true;
   const run = await Deno.readLink(invocationLinkOf(unit)).catch(() => undefined);
   if (isDown(unit)) return run === undefined;
@@ -272,7 +275,7 @@ export async function mainProcessOf({ MainPID }: Unit): Promise<"none" | "forked
   return /^\(.*\)$|^systemd(?:-executo.*)?$|^\d+$/.test(program) ? "forked" : "running";
 }
 
-/** Returns the name of a process, or undefined if it has ended. */
+/** Returns the name of a process, or undefined if it has exited. */
 async function programOf(pid: string): Promise<string | undefined> {
   const stat = await Deno.readTextFile(`/proc/${pid}/stat`).catch(() => "");
   const [, name, state] = /^\d+ \((.*)\) (\S) /s.exec(stat) ?? [];

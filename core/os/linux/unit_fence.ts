@@ -1,22 +1,23 @@
 /**
- * Pauses, resumes and kills the family of a systemd unit.
+ * Self-fencing for a systemd service: pauses, resumes and kills its unit and the related units (its *family*, see
+ * `unit_family.ts`).
  *
  * A fenced service can't act, because
  *
  * 1. all of its work is done in its cgroups and login sessions (`unit_reach.ts`);
- * 2. the processes in them are frozen or killed, whatever systemd is asked to do (`freezer.ts`);
- * 3. no new start begins: the bar is set first (`unit_bar.ts`);
- * 4. a start that is already past the bar puts its next process into a cgroup that is still frozen, also after a kill.
+ * 2. the processes in them are paused or killed, whatever systemd is asked to do (`freezer.ts`);
+ * 3. no new start begins: the *bar*, a flag file that makes systemd refuse starts, is set first (`unit_bar.ts`);
+ * 4. a start that is already past the bar puts its next process into a cgroup that is still frozen, even after a kill.
  *
  * The sessions are looked up after the units' own cgroups were fenced, so a process that PAM moves meanwhile is not
- * missed. If logind moves a frozen process later, that process can run until the next poll, which ends the pause.
+ * missed. If logind moves a paused process later, that process can run until the next poll, which ends the pause.
  *
  * Only `thaw`, a completed stop or a new start undo this, and the last two kill first. `WatchdogSec=` and
- * `RuntimeMaxSec=` need no rule: they make systemd stop the unit, which ends the pause like any other stop.
+ * `RuntimeMaxSec=` need no special handling: they make systemd stop the unit, which ends the pause like any other stop.
  *
- * The unit's own stop or reload command can run briefly if an operator asks for it. If such a command lands in the
- * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop.
- * A unit that is to clean up after itself is thawed instead, for a limited time (`unit_cleanup.ts`).
+ * The unit's own stop or reload command can run briefly if an operator requests it. If such a command lands in the
+ * frozen cgroup instead, systemd waits for it. So a new process ends a pause, and a kill is repeated until the stop. A
+ * unit whose `ExecStopPost=` is allowed to run is thawed instead, for a limited time (`unit_cleanup.ts`).
  *
  * @module
  */
@@ -46,14 +47,16 @@ import {
 const [KERNEL_POLL_MS, SYSTEMD_POLL_MS, SYSTEMD_TIMEOUT_MS] = [50, 2_000, 10_000];
 const UNEXAMINED = "Baton does not know yet which processes belong to the service";
 
-/** The questions that a fence has for systemd. */
+/** The systemd queries that a fence needs. */
 export interface UnitSource {
   /** Returns the family of the service, with its drop-ins installed if possible. */
   family(signal: AbortSignal): Promise<Unit[]>;
   show(names: readonly string[], signal: AbortSignal): Promise<Unit[]>;
 }
 
-/** The state that a fence publishes for the supervisor. */
+/**
+ * The state that a fence publishes, so that the supervisor can fence the service without the agent (`fence_file.ts`).
+ */
 export interface UnitFenceState {
   service: string;
   /** The names of all units of the family. */
@@ -77,7 +80,10 @@ export class UnitFence implements ServiceFence {
   #extras: readonly Target[] = [];
   #family: readonly string[] = [];
   #obstacle: string | undefined = UNEXAMINED;
-  /** The numbers of the latest `update` that has begun and that has taken effect. A slow one can't undo a later one. */
+  /**
+   * The sequence numbers of the last `update` to begin and of the last to take effect, so a slow one can't undo a later
+   * one.
+   */
   #version = 0;
   #applied = 0;
   #killing: Disposable | undefined;
@@ -92,7 +98,7 @@ export class UnitFence implements ServiceFence {
     const fence = new UnitFence(service, "");
     fence.#state = isStopped ? "stopped" : "running";
     [fence.#obstacle, fence.#targets, fence.#extras] = [obstacle, targets, extras];
-    // A pause has settled what the cgroups hold.
+    // The service is already paused, so what its cgroups hold can't have changed, and need not be checked again.
     if (!isStopped && obstacle === undefined && targets.some(isFenced)) fence.#fenced = "paused";
     return fence;
   }
@@ -116,7 +122,7 @@ export class UnitFence implements ServiceFence {
     await this.update(await this.source!.family(signal), stage);
   }
 
-  /** Takes note of the family as systemd has just shown it. An engaged fence keeps the cgroups that it has acted on. */
+  /** Updates the fence from a fresh query of the family. An engaged fence keeps the cgroups that it has acted on. */
   async update(family: readonly Unit[], stage?: "starting" | "running"): Promise<void> {
     if (this.#state === "stopped") return;
     this.#state = stage ?? this.#state;
@@ -130,18 +136,19 @@ export class UnitFence implements ServiceFence {
     this.isSteady = coreOf(family).every(({ ActiveState, Job }) => ActiveState === "active" && Job === "");
     this.#family = family.map(({ Id }) => Id);
     this.startsOnDemand = family[0] !== undefined && isTrigger(family[0]);
-    // An uninstall removes the reservation of a tag that a running unit still has.
+    // Reserves the tags again (`process_tags.ts`): an uninstall removes the reservation even if a running unit has the
+    // tag.
     for (const { Id } of targets.filter(isTagged)) tagOf(Id);
     tryEach([this], () => this.#findExtras());
     this.#publish();
   }
 
-  /** The units with their extra cgroups. */
+  /** The units, and their extra cgroups: login sessions and adopted external processes. */
   get #all(): Target[] {
     return [...this.#targets, ...this.#extras];
   }
 
-  /** Returns the extra cgroups that are new. A session that is known stays so after its leader has exited. */
+  /** Returns the newly found extra cgroups. A known session is kept even after its leader has exited. */
   #findExtras(): Target[] {
     const found = extraCgroupsOf(this.#targets).filter(({ cgroup }) =>
       !this.#extras.some((one) => one.cgroup === cgroup)
@@ -150,7 +157,7 @@ export class UnitFence implements ServiceFence {
     return found;
   }
 
-  /** Forgets the last run before a new start. Nothing is fenceable until the next `update`. */
+  /** Clears the state of the previous run before a new start. Nothing is fenceable until the next `update`. */
   reset(): void {
     if (this.#state !== "stopped" && !this.isEngaged) return;
     this.#killing?.[Symbol.dispose]();
@@ -159,7 +166,7 @@ export class UnitFence implements ServiceFence {
     this.#publish();
   }
 
-  /** Takes note of a completed stop. From now on the fence sets no bar, because no stop might follow to lift it. */
+  /** Records a completed stop. From now on the fence sets no bar, because no stop might follow to lift it. */
   stopped(): void {
     this.#killing?.[Symbol.dispose]();
     this.#applied = ++this.#version;
@@ -224,7 +231,7 @@ export class UnitFence implements ServiceFence {
     let extras: Target[] = [];
     const isFenced = tryEach([this], () => extras = this.#findExtras()) && kill(extras) && areKilled && areBarred;
     this.cleaning = [];
-    // The other resources of the group are fenced first.
+    // Deferred, so that the other resources of the group are fenced first.
     if (isFenced && cleansUp) soon("a unit's clean-up", () => tryEach([this], () => this.#letCleanUp()));
     return isFenced;
   }
@@ -288,7 +295,7 @@ export class UnitFence implements ServiceFence {
     }
   }
 
-  /** Safety does not depend on these answers. They only keep a stop from waiting for frozen processes. */
+  /** Safety does not depend on these queries. They only keep a stop from waiting for paused processes. */
   async #watchSystemd(signal: AbortSignal): Promise<string> {
     const names = [...coreOf(this.#targets).map(({ Id }) => Id), SHUTDOWN];
     for (;;) {
@@ -301,7 +308,9 @@ export class UnitFence implements ServiceFence {
     }
   }
 
-  /** Tells the dead man's switch how to fence the service. Without that, it relies on the commands of the plan. */
+  /**
+   * Publishes how the dead man's switch can fence the service. Without that, the switch relies on its stop commands.
+   */
   #publish(): void {
     if (this.source === undefined) return;
     const isStopped = this.#state === "stopped";
@@ -349,7 +358,7 @@ export function keepKilling(units: readonly Target[]): Disposable {
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }
 
-/** Thaws units and lifts their bars. */
+/** Resumes units and lifts their bars. */
 export function release(units: readonly Target[]): void {
   for (const { cgroup } of units) freezer.thaw(cgroup);
   units.forEach(liftBar);

@@ -1,5 +1,5 @@
 /**
- * Reads the journal of a unit. A recovery waits for these answers, so a slow or missing journal counts as empty.
+ * Reads the journal of a unit. A recovery waits for these reads, so a slow or missing journal counts as empty.
  *
  * @module
  */
@@ -29,7 +29,7 @@ export function quoteLog(newest: readonly string[]): string {
   return lines.join(" | ");
 }
 
-/** Returns whether a stop job has ended the latest run of a unit. */
+/** Returns whether a stop job has ended the latest invocation of a unit. */
 export async function hadStopJob({ Id, InvocationID }: Unit, signal: AbortSignal): Promise<boolean> {
   const matches = ["_PID=1", `UNIT=${Id}`, `INVOCATION_ID=${InvocationID}`, "JOB_TYPE=stop"];
   return InvocationID !== "" && (await newestFirst(matches, signal)).length > 0;

@@ -1,9 +1,10 @@
 /**
- * Kills the family of a unit that has no fence (`unit_fence.ts`): without cgroup v2 or root, without a bar, or with work
- * that its cgroups may not hold. This asks systemd, so it is slower.
+ * Kills a systemd service and its related units (its *family*, see `unit_family.ts`) when the fast path in
+ * `unit_fence.ts` is unavailable: without cgroup v2 or root, if its starts can't be blocked, or if its cgroups may not
+ * hold all of its work. This goes through systemd, so it is slower.
  *
- * It fences the service only if all of its processes were sent SIGKILL, its stop is queued, and nothing shows that it
- * works elsewhere. Systemd restarts no unit whose stop is queued.
+ * It fences the service only if all of its processes were sent SIGKILL, its stop is queued, and there is no sign that
+ * it runs elsewhere. Systemd does not restart a unit whose stop is queued.
  *
  * @module
  */
@@ -15,12 +16,16 @@ import { coreOf, inStopOrder, invocationLinkOf, isDown, loadedNames, type Unit }
 import { killFenced, tryEach } from "./unit_fence.ts";
 import { delegationIn, extraCgroupsOf, onlyGroups, processesOfUnits, statusOf, targetsOf } from "./unit_reach.ts";
 
-/** Stop commands are killed too, and may begin only after a round. */
+/** The maximum number of kill rounds. Stop commands are killed too, and may start only after a round. */
 const ROUNDS = 8;
-/** Systemd begins a queued stop a little later. The wait for its commands, and the interval of that wait. */
+/**
+ * Systemd begins a queued stop with a short delay. How long to wait for its stop commands, and the polling interval.
+ */
 const [STOP_COMMAND_MS, POLL_MS] = [200, 5];
 
-/** Throws unless that has fenced the service. With `isShutdown`, its stop waits for no other unit. */
+/**
+ * Kills a family, and throws unless that has fenced the service. With `isShutdown`, its stop waits for no other unit.
+ */
 export async function killFamily(family: readonly Unit[], isShutdown: boolean, signal: AbortSignal): Promise<void> {
   // Before the stop, because systemd would thaw them.
   const fenced = killFenced(family).map(({ Id }) => Id);
@@ -46,7 +51,7 @@ export async function killFamily(family: readonly Unit[], isShutdown: boolean, s
       continue;
     }
     if (++round === ROUNDS) throw new Error("the service keeps starting new processes");
-    // An account that may not send signals may still ask systemd.
+    // An account that may not send signals may still be allowed to use `systemctl kill`.
     const isSent = tryEach(pids, (pid) => Deno.kill(pid, "SIGKILL")) ||
       (await systemctl(commands.killUnits(loadedNames(killable)), signal)).status === 0;
     if (isSent) signalled = pids;
@@ -60,8 +65,9 @@ function isInRun(unit: Unit): Promise<boolean> {
 }
 
 /**
- * Returns how much of a unit's work a kill of these processes ends. With `none`, another manager runs the service: a
- * kill would end only its client or its stop command, and systemd would call the unit down while the service lives.
+ * Returns how much of a unit's work stops if these processes are killed. With `none`, another manager runs the service:
+ * a kill would hit only its client or its stop command, and systemd would report the unit as down while the service
+ * still runs.
  */
 function reachOf(unit: Unit, pids: readonly number[]): "all" | "some" | "none" {
   const { Id, ActiveState, RemainAfterExit, MainPID, ControlPID, ConsistsOf } = unit;

@@ -1,10 +1,10 @@
 /**
- * The place of a managed unit in the boot and the shutdown of the machine.
+ * Orders a managed unit relative to the agent at shutdown, and finds what starts it at boot.
  *
- * At a shutdown systemd stops all units at once that have no order. So each service gets a hold: an empty transient
- * unit that stops after the agent and before the service. Unlike an order in the agent's own unit it needs no reload,
- * follows `cluster.yaml`, and has no effect when only the agent is stopped. While the hold waits for the agent, so does
- * every stop of the service; the agent's own stop must then ignore the order.
+ * At a shutdown, systemd stops unordered units in parallel. So each service gets a *hold*: an empty transient unit that
+ * stops after the agent and before the service. Unlike an ordering dependency in the agent's own unit, it needs no
+ * reload, follows `cluster.yaml`, and has no effect when only the agent is stopped. While the hold waits for the agent,
+ * so does every stop of the service; a stop by the agent itself must then ignore the ordering.
  *
  * @module
  */
@@ -14,12 +14,14 @@ import { reached, type ShowUnits, type Unit } from "./unit_family.ts";
 /** The unit that has a job while the machine shuts down. */
 export const SHUTDOWN = "shutdown.target";
 
-/** Returns the name of the hold of a service. `systemctl stop 'baton*'` does not find it by that name. */
+/** Returns the name of the hold of a service. It does not match `systemctl stop 'baton*'`. */
 export function holdOf(service: string): string {
   return `held-for-baton-${service.replace(/[^\w.-]/g, "_").slice(0, 200)}.service`;
 }
 
-/** Returns the command that makes the hold of a family; undefined if none of it can stop after `agent`, a unit. */
+/**
+ * Returns the command that creates the hold for a service's units; undefined if none can stop after the unit `agent`.
+ */
 export async function holdCommand(
   service: string,
   family: readonly Unit[],
@@ -41,7 +43,7 @@ export async function holdCommand(
   ];
 }
 
-/** Returns the units that a boot starts, and that bring up something of a family, in it or outside. */
+/** Returns the units that start at boot and that are, or pull in, one of the units in `family`. */
 export async function bootStarters(family: readonly Unit[], show: ShowUnits): Promise<string[]> {
   const parentsOf = (unit: Unit) => [...unit.WantedBy, ...unit.RequiredBy, ...unit.BoundBy, ...unit.UpheldBy];
   const above = (unit: Unit) => [...parentsOf(unit), ...unit.TriggeredBy];

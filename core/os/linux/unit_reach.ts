@@ -1,7 +1,9 @@
 /**
- * Decides whether freezing or killing the cgroups of a unit family fences its service. It does if all of the work is
- * done by processes in these cgroups and in their login sessions, and systemd starts no new ones. In doubt it does not:
- * then only a stop counts. A dependent that can't be fenced in this way is only stopped, and costs the service nothing.
+ * Decides whether pausing or killing the cgroups of a service's units (its *family*, see `unit_family.ts`) fences the
+ * service. It does if all of the work is done by processes in these cgroups and in their login sessions, and systemd
+ * starts no new ones. If in doubt, the answer is no, and only a completed stop counts as fencing. The reason is called
+ * an *obstacle* here. A dependent unit that can't be fenced in this way is just stopped, and does not make the service
+ * unfenceable.
  *
  * @module
  */
@@ -18,10 +20,10 @@ import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, membersOf, type Unit } from ".
 
 /** PAM may move the child of these programs into a login's cgroup. */
 const LOGIN_PROGRAMS: readonly string[] = ["su", "runuser", "sudo"];
-/** A unit with more processes than this is no mere wrapper script. */
+/** A unit with more processes than this is not just a wrapper script. */
 const WRAPPER_PROCESSES = 4;
 
-/** A service unit with the folder of its cgroup, which exists only while it runs. */
+/** A service unit with the directory of its cgroup, which exists only while it runs. */
 export type Target = Unit & { readonly cgroup: string };
 
 /** Returns the service units of a family; none without write access to cgroup v2. */
@@ -55,7 +57,10 @@ export function externalCgroupOf({ Id }: Target): string {
   return join(unifiedMount()!, TOP, "external", Id);
 }
 
-/** A unit that was started before Baton has no tag. Its session is known for as long as the leader runs. */
+/**
+ * Returns the unit that has opened a session without a tag (`process_tags.ts`), as for a unit that started before
+ * Baton. This works only while the session leader is running.
+ */
 function openerOf({ leader, isUserChange }: Login, cgroup: string, units: readonly Target[]): Target | undefined {
   const parent = isUserChange ? Number(/^PPid:\t(\d+)/m.exec(statusOf(leader))?.[1]) : undefined;
   const unit = units.find((one) =>
@@ -69,19 +74,19 @@ export function processesWith(unit: Target, extras: readonly Target[]): number[]
   return [unit, ...extras.filter(({ Id }) => Id === unit.Id)].flatMap(({ cgroup }) => processesOf(cgroup));
 }
 
-/** The same for several units, with any version of cgroups. */
+/** Like {@linkcode processesWith}, for several units and any cgroup version. */
 export async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
   const own = extras.filter((extra) => units.some(({ Id }) => Id === extra.Id));
   return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 
-/** Returns whether systemd waits for one of these frozen processes to execute its program, as it does since 255. */
+/** Returns whether systemd is blocked until one of these paused processes executes its program (since version 255). */
 export function blocksSystemd(pids: readonly number[]): boolean {
   return /^State:\s+D/m.test(statusOf(1)) &&
     pids.some((pid) => /^Name:\tsystemd\n[^]*\nPPid:\t1\n/.test(statusOf(pid)));
 }
 
-/** Returns the text of proc_pid_status(5); empty if the process has ended. */
+/** Returns the text of proc_pid_status(5); empty if the process has exited. */
 export function statusOf(pid: number): string {
   return unlessGone(() => Deno.readTextFileSync(`/proc/${pid}/status`)) ?? "";
 }
@@ -109,7 +114,9 @@ export function whyUnfenceable(family: readonly Unit[], isStarting: boolean): Pr
   return firstObstacle(family, (unit) => obstacleOf(unit, isStarting));
 }
 
-/** The same for a family that may not run, and may not have its drop-ins yet. */
+/**
+ * Like {@linkcode whyUnfenceable}, for a family that may not be running, and may not have Baton's drop-in files yet.
+ */
 export function predictedObstacle(family: readonly Unit[]): Promise<string | undefined> {
   return firstObstacle(family, async (unit) => {
     if (unit.ActiveState === "active") return await reachObstacleOf(unit);
@@ -166,7 +173,10 @@ function clientObstacleOf(unit: Unit): string | undefined {
   return client && `runs its service through ${client}, outside the unit's cgroup`;
 }
 
-/** Debian's postgresql only groups its parts. nfs-server has parts too, but its stop commands end kernel threads. */
+/**
+ * Returns whether a unit only groups other units, like Debian's postgresql. nfs-server has parts too, but its stop
+ * commands terminate kernel threads.
+ */
 export function onlyGroups({ ConsistsOf, ExecStop, ExecStopPost }: Unit): boolean {
   return ConsistsOf.length > 0 && ExecStop + ExecStopPost === "";
 }
@@ -195,8 +205,8 @@ async function reachObstacleOf(unit: Target): Promise<string | undefined> {
 }
 
 /**
- * Returns how a wrapper script has handed its work on since it was last examined, if it has. This runs at the deadline,
- * so it reads a few files at most.
+ * Like {@linkcode delegationIn}, for a wrapper script that may have changed since it was last examined. This runs when
+ * the lease expires, so it reads only a few files.
  */
 export function lateDelegation(unit: Target, extras: readonly Target[]): string | undefined {
   const pids = processesWith(unit, extras);
@@ -204,7 +214,7 @@ export function lateDelegation(unit: Target, extras: readonly Target[]): string 
   return how && `${unit.Id} ${how}`;
 }
 
-/** Returns how one of these processes has handed its work on, if one has. */
+/** Describes how one of these processes has delegated its work to something outside the unit's cgroup, if one has. */
 export function delegationIn(statuses: readonly string[]): string | undefined {
   const processes = statuses.map((status) => /^Name:\t(.*)[^]*?\nPid:\t(\d+)\nPPid:\t(\d+)/.exec(status) ?? []);
   const found = processes.find(([, name = "", pid]) =>

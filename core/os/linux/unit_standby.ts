@@ -1,10 +1,10 @@
 /**
- * Keeps systemd from starting a managed unit on a standby, even for another unit. The start is skipped and does not fail,
- * so a package upgrade or the unit that asked for it goes on.
+ * Keeps systemd from starting a managed unit on a standby, even for another unit. The start is skipped and does not
+ * fail, so a package upgrade or the unit that pulled it in continues.
  *
- * A drop-in (`unit_bar.ts`) makes each start depend on the absence of a flag. The flag is a link that leads through an
- * open file of the agent, so it exists only while that agent runs. After its death, an uninstall or a downgrade, the
- * only copy of a service can therefore always be started.
+ * A systemd drop-in (`unit_bar.ts`) makes each start depend on the absence of a flag. The flag is a link that leads
+ * through an open file of the agent, so it exists only while that agent runs. After its death, an uninstall or a
+ * downgrade, the only instance of a service can therefore always be started.
  *
  * An administrator lifts a flag by moving it to another directory.
  *
@@ -21,7 +21,9 @@ import { tryEach } from "./unit_fence.ts";
 
 const LIFTED_DIR = `${FENCING_DIR}/start-allowed`;
 
-/** Returns the services that are barred with a family: its core, and the dependents that it pulls in. */
+/**
+ * Returns the services of a family (`unit_family.ts`) that get a flag: its core, and the dependents that it pulls in.
+ */
 export function barredWith(family: readonly Unit[]): string[] {
   const barred = new Set(coreOf(family));
   for (const { Wants, Requires, BindsTo, Upholds } of barred) {
@@ -46,7 +48,7 @@ export class StandbyBars {
     this.update();
   }
 
-  /** Follows the latest families. A flag that can't be written is tried again next time. */
+  /** Updates the flags to match the current families. A flag that can't be written is retried next time. */
   update(): void {
     if (Deno.uid() !== 0 || !existsSync(RUNTIME_UNITS)) return;
     const unitsUnder = (wanted: StartPolicy): Set<string> =>
@@ -73,7 +75,7 @@ function removeFlag(name: string): void {
   for (const folder of [STANDBY_DIR, LIFTED_DIR]) unlessGone(() => Deno.removeSync(join(folder, name)));
 }
 
-/** A link to /proc/PID alone would come back to life when the number is reused. */
+/** A link to /proc/PID alone would become valid again when the process id is reused. */
 function pathThroughThisProcess(): string {
   Deno.mkdirSync(STANDBY_DIR, { recursive: true, mode: 0o755 });
   // It stays open for as long as the process lives.

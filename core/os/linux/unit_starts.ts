@@ -1,5 +1,6 @@
 /**
- * Notices without a question to systemd that a service has started or ended. A start may add a dependent to a family.
+ * Detects that a service has started or stopped, without querying systemd. A start matters because the new unit may
+ * depend on a managed service, and so join its family (`unit_family.ts`).
  *
  * @module
  */
@@ -10,7 +11,7 @@ import { entryNames } from "../machine_files.ts";
 /** Systemd keeps a link here for each unit that runs. */
 const RUNS = "/run/systemd/units";
 
-/** Yields the name of each unit whose run ends. */
+/** Yields the name of each unit that stops running. */
 export const endedUnits: EventSource<string> = sharedEvents(async function* (signal) {
   const watcher = Deno.watchFs(RUNS, { recursive: false });
   const off = onAbort("the end of the unit watch", signal, () => watcher.close());

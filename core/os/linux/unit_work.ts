@@ -1,6 +1,7 @@
 /**
- * Tells an administrator's work on a unit family from a crash. A restart by `Restart=` follows a crash, so it is no
- * such work. Systemd counts those restarts, and resets the count at a requested start.
+ * Distinguishes planned work on a service (a requested job or a package upgrade) from a crash. A `family` is the
+ * service's unit with its related units (`unit_family.ts`). A restart by `Restart=` follows a crash, so it is not
+ * planned work. Systemd counts those restarts, and resets the count at a requested start.
  *
  * @module
  */
@@ -11,7 +12,7 @@ import { isDown, type Unit, vitalUnits } from "./unit_family.ts";
 const KILLED: readonly string[] = ["2", "3"];
 const STOP_SIGNALS: readonly string[] = ["1", "2", "15"];
 
-/** The evidence outside systemd's properties. It is asked for only when a unit is down. */
+/** The evidence outside systemd's properties. It is queried only when a unit is down. */
 export interface WorkEvidence {
   packageManager(): Promise<PackageManager | undefined>;
   hadStopJob(unit: Unit): Promise<boolean>;
@@ -27,18 +28,18 @@ export function jobOf(family: readonly Unit[]): string | undefined {
   return verb ? `systemd is ${verb} ${unit.Id}` : `systemd has queued a job for ${unit.Id}`;
 }
 
-/** Describes the package run for which a family that is down was stopped; undefined after a crash, or without a run. */
+/** Describes the package operation for which a family was stopped; undefined after a crash, or if there is none. */
 export async function packageWorkOf(family: readonly Unit[], evidence: WorkEvidence): Promise<string | undefined> {
   const down = lastingUnits(family).filter((unit) => isDown(unit) || unit.ActiveState === "deactivating");
   const manager = down.length > 0 ? await evidence.packageManager() : undefined;
   if (manager === undefined) return undefined;
-  // Some programs answer a stop with a failure status; Java does.
+  // Some programs, such as Java, exit with a failure status when they are stopped.
   for (const unit of down) if (!endedCleanly(unit) && !await evidence.hadStopJob(unit)) return undefined;
   return `${down[0]!.Id} is stopped while ${manager.program} (process ${manager.pid}) is installing or ` +
     "removing packages";
 }
 
-/** Returns whether a part of a family is down without anybody having stopped it. */
+/** Returns whether a part of a family is down although no stop was requested. */
 export async function hasCrashed(
   family: readonly Unit[],
   evidence: Pick<WorkEvidence, "hadStopJob">,
@@ -55,12 +56,12 @@ export function runOf(family: readonly Unit[]): string {
   return lastingUnits(family).map(({ InvocationID }) => InvocationID).sort().join(" ");
 }
 
-/** Returns how long after the boot the latest start of a part has ended; 0 if there was none. */
+/** Returns the uptime at which the latest start of a part completed; 0 if there was none. */
 export function startedAtUptimeMs(family: readonly Unit[]): number {
   return Math.max(0, ...lastingUnits(family).map((unit) => Number(unit.ActiveEnterTimestampMonotonic) / 1_000));
 }
 
-/** Leaves out the units that start and end all the time by design. */
+/** Returns the units that determine a family's health, except the oneshot units that start and exit by design. */
 export function lastingUnits(family: readonly Unit[]): Unit[] {
   return vitalUnits(family).filter(({ Type, RemainAfterExit }) => Type !== "oneshot" || RemainAfterExit === "yes");
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=sh
-# Unmounts without the agent, and ends at once who still has a copy of the disk. The number of the disk is read from
-# the table, because the disk may have come after the dead man's switch was armed. Servers of exports need none of
-# this.
+# Unmounts without the agent, and kills the processes that still have the disk mounted in another namespace. The device
+# number is read from the mount table, because the disk may have been attached after the dead man's switch was armed.
+# Network file systems need only the unmount.
 #
 # `$1` is the path as the kernel writes it, `$2` the path itself, and `$3` a process to spare.
 # mount_copies.sh is appended to this script, and takes the arguments that the last line sets.

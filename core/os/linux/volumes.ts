@@ -18,7 +18,7 @@ import UNMOUNT from "./unmount.sh" with { type: "text" };
 
 /** Messages are shown to operators who may search for them. */
 const ENGLISH = { LC_ALL: "C" };
-/** The folders with links to block devices, by the word that `mount` and `fstab` have for them. */
+/** The directories in /dev/disk, by the tag that `mount` and `fstab` use for them. */
 const LINKS: Readonly<Record<string, string>> = {
   UUID: "by-uuid",
   LABEL: "by-label",
@@ -26,19 +26,19 @@ const LINKS: Readonly<Record<string, string>> = {
   PARTUUID: "by-partuuid",
   PARTLABEL: "by-partlabel",
 };
-/** The types of file systems that the kernel lists by their device. */
+/** The file system types that have an entry for each mounted device in /sys/fs. */
 const ONE_DISK = ["ext4", "xfs", "f2fs"];
-/** Longer than anybody waits for an answer, in milliseconds. */
+/** Longer than any caller's timeout. */
 const LONGEST_MS = 86_400_000;
-/** The highest exit status of `fsck` that leaves the file system sound: 1 is "errors were corrected". */
+/** The highest exit status of `fsck` that leaves the file system usable: 1 is "errors were corrected". */
 const FSCK_CORRECTED = 1;
 
-/** The volumes of this machine; `root` is another folder than `/` only in tests. */
+/** The volumes of this machine; `root` differs from `/` only in tests. */
 export class LinuxVolumes implements Volumes {
-  /** The mount points whose last question hangs in the kernel. */
+  /** The mount points whose last probe hangs in the kernel. */
   readonly #hanging = new Set<string>();
 
-  /** The devices of each `mount` that was given up but hangs in the kernel, where it may still succeed. */
+  /** The devices of each `mount` that was abandoned but hangs in the kernel, where it may still succeed. */
   readonly #unsure = new Map<Promise<unknown>, string>();
 
   constructor(private readonly root = "/") {}
@@ -56,7 +56,8 @@ export class LinuxVolumes implements Volumes {
   async mountsOf({ name }: BlockDevice, signal: AbortSignal): Promise<Mount[]> {
     const names = [basename(name)];
     const numbers = new Set<string>();
-    // Grows while it is read: partitions lie in the folder of their disk, and what is built on a device in `holders`.
+    // The list grows during the loop: partitions are subdirectories of their disk, and stacked devices are in
+    // `holders`.
     for (const one of names) {
       const folder = join(this.root, "sys/class/block", one);
       const number = await readIfThere(join(folder, "dev"));
@@ -126,8 +127,8 @@ export class LinuxVolumes implements Volumes {
   }
 
   /**
-   * Returns true while the kernel has the file system of a device. `umount` takes it out of the table first, and then
-   * writes what is left: that can take minutes, and goes on when the program is killed.
+   * Returns true while the kernel still holds the file system of a device. `umount` removes it from the mount table
+   * first, and then flushes it. That can take minutes, and continues even if `umount` is killed.
    */
   async #isAtWork(device: string): Promise<boolean> {
     const types = join(this.root, "sys/fs");
@@ -147,11 +148,11 @@ export class LinuxVolumes implements Volumes {
   }
 
   /**
-   * `statfs` of a network file system always asks its server. That of a local one asks only the memory, so the first
-   * block of its device is read too, past all caches. `stat` fails once XFS has shut itself down.
+   * `statfs` of a network file system always contacts its server. For a local one it is served from memory, so the
+   * first block of the device is also read, bypassing all caches. `stat` fails once XFS has shut itself down.
    */
   async ask({ path, device, number }: Mount, signal: AbortSignal): Promise<void> {
-    // Files that are in the memory can be read for a long time after that.
+    // Checks that the device still exists, because cached files remain readable long after it is gone.
     const devices = await entryNames(join(this.root, "sys/dev/block"));
     if (device.startsWith("/dev/") && !number.startsWith("0:") && devices.length > 0 && !devices.includes(number)) {
       throw new Fault(FAULT_CODES.fileSystem, `${device} no longer exists, but is still mounted at ${path}`, {
@@ -159,7 +160,7 @@ export class LinuxVolumes implements Volumes {
         remedy: "find out what detached the disk",
       });
     }
-    // An earlier question still hangs in the kernel, and another one would too.
+    // An earlier probe still hangs in the kernel, and another one would too.
     if (this.#hanging.has(path)) return await pause(LONGEST_MS, signal);
     const hangs = (ended: Promise<unknown>) => {
       this.#hanging.add(path);
@@ -240,7 +241,9 @@ function unmountForGood(path: string): CommandLine {
   return ["sh", "-c", UNMOUNT + COPIES, "mount-end", escaped(path), path, String(Deno.pid)];
 }
 
-/** Returns the command line that prints the numbers of the processes with a copy, one on each line. */
+/**
+ * Returns the command line that prints, one per line, the processes that have the disk mounted in another namespace.
+ */
 function listCopies(number: string): CommandLine {
   return ["sh", "-c", COPIES, "mount-copies", number, String(Deno.pid), ""];
 }
@@ -250,7 +253,7 @@ function endCopies(number: string, signal: "TERM" | "KILL"): CommandLine {
   return ["sh", "-c", COPIES, "mount-copies", number, String(Deno.pid), signal];
 }
 
-/** Returns the command line that prints the numbers of the processes, one on each line. */
+/** Returns the command line that prints, one per line, the processes that use the file system at `path`. */
 function listUsers(path: string): CommandLine {
   return command(path, "");
 }

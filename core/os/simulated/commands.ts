@@ -6,7 +6,7 @@
 import type { CommandLine } from "../exec.ts";
 import { WRITE_FILES } from "../windows/last_resort.ts";
 
-/** Returns a line of `cmd` that runs `command` with the file as its last word, if that file exists. */
+/** Returns a `cmd` command line that runs `command` with the file as its last argument, if that file exists. */
 export function ifThere(file: string, ...command: string[]): CommandLine {
   return ["cmd.exe", "/d", "/c", "if", "exist", file, ...command, file];
 }
@@ -20,8 +20,8 @@ export function removeCommand(file: string, unless?: string): CommandLine {
 }
 
 /**
- * Returns the command that writes files: a path, its text, and so on. It does nothing if the first has its text
- * already. On Windows only the switch knows it.
+ * Returns the command that writes files. The arguments alternate between a path and its text. It does nothing if the
+ * first file already has its text. On Windows, it is a built-in command of the dead man's switch.
  */
 export function writeCommand(...files: string[]): CommandLine {
   if (Deno.build.os === "windows") return [WRITE_FILES, ...files];

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { pause } from "../../base/deadline.ts";
 import type { DroppedAddress, ServiceFence } from "../fencing.ts";
 
-/** The state of a frozen service. */
+/** The content of a paused service's state file. */
 export const PAUSED = "paused";
 const CHECK_EVERY_MS = 100;
 
@@ -54,7 +54,7 @@ export class SimulatedFence implements ServiceFence {
   }
 }
 
-/** Removes an address from the interfaces in `folder`. */
+/** Removes an address from the interfaces in `directory`. */
 export function dropAddress(folder: string, ip: string): DroppedAddress {
   const fileOn = (nic: string) => join(folder, nic, "addresses", ip);
   const nics = [...Deno.readDirSync(folder)].map(({ name }) => name).filter((nic) => existsSync(fileOn(nic)));

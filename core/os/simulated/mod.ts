@@ -1,11 +1,11 @@
 /**
- * A machine that is a folder, for the sandbox and the tests:
+ * A simulated machine whose state is a directory of files, for the sandbox and the tests:
  *
  *     nics/<nic>/mac               the hardware address
  *     nics/<nic>/addresses/<ip>    a file for each address
  *     nics/<nic>/link              "down": the NIC has no link
  *     neighbours/<ip>              the hardware address of another machine that has it
- *     announced                    a line for each address that the neighbours were told of
+ *     announced                    a line for each address that was announced to the neighbours
  *     reach/<ip>                   exists: it answers pings; the content is the round trip in milliseconds
  *     services/<name>              the state of a service, or "paused"
  *     mounts/<path>                a mounted file system (`volumes.ts`)
@@ -37,24 +37,24 @@ import { dropAddress, PAUSED, SimulatedFence } from "./fencing.ts";
 const WINDOWS = Deno.build.os === "windows";
 const SERVICE_STATES: readonly ServiceState[] = ["running", "stopped", "starting", "stopping", "failed", "missing"];
 
-/** Runs when the simulated machine loses its power: ends the process of the agent, and nothing else. */
+/** Runs when the simulated machine loses its power: terminates the agent's process, and nothing else. */
 export type EndProcess = (action: "shutdown" | "reboot") => void;
 
 /** The exit status of an agent whose machine was turned off, the same as after a SIGTERM. */
 const POWERED_OFF_STATUS = 143;
 
-/** A machine that is a folder. */
+/** A simulated machine, backed by a directory. */
 export class SimulatedOs implements Os {
   readonly name = "simulated";
   readonly volumes: SimulatedVolumes;
   readonly cgroups = WINDOWS ? undefined : CGROUPS;
   readonly #fences = new Map<string, ServiceFence>();
   readonly #machine: string;
-  /** The agent of a simulated machine is not run by the service manager of the real one. */
+  /** The real service manager does not run a simulated machine's agent, so helpers need not leave its cgroup. */
   readonly #supervisor = new Supervisor(() => Promise.resolve(undefined));
   readonly #endProcess: EndProcess;
 
-  /** `machine` is the absolute path of the folder. */
+  /** `machine` is the absolute path of the directory. */
   constructor(machine: string, endProcess: EndProcess = () => Deno.exit(POWERED_OFF_STATUS)) {
     this.#machine = machine;
     this.volumes = new SimulatedVolumes(machine);
@@ -162,7 +162,7 @@ export class SimulatedOs implements Os {
   async serviceState(service: string, signal: AbortSignal): Promise<ServiceState> {
     signal.throwIfAborted();
     const state = (await readIfThere(this.#serviceFile(service)))?.trim() as ServiceState | typeof PAUSED | undefined;
-    // Systemd calls a frozen unit active too.
+    // Systemd also reports a paused unit as active.
     if (state === PAUSED) return "running";
     return state !== undefined && SERVICE_STATES.includes(state) ? state : "missing";
   }
@@ -205,7 +205,8 @@ export class SimulatedOs implements Os {
   }
 
   /**
-   * The same as on Linux, below the machine's folder: `dev/watchdog`, `sys/watchdog0/timeout`, and the program `wdctl`.
+   * The same as on Linux, below the machine's directory: `dev/watchdog`, `sys/watchdog0/timeout`, and the program
+   * `wdctl`.
    */
   watchdog(device: string): WatchdogDevice {
     const [dev, sys, wdctl] = [join(this.#machine, "dev"), join(this.#machine, "sys"), join(this.#machine, "wdctl")];
@@ -218,7 +219,7 @@ export class SimulatedOs implements Os {
     this.#endProcess(action);
   }
 
-  /** They do nothing after the end of this boot, which the switch of a real machine would not outlive. */
+  /** The commands do nothing once this simulated boot has ended, because a real switch would not survive a reboot. */
   powerCommands(action: "shutdown" | "reboot", reason: string): CommandLine[] {
     const [boot, power] = [String(Number(this.boot()) + 1), `${JSON.stringify({ action, reason })}\n`];
     return [writeCommand(join(this.#machine, "boot"), boot, join(this.#machine, "power"), power)];
@@ -243,7 +244,7 @@ export class SimulatedOs implements Os {
 
   deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
     if (WINDOWS) return armSwitch(plan);
-    // Its addresses are files, which only their commands remove.
+    // Addresses are files here, so the supervisor must use their commands instead of netlink.
     return this.#supervisor.arm({ ...plan, resources: plan.resources.map(({ ip: _, ...resource }) => resource) });
   }
 
@@ -256,7 +257,7 @@ function hostAddress(ip: string): NicAddress {
   return { ip, prefix: ip.includes(":") ? 128 : 32 };
 }
 
-/** Names become file names, and must not lead out of the machine's folder. */
+/** Names become file names, and must not lead out of the machine's directory. */
 function fileName(name: string): string {
   if (name === "" || name === "." || name === ".." || /[/\\\0]/.test(name)) {
     throw new Fault(

@@ -4,10 +4,10 @@
  *     mounts/<path>   a mounted file system: its device and its type, a line each; "ro" as the third line: read-only
  *     users/<path>    the processes that keep it from being unmounted, a line each
  *     copies/<name>   the processes of containers that still have this device mounted, a line each
- *     silent/<path>   exists: the file system does not answer
+ *     silent/<path>   exists: the file system does not respond
  *     missing/<name>  exists: the machine has no such device; all others are there
  *
- * A path is written as in a URL, so that it is one name: `%2Fsrv%2Fdata`.
+ * Paths are URL-encoded into one file name: `%2Fsrv%2Fdata`.
  *
  * @module
  */
@@ -19,10 +19,10 @@ import { entryNames, readIfThere, removeIfThere } from "../machine_files.ts";
 import { removeCommand } from "./commands.ts";
 import type { BlockDevice, Mount, MountPlan, Volumes } from "../volumes.ts";
 
-/** A file system that never answers does so for this time, in milliseconds. */
+/** How long the probe of an unresponsive file system hangs. */
 const FOR_EVER_MS = 86_400_000;
 
-/** The volumes of the machine in a folder. */
+/** The volumes of the simulated machine in a directory. */
 export class SimulatedVolumes implements Volumes {
   constructor(private readonly machine: string) {}
 

@@ -1,5 +1,5 @@
 /**
- * Adapters and their addresses, by the IP Helper.
+ * Network adapters, addresses and ping on Windows, through the IP Helper API.
  *
  * @module
  */
@@ -25,10 +25,10 @@ const DAD = { tentative: 1, duplicate: 2, preferred: 4 } as const;
 /** NET_IF_MEDIA_CONNECT_STATE. */
 const LINK: Readonly<Record<number, { link: boolean }>> = { 1: { link: true }, 2: { link: false } };
 const [LOOPBACK, FILTER_INTERFACE, NOT_PRESENT, MANUAL, FOR_EVER] = [24, 2, 6, 1, 0xffff_ffff];
-/** The pause between two looks at a new address, in milliseconds. */
+/** The interval at which the state of a new address is polled. */
 const LOOK_MS = 50;
 
-/** The latest change. One that was given up may still happen, so a removal has to come after it. */
+/** The latest address addition. An aborted one may still complete, so a removal must wait for it. */
 let changed: Promise<unknown> = Promise.resolve();
 
 /** Returns the adapters, without the loopback. */
@@ -44,8 +44,8 @@ export async function nics(signal: AbortSignal): Promise<Nic[]> {
 }
 
 /**
- * Returns the row of a new host address. `SkipAsSource` keeps the server from using it for its own connections.
- * Without `detect` it is usable at once; in a VPC nothing would answer the detection.
+ * Returns the row of a new host address. `SkipAsSource` keeps the server from using it for its own connections. Without
+ * `detect` it is usable at once; in a VPC nothing would respond to duplicate address detection.
  */
 export function newAddressRow(adapter: number, ip: string, detect: boolean): Uint8Array<ArrayBuffer> {
   const row = new Struct(MIB_UNICASTIPADDRESS_ROW).set({
@@ -89,7 +89,7 @@ export async function removeAddress(ip: string, signal: AbortSignal): Promise<vo
   }
 }
 
-/** Returns the hardware address of the neighbour with `ip`, or null. Windows forgets what it knew, and asks. */
+/** Returns the hardware address of the neighbour with `ip`, or null. Windows discards its cache entry first. */
 export async function whoHas(nic: string, ip: string, timeoutMs: number, signal: AbortSignal): Promise<string | null> {
   const row = new Struct(MIB_IPNET_ROW2).set({ InterfaceIndex: await indexOf(nic, signal) });
   row.field("Address").set(socketAddress(ip));
@@ -151,9 +151,9 @@ function hostPrefix(ip: string): number {
   return ip.includes(":") ? 128 : 32;
 }
 
-/** Each request keeps a thread. Deno has four for each processor, and writes the votes with them too. */
+/** Each ping occupies a thread. Deno has four per processor, and also needs them to persist votes. */
 const MOST_AT_ONCE = 2 * navigator.hardwareConcurrency;
-/** The pause between two looks for a free one, in milliseconds. */
+/** The interval at which a waiting ping checks for a free slot. */
 const PING_LOOK_MS = 10;
 let inFlight = 0;
 

@@ -1,6 +1,6 @@
 /**
- * Commands that start no program. The plans of the dead man's switch are command lines, and the programs that Windows
- * has for these tasks are slow to start, or don't wait for the result.
+ * Built-in commands that run in-process on Windows. The stop plan of a dead man's switch consists of command lines, and
+ * the Windows programs for these tasks are slow to start, or don't wait for the result.
  *
  * @module
  */

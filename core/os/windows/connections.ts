@@ -18,7 +18,7 @@ type Row = Struct<keyof typeof MIB_TCPROW.fields>;
 const STATE = { listen: 2, established: 5, finWait1: 6, closeWait: 8, closing: 9, lastAck: 10, deleteTcb: 12 } as const;
 const OPEN: readonly number[] = [STATE.established, STATE.finWait1, STATE.closeWait, STATE.closing, STATE.lastAck];
 const ERROR_INSUFFICIENT_BUFFER = 122;
-/** The number of rows comes before them. */
+/** The size of the row count that precedes the rows. */
 const COUNT_BYTES = 4;
 
 /** Resets the connections of a host address. */

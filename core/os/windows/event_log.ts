@@ -1,5 +1,5 @@
 /**
- * Writes to the event log Application. A service has no standard error that anybody would read.
+ * Writes to the Windows Application event log, because the standard error of a service is discarded.
  *
  * @module
  */
@@ -30,14 +30,17 @@ export async function reportEvent(level: keyof typeof TYPES, text: string): Prom
   throw new Error("the event log is full, or its service is not running");
 }
 
-/** Lets the Event Viewer show the texts: the messages 1 to 1000 of `eventcreate` are only their argument. */
+/**
+ * Registers a message file, so that the Event Viewer shows the texts: messages 1 to 1000 of `eventcreate` just print
+ * their argument.
+ */
 export async function registerEventSource(): Promise<void> {
   const error = await writeValue(KEY, "EventMessageFile", "%SystemRoot%\\System32\\EventCreate.exe") ||
     await writeValue(KEY, "TypesSupported", TYPES.error | TYPES.warning | TYPES.info);
   if (error !== 0) throw windowsFault("register the event source", error);
 }
 
-/** Undoes that. */
+/** Undoes {@linkcode registerEventSource}. */
 export function removeEventSource(): Promise<void> {
   return removeKey(KEY);
 }

@@ -4,7 +4,7 @@ import { errorText } from "../../win32/texts.ts";
 /** Errors of Windows, from winerror.h. */
 export const ERROR = { denied: 5, unsupported: 50, notFound: 1_168, exists: 5_010 } as const;
 
-/** Returns the fault of a call of Windows. `purpose` completes "Windows can't". */
+/** Returns the fault for a failed Windows API call. `purpose` completes "Windows can't". */
 export function windowsFault(purpose: string, code: number): Fault {
   return new Fault(
     FAULT_CODES.internal,

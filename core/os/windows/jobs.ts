@@ -1,7 +1,8 @@
 /**
- * Job objects: sets of processes that their children belong to as well, whatever becomes of the parents. Each program
- * has a job, in the place of a process group. The mark of a group is a job too, around those of its programs. Jobs have
- * names, by which the dead man's switch and a later agent find them.
+ * Windows job objects: sets of processes that include all descendants, even after their parents have exited. Each
+ * program gets a job, as the equivalent of a process group. Each group also has a job, named after its *mark* (the
+ * string that identifies its processes), which contains the jobs of its programs. The dead man's switch and a later
+ * agent find the jobs by their names.
  *
  * @module
  */
@@ -16,14 +17,14 @@ import { KILLED, MAY, programOf, withProcess } from "./processes.ts";
 /** JOBOBJECTINFOCLASS. */
 const [PROCESS_LIST, LIMITS] = [3, 9];
 const [KILL_ON_JOB_CLOSE, BREAKAWAY_OK] = [0x2000, 0x800];
-/** The rights to ask and to end a job, and one that allows nothing that matters. */
+/** The access rights to query and terminate a job, and a harmless one for handles that only keep it open. */
 const [QUERY_AND_TERMINATE, SYNCHRONIZE] = [0xc, 0x10_0000];
-/** Most processes of a job that are listed. */
+/** The maximum number of processes listed per job. */
 const MAX_LISTED = 4_096;
-/** The pause between two looks at killed processes, in milliseconds. */
+/** The interval at which killed processes are polled. */
 const LOOK_MS = 5;
 
-/** The jobs of programs whose names were taken, with the ids of these programs. */
+/** The unnamed jobs of programs whose job name was already taken, with the programs' process ids. */
 const nameless = new Map<Job, number>();
 
 /** An open job. */
@@ -35,7 +36,7 @@ export class Job implements Disposable {
     const handle = kernel32().CreateJobObjectW(null, of === undefined ? null : nameOf(of));
     const owner = handle === 0n ? "another account" : ownerOf(handle);
     if (owner === undefined || isTrusted(owner)) return new Job(handle);
-    // Its owner could end and limit what runs in it.
+    // Its owner could terminate or limit the processes in it.
     kernel32().CloseHandle(handle);
     if (typeof of !== "number") {
       const account = handle === 0n ? owner : `the untrusted account ${owner}`;
@@ -63,7 +64,10 @@ export class Job implements Disposable {
     }
   }
 
-  /** `tied`: its processes end when it is closed, also by the end of this process. `open`: children may leave it. */
+  /**
+   * `tied`: closing the job, even by this process's exit, kills its processes. `open`: children may
+   * leave it.
+   */
   limit({ tied = false, open = false }): void {
     const { bytes } = new Struct(JOBOBJECT_EXTENDED_LIMIT_INFORMATION).set({
       "BasicLimitInformation.LimitFlags": (tied ? KILL_ON_JOB_CLOSE : 0) | (open ? BREAKAWAY_OK : 0),
@@ -75,7 +79,10 @@ export class Job implements Disposable {
     return pidsIn(this.handle);
   }
 
-  /** Gives processes a handle of the job. Windows forgets its name with the last handle, although they still run. */
+  /**
+   * Gives processes a handle to the job. Windows forgets a job's name when its last handle closes, even if it still has
+   * processes.
+   */
   anchorIn(pids: readonly number[]): void {
     const { DuplicateHandle, GetCurrentProcess } = kernel32();
     const give = (to: Handle) => DuplicateHandle(GetCurrentProcess(), this.handle, to, null, SYNCHRONIZE, 1, 0);
@@ -100,12 +107,12 @@ function pidsIn(job: Handle): number[] {
   return Array.from(new BigUint64Array(list.bytes.buffer, first, list.number("NumberOfProcessIdsInList")), Number);
 }
 
-/** Returns whether a process is in the job that somebody has put this one into. */
+/** Returns whether a process is in the same job as this one. */
 export function sharesOwnJob(pid: number): boolean {
   return pidsIn(0n).includes(pid);
 }
 
-/** The same in all sessions: an agent in a console may follow one that was a service. */
+/** The name is global to all sessions: an agent in a console may succeed one that ran as a service. */
 function nameOf(of: string | number): Uint8Array<ArrayBuffer> {
   return wide(`Global\\baton-${of}`);
 }
@@ -122,23 +129,23 @@ export function jobOfMark(mark: string): Job {
   return marks.get(mark)!;
 }
 
-/** Kills a program and all that it has started. */
+/** Kills a program and its descendants. */
 export function killProgram(pid: number): void {
   for (const [job, of] of nameless) if (of === pid) return void job.kill();
   using job = Job.open(pid);
   job?.kill();
 }
 
-/** Returns the processes of a mark, by name and number. */
+/** Returns the processes of a mark, each as `NAME (process PID)`. */
 export function inJob(mark: string): string[] {
   return jobOfMark(mark).pids().flatMap((pid) => {
     const name = programOf(pid);
-    // The window of a console, although hidden, outlives its last program by a moment.
+    // The console host, although hidden, briefly outlives its last program.
     return name === undefined || name.toLowerCase() === "conhost.exe" ? [] : [`${name} (process ${pid})`];
   });
 }
 
-/** Kills them and waits until they are gone. Returns those that are left when `signal` aborts. */
+/** Kills the processes of a mark, and waits until they are gone. Returns those that are left when `signal` aborts. */
 export async function killJob(mark: string, signal: AbortSignal): Promise<string[]> {
   do jobOfMark(mark).kill(); while (inJob(mark).length > 0 && await elapsed(LOOK_MS, signal));
   return inJob(mark);

@@ -1,5 +1,6 @@
 /**
- * The last resort of a dead man's switch on Windows. Only the switch knows its commands, so that no plugin can run one.
+ * The last resort of a dead man's switch on Windows: the reboot or shutdown when it can't fence its group in time. Only
+ * the switch implements these commands, so that no plugin can run one.
  *
  * @module
  */
@@ -7,12 +8,12 @@ import { endMachine } from "../power.ts";
 import type { LastResort } from "../switch_plan.ts";
 import { powerSteps } from "./power.ts";
 
-/** Ends the machine; the action follows. */
+/** Reboots or shuts down the machine; the argument is the action. */
 export const END_MACHINE = "baton:end-machine";
-/** Writes the files of a simulated machine; a path and its text follow, and so on. */
+/** Writes the files of a simulated machine; the arguments alternate between a path and its text. */
 export const WRITE_FILES = "baton:write-files";
 
-/** Carries out these commands. */
+/** Executes a list of these commands. */
 export async function takeWays(ways: LastResort["ways"], withinMs: number): Promise<void> {
   for (const [name, ...words] of ways) {
     const action = words[0] === "reboot" ? "reboot" : "shutdown";

@@ -1,3 +1,8 @@
+/**
+ * The Windows implementation of the `Os` interface, which `core/os/os.ts` documents.
+ *
+ * @module
+ */
 import { until, withDeadline } from "../../base/deadline.ts";
 import { checked, exec } from "../exec.ts";
 import { fingerprint, isUuid } from "../machine_facts.ts";
@@ -57,7 +62,7 @@ export class WindowsOs implements Os {
   readonly prepareSwitches = prepareSwitches;
   readonly deadMansSwitch = armSwitch;
 
-  /** If they are not known, a state that was written where they were counts as one of another machine. */
+  /** If the facts can't be read, stored state that was written with known facts counts as that of another machine. */
   facts(dir: string): Promise<MachineFacts> {
     const read = (signal: AbortSignal) => until(machineFacts(dir), signal);
     return withDeadline(new AbortController().signal, FACTS_MS, read).catch(() => ({}));
@@ -98,14 +103,16 @@ export class WindowsOs implements Os {
   }
 }
 
-// The facts that tell this machine from a copy of it, and one boot from the next.
+// The facts that distinguish this machine from a clone, and one boot from the next.
 
 /** `RSMB`: the tables of SMBIOS. */
 const SMBIOS = 0x5253_4d42;
 const [SHARE_ALL, OPEN_EXISTING, IOCTL_STORAGE_QUERY_PROPERTY] = [7, 3, 0x2d_1400];
 const SYSTEM_TIME_OF_DAY = 3;
 
-/** Returns the facts of the machine, and of the disk under a folder: on EC2 its serial number names the volume. */
+/**
+ * Returns the facts of the machine, and of the disk that holds a directory: on EC2 its serial number names the volume.
+ */
 export async function machineFacts(folder: string): Promise<MachineFacts> {
   const tables = new Uint8Array(1 << 17);
   const length = await kernel32().GetSystemFirmwareTable(SMBIOS, 0, tables, tables.length);
@@ -124,13 +131,13 @@ export async function machineFacts(folder: string): Promise<MachineFacts> {
 export function uuidIn(tables: Uint8Array): string {
   for (let at = 0; at + 24 <= tables.length; at += 2) {
     if (tables[at] === 1) return tables.subarray(at + 8, at + 24).toHex();
-    // Texts follow the fields, up to two zeros.
+    // Strings follow the fields, terminated by two zeros.
     for (at += tables[at + 1]!; tables[at] || tables[at + 1];) at++;
   }
   return "";
 }
 
-/** Returns the time of this boot. Windows moves it when the clock is set, and notes by how much. */
+/** Returns the boot time as an id. Windows shifts the boot time when the clock is set, so that bias is subtracted. */
 export function bootId(): string | undefined {
   const times = new BigInt64Array(6);
   if (ntdll().NtQuerySystemInformation(SYSTEM_TIME_OF_DAY, times, times.byteLength, null) !== 0) return undefined;
@@ -143,7 +150,7 @@ async function serialUnder(folder: string): Promise<string> {
   const [place, name, answer] = [new Uint8Array(4_096), new Uint8Array(256), new Uint8Array(4_096)];
   if (!await api.GetVolumePathNameW(longPath(folder), place, place.length / 2)) return "";
   if (!await api.GetVolumeNameForVolumeMountPointW(place, name, name.length / 2)) return "";
-  // With its last backslash, the name means the top folder.
+  // With its trailing backslash, the name would refer to the root directory instead of the volume.
   const volume = await api.CreateFileW(wide(fromWide(name).slice(0, -1)), 0, SHARE_ALL, null, OPEN_EXISTING, 0, 0n);
   if (volume === INVALID_HANDLE) return "";
   // A STORAGE_PROPERTY_QUERY of zeros asks for the description of the device.

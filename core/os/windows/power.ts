@@ -1,6 +1,6 @@
 /**
- * The ways to turn off or reboot a Windows machine. `InitiateShutdown` is not among them: it waits for services, for
- * minutes if they ask for that, and may end the agent before it can take a harsher step.
+ * The methods of powering off or rebooting a Windows machine. `InitiateShutdown` is not used: it waits for services,
+ * for minutes if they request that, and may terminate the agent before it can escalate.
  *
  * @module
  */
@@ -10,12 +10,12 @@ import type { PowerStep } from "../power.ts";
 const SE_SHUTDOWN_PRIVILEGE = 19;
 /** SHUTDOWN_ACTION. */
 const ACTIONS = { reboot: 1, shutdown: 2 } as const;
-/** The code of the stop error, and the answer to it that ends the system (HARDERROR_RESPONSE_OPTION). */
+/** The code of the stop error, and the response option that shuts the system down (HARDERROR_RESPONSE_OPTION). */
 const [STATUS_HOST_DOWN, OPTION_SHUTDOWN_SYSTEM] = [0xc000_0350, 6];
 
 /**
- * Returns the ways. The first writes the caches, and asks no program. The second is a stop error: it needs no disk and
- * no free thread, and Windows normally reboots after it.
+ * Returns the two steps. The first flushes the caches, and notifies no program. The second raises a stop error (blue
+ * screen): it needs no disk and no free thread, and Windows normally reboots after it.
  */
 export function powerSteps(action: "shutdown" | "reboot"): PowerStep[] {
   const { RtlAdjustPrivilege, NtShutdownSystem, NtRaiseHardError } = ntdll();

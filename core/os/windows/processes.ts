@@ -1,5 +1,5 @@
 /**
- * Processes by their numbers.
+ * Inspects and kills Windows processes by their ids.
  *
  * @module
  */
@@ -9,13 +9,15 @@ import { fromWide, type Handle, INVALID_HANDLE } from "../../win32/library.ts";
 import { Struct } from "../../win32/struct.ts";
 import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "../../win32/structures.ts";
 
-/** The rights to a process: to end it, to look at it and wait for it, to give it a handle. */
+/**
+ * Process access rights: to terminate it (`end`), to query it and wait for it (`look`), to give it a handle (`give`).
+ */
 export const MAY = { end: 0x1, look: 0x10_1000, give: 0x40 } as const;
 /** The exit status of a process that was killed, as a shell reports SIGKILL. */
 export const KILLED = 137;
 const TH32CS_SNAPPROCESS = 2;
 
-/** Returns what `work` makes of a process; undefined if there is none, or if it does not grant these rights. */
+/** Calls `work` with a handle to a process. Returns undefined if the process does not exist, or denies these rights. */
 export function withProcess<T>(pid: number, rights: number, work: (process: Handle) => T): T | undefined {
   const process = kernel32().OpenProcess(rights, 0, pid);
   if (process === 0n) return undefined;
@@ -31,14 +33,16 @@ export function hasEnded(process: Handle): boolean {
   return kernel32().WaitForSingleObject(process, 0) === 0;
 }
 
-/** Returns when a process was created, in units of 100 ns. With its number, that tells it from every other one. */
+/**
+ * Returns when a process was created, in units of 100 ns. Together with the process id, that identifies it uniquely.
+ */
 export function birthOf(process: Handle): bigint {
   const [birth, unused] = [new BigUint64Array(1), new BigUint64Array(1)];
   kernel32().GetProcessTimes(process, birth, unused, unused, unused);
   return birth[0]!;
 }
 
-/** Returns all processes, each with the number that its parent had. */
+/** Returns the id of each process and of its original parent. */
 export async function processParents(): Promise<[pid: number, parent: number][]> {
   const { CreateToolhelp32Snapshot, Process32FirstW, Process32NextW, CloseHandle } = kernel32();
   const all = await CreateToolhelp32Snapshot(TH32CS_SNAPPROCESS, 0);

@@ -1,5 +1,5 @@
 /**
- * The PATH of the machine.
+ * Edits the machine-wide PATH variable of Windows.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import { user32 } from "../../win32/user32.ts";
 /** The key of the machine's variables in the registry. */
 export const ENVIRONMENT_KEY = "SYSTEM\\CurrentControlSet\\Control\\Session Manager\\Environment";
 const [HWND_BROADCAST, WM_SETTINGCHANGE, SMTO_ABORTIFHUNG] = [0xffffn, 0x1a, 2];
-/** The time that each window gets for the news, in milliseconds. */
+/** The time that each window gets to handle the change notification. */
 const TELL_MS = 1_000;
 
-/** Adds a folder to the end of PATH, or removes it. The other entries stay as they are written. */
+/** Adds a directory to the end of PATH, or removes it. The other entries stay as they are written. */
 export async function setInPath(folder: string, isWanted: boolean): Promise<void> {
   const entries = (await readUnexpanded(ENVIRONMENT_KEY, "Path"))?.split(";");
   const isIt = (entry: string) => entry.replace(/\\$/, "").toLowerCase() === folder.toLowerCase();

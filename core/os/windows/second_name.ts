@@ -2,8 +2,9 @@ import { join } from "node:path";
 import { rename } from "../../base/held_files.ts";
 
 /**
- * Returns the path of a copy of the running executable in `folder`, whose name begins with `name`. Removes the copies
- * of other versions, unless they still run. A hard link would keep an update from replacing the first file.
+ * Copies the running executable into `directory`, under a name that begins with `name`, and returns the path. Removes
+ * the copies of other versions, unless they are still running. A hard link would keep an update from replacing the
+ * original.
  */
 export async function secondName(folder: string, name: string): Promise<string> {
   const { size, mtime } = await Deno.stat(Deno.execPath());
@@ -16,7 +17,7 @@ export async function secondName(folder: string, name: string): Promise<string> 
   if (present.includes(wanted)) return path;
   await Deno.copyFile(Deno.execPath(), `${path}.new`);
   {
-    // Half a file would keep every later agent from starting.
+    // A partially written file would keep every later agent from starting.
     using copy = await Deno.open(`${path}.new`, { write: true });
     await copy.sync();
   }

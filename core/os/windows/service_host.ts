@@ -1,5 +1,5 @@
 /**
- * Runs this process as a service, after Microsoft's "Writing a ServiceMain Function".
+ * Runs this process as a Windows service, following Microsoft's "Writing a ServiceMain Function".
  *
  * @module
  */
@@ -12,17 +12,22 @@ import { SERVICE_STATUS_PROCESS, SERVICE_TABLE_ENTRYW } from "../../win32/struct
 import { SERVICE_NAME, type ServiceManager } from "../service_manager.ts";
 import { OWN_PROCESS, STATE } from "./services.ts";
 
-/** The orders to end. The second comes before the network stops, and by `PreshutdownOrder` before other services. */
+/**
+ * The control codes that stop the service. The second (preshutdown) arrives before the network stops, and, because of
+ * `PreshutdownOrder`, before other services get it.
+ */
 const STOPS: Readonly<Record<number, string>> = { 1: "the service manager", 15: "a Windows shutdown" };
 /** SERVICE_ACCEPT_STOP and SERVICE_ACCEPT_PRESHUTDOWN. */
 const ACCEPTED = 0x101;
 const [INTERROGATE, ERROR_CALL_NOT_IMPLEMENTED, ERROR_SERVICE_SPECIFIC_ERROR] = [4, 120, 1_066];
 /** While it starts or stops, the service reports at this interval, and asks for this much time. In milliseconds. */
 const [PROGRESS_MS, WAIT_HINT_MS] = [2_000, 30_000];
-/** The exit statuses after which the agent stays down: it was stopped in order, or by a final action. */
+/** The exit statuses after which the agent stays down: it was stopped gracefully, or by a final action. */
 const FINAL = [0, 3];
 
-/** Returns the service manager, or undefined if it has not started this process. It calls `stop` with who asks. */
+/**
+ * Connects to the service manager; undefined if it has not started this process. `stop` is called with the requester.
+ */
 export async function joinServiceManager(stop: (by: string) => void): Promise<ServiceManager | undefined> {
   if (!await connect()) return undefined;
   let state: number = STATE.starting;
@@ -69,7 +74,7 @@ export async function joinServiceManager(stop: (by: string) => void): Promise<Se
   };
 }
 
-/** Gives a thread to the dispatcher. It calls back at once, or fails at once. */
+/** Runs the service dispatcher on another thread. It either calls back or fails immediately. */
 function connect(): Promise<boolean> {
   const begun = Promise.withResolvers<boolean>();
   const main = Deno.UnsafeCallback.threadSafe(

@@ -1,5 +1,5 @@
 /**
- * The service of the agent. It runs as LocalSystem.
+ * Installs and removes the Windows service of the agent, which runs as LocalSystem.
  *
  * @module
  */
@@ -30,7 +30,7 @@ export const WINDOWS_SERVICE: ServiceInstaller = {
     const settings = [OWN_PROCESS, AUTO_START, ERROR_NORMAL, line, null, null, null, null, null] as const;
     const create = async (manager: Handle) => {
       const made = await CreateServiceW(manager, wide(SERVICE_NAME), wide("Baton"), 0, ...settings);
-      // Otherwise it exists, or the next step fails.
+      // If the creation has failed, the service already exists, or the next step reports the error.
       if (made !== 0n) await CloseServiceHandle(made);
     };
     await until(withManager(SC_MANAGER_CREATE_SERVICE, create), signal);
@@ -41,7 +41,7 @@ export const WINDOWS_SERVICE: ServiceInstaller = {
     await until(setShutdownOrder([SERVICE_NAME]), signal);
   },
   async uninstall(signal) {
-    // The programs of a frozen group descend from the agent.
+    // The programs of a frozen group (`baton freeze`) descend from the agent, and must keep running.
     await stopService(SERVICE_NAME, signal, { keepsLeftovers: true });
     const removed = await withService(SERVICE_NAME, SERVICE_ALL_ACCESS, signal, advapi32().DeleteService);
     if (removed === 0) throw refused("remove");
@@ -67,7 +67,10 @@ async function configure(service: Handle): Promise<boolean> {
   return true;
 }
 
-/** Makes a shutdown stop the agent first, or no longer. Services that this list lacks are all told at once. */
+/**
+ * Puts `first` at the head of the preshutdown order, or removes the agent from it. Unlisted services are all notified
+ * at once.
+ */
 async function setShutdownOrder(first: readonly string[]): Promise<void> {
   const order = await readTexts(CONTROL_KEY, SHUTDOWN_ORDER);
   const wanted = [...first, ...order.filter((name) => name.toLowerCase() !== SERVICE_NAME)];

@@ -1,10 +1,10 @@
 /**
- * The processes of a service: its own, and all that descend from it. Windows ends only the first, and a wrapper such as
- * `pg_ctl` is not the one that writes.
+ * Tracks the processes of a Windows service: its main process and all descendants. Windows stops only the main process,
+ * which may be just a wrapper such as `pg_ctl`, not the one that writes data.
  *
- * A process knows only the number of its parent, which another one may get later. So each member is held open, which
- * keeps its number taken until its children have been found. The dead man's switch and the next agent learn the members
- * from the registry, each with the time of its birth.
+ * A process records only its parent's id, which may be reused. So a handle to each tracked process is kept open, which
+ * reserves the id until its children have been found. The dead man's switch and the next agent read the tracked
+ * processes, with their creation times, from the registry.
  *
  * @module
  */
@@ -15,13 +15,15 @@ import { birthOf, hasEnded, MAY, processParents } from "./processes.ts";
 
 /** The key in the registry that has a value for each service. */
 export const MEMBERS_KEY = "SOFTWARE\\Baton\\Services";
-/** The number of members in the registry. They are the oldest, from which the others descend. */
+/**
+ * The maximum number of processes stored in the registry. The oldest are stored, because the others descend from them.
+ */
 const MAX_NOTED = 64;
 
-/** The members that were alive at the latest look, by service and by their numbers. */
+/** The processes that were alive at the last scan, by service and process id. */
 const held = new Map<string, Map<number, { handle: Handle; birth: bigint }>>();
 
-/** Returns the members that live. `own` is the process of the service, if that is known for certain. */
+/** Returns the live processes of a service. `own` is its main process, if that is known for certain. */
 export async function serviceMembers(service: string, own?: number): Promise<number[]> {
   const name = service.toLowerCase();
   const noted = fromWide(await readValue(MEMBERS_KEY, name) ?? new Uint8Array());
@@ -36,7 +38,7 @@ export async function serviceMembers(service: string, own?: number): Promise<num
   };
   if (own !== undefined) add(own, () => true);
   for (const [, pid, birth] of noted.matchAll(/(\d+):(\d+)/g)) add(Number(pid), (real) => real === BigInt(birth!));
-  // One that ends after this may have a child that the list lacks, so it stays a member until the next look.
+  // A process that exits after this line may have a child that the snapshot lacks, so it is kept until the next scan.
   const ended = [...members].filter(([, { handle }]) => hasEnded(handle));
   const parents = members.size === 0 ? [] : await processParents();
   for (const [parent, { birth }] of members) {

@@ -1,5 +1,5 @@
 /**
- * Services, by the service control manager.
+ * Starts, stops, kills and monitors Windows services through the service control manager.
  *
  * @module
  */
@@ -39,7 +39,10 @@ export const CONFIG = { description: 1, failureActions: 2, delayedStart: 3, pres
 /** The states of a service, from winsvc.h. */
 export const STATE = { stopped: 1, starting: 2, stopping: 3, running: 4, paused: 7 } as const;
 
-/** By the same numbers. A paused service has its process and serves nobody. */
+/**
+ * Baton's state for each of those numbers. A paused service has a process but serves no clients, so it counts as
+ * failed.
+ */
 const STATES: readonly ServiceState[] = [
   "missing",
   "stopped",
@@ -50,27 +53,26 @@ const STATES: readonly ServiceState[] = [
   "stopping",
   "failed",
 ];
-/** The rights to a service, each with that to read its state. */
+/** Service access rights. Each includes `look`, the right to query the state. */
 const MAY = { look: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
 const CONTROL = { stop: 1, continue: 3 } as const;
 const [SC_MANAGER_CONNECT, DISABLED, NEVER_STARTED] = [1, 4, 1_077];
 const [SERVICE_ACTIVE, SERVICE_STATE_ALL, SHARED_PROCESS] = [1, 3, 0x20];
-/** The pause between two looks, in milliseconds. */
 const LOOK_MS = 25;
-/** The time between two looks at the processes of a service that runs, in milliseconds. */
+/** The interval between scans of a running service's processes. */
 const MEMBERS_MS = 5_000;
 /** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
 const PATIENCE_MS = 10_000;
 
 type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 
-/** When the processes of each watched service were last looked at. */
+/** When the processes of each monitored service were last scanned. */
 const lookedMs = new Map<string, number>();
 
 /** Connections open one at a time. Under Wine, concurrent ones were seen to get handles that later calls reject. */
 let connecting: Promise<unknown> = Promise.resolve();
 
-/** Returns what `work` makes of the service manager. */
+/** Calls `work` with a handle to the service manager. */
 export async function withManager<T>(rights: number, work: (manager: Handle) => Promise<T>): Promise<T> {
   const opening = connecting.then(() => advapi32().OpenSCManagerW(null, null, rights));
   connecting = opening.catch(() => {});
@@ -83,7 +85,7 @@ export async function withManager<T>(rights: number, work: (manager: Handle) => 
   }
 }
 
-/** Returns what `work` makes of a service; undefined if there is none. */
+/** Calls `work` with a handle to a service. Returns undefined if the service does not exist. */
 export function withService<T>(
   name: string,
   rights: number,
@@ -111,7 +113,7 @@ export async function serviceState(name: string, signal: AbortSignal): Promise<S
   return STATES[await withService(name, MAY.look, signal, stateOf) ?? 0]!;
 }
 
-/** Returns how a service is, and keeps track of its processes. */
+/** Returns the health of a service, and keeps track of its processes. */
 export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
   const status = await withService(name, MAY.look, signal, statusOf);
   const state = STATES[status?.number("dwCurrentState") ?? 0]!;
@@ -123,11 +125,12 @@ export async function serviceHealth(name: string, signal: AbortSignal): Promise<
 }
 
 /**
- * Starts a service and waits until it runs. Its recovery actions are removed first: no stop takes back a restart that
- * Windows has queued after a crash, and by then another server may have the group. The agent's own service keeps them.
+ * Starts a service and waits until it runs. Its recovery actions are removed first: a stop does not cancel a restart
+ * that Windows has queued after a crash, and by then another server may have the group. The agent's own service keeps
+ * them.
  */
 export async function startService(name: string, signal: AbortSignal): Promise<void> {
-  // If Windows refuses, the preflight goes on warning.
+  // If Windows refuses, the start continues, and the preflight check keeps warning about the recovery actions.
   if (name !== SERVICE_NAME) await removeRecovery(name, signal).catch(() => signal.throwIfAborted());
   const status = await withService(name, MAY.start, signal, async (service) => {
     const before = await settled(service, signal);
@@ -165,7 +168,7 @@ export async function stopService(
       stopped.add(one);
       await membersOf(one, signal);
       for (;; await pause(LOOK_MS, signal)) {
-        // They outlive a crash of the service.
+        // Dependent services keep running after a crash of the service.
         for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
         if (await settled(service, signal) === STATE.stopped) return;
         await control(service, CONTROL.stop);
@@ -196,9 +199,9 @@ export async function dependentServices(name: string, signal: AbortSignal): Prom
 }
 
 /**
- * Kills the processes of a service and of those that depend on it. Services that share such a process (svchost.exe) end
- * with it. If Windows would start one again, beside the new carrier, its recovery actions are removed first. Throws
- * after the kill if Windows refuses that.
+ * Kills the processes of a service and of those that depend on it. Services that share such a process (svchost.exe) die
+ * with it. If Windows would restart one, while another server is already active, its recovery actions are removed
+ * first. Throws after the kill if Windows refuses that.
  */
 export async function killService(name: string, signal: AbortSignal): Promise<void> {
   const dependents = await withService(name, MAY.list, signal, (service) => dependentsOf(service, SERVICE_ACTIVE));
@@ -229,7 +232,7 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
   if (!isReached) throw new Error(`the service ${name} is not stopped, and has no process that could be killed`);
 }
 
-/** Returns the processes of a service by name and number. One that shares its process has none that Baton can see. */
+/** Returns the processes of a service as `NAME (process PID)`; none for a service that shares its process. */
 export async function namedMembers(name: string, signal: AbortSignal): Promise<string[]> {
   return (await membersOf(name, signal)).map((pid) => `${programOf(pid) ?? "a program"} (process ${pid})`);
 }
@@ -241,7 +244,9 @@ async function membersOf(name: string, signal: AbortSignal): Promise<number[]> {
   return await until(serviceMembers(name, own), signal);
 }
 
-/** While a service starts or stops, the number of its process may be wrong. Then it must be a child of the manager. */
+/**
+ * While a service starts or stops, its reported process id may be wrong, so it counts only for a child of the manager.
+ */
 async function processOf(status: Status): Promise<number | undefined> {
   const pid = status.number("dwProcessId");
   if (pid === 0 || status.number("dwCurrentState") === STATE.stopped) return undefined;
@@ -303,7 +308,7 @@ async function control(service: Handle, order: number): Promise<void> {
   await advapi32().ControlService(service, order, new Struct(SERVICE_STATUS_PROCESS).bytes);
 }
 
-/** Returns those in that state, also indirect ones, in the order in which they have to stop. */
+/** Returns the direct and indirect dependents in that state, in the order in which they must stop. */
 async function dependentsOf(service: Handle, state: number): Promise<string[]> {
   const [bytes, count] = [new Uint8Array(64_000), new Uint32Array(1)];
   await advapi32().EnumDependentServicesW(service, state, bytes, bytes.length, new Uint32Array(1), count);

@@ -1,6 +1,6 @@
 /**
  * Starts programs with `CreateProcessW`. `Deno.Command` can't start one suspended, so its first children could escape
- * its job. Nor can it give one a console of its own, without which Ctrl-C in the agent's window would end it.
+ * its job. Nor can it give one a console of its own, without which Ctrl-C in the agent's window would terminate it.
  *
  * @module
  */
@@ -15,16 +15,16 @@ import { PROCESS_INFORMATION, STARTUPINFOEXW } from "../../win32/structures.ts";
 
 /** How to start a program. */
 export interface SpawnOptions {
-  /** All of its variables. */
+  /** Its complete environment. */
   env: Readonly<Record<string, string>>;
   cwd?: string | undefined;
-  /** The mark of the group that it belongs to. */
+  /** The mark of its group, which names the group's job object (`jobs.ts`). */
   mark?: string | undefined;
-  /** True: it has no console, nobody holds its job, and it outlives this process. It may start programs of groups. */
+  /** If true, it has no console and no job of its own, and outlives this process. It may start programs of groups. */
   apart?: boolean;
-  /** True: it may start programs in the jobs of groups. All else that it starts ends with it. */
+  /** If true, it may start programs in the jobs of groups. Everything else that it starts is killed when it exits. */
   host?: boolean;
-  /** If it has aborted when Windows has made the process, no instruction of the program runs. */
+  /** If this has aborted by the time that Windows has created the process, no instruction of the program runs. */
   signal?: AbortSignal;
 }
 
@@ -57,7 +57,7 @@ export async function spawn(command: readonly [string, ...string[]], options: Sp
   }
 }
 
-/** The same with given handles for its standard input, output and error. */
+/** Like {@linkcode spawn}, with the given handles as its standard input, output and error. */
 export async function startWith(
   handles: readonly [Handle, Handle, Handle],
   command: readonly [string, ...string[]],
@@ -65,7 +65,7 @@ export async function startWith(
 ): Promise<Pick<Child, "pid" | "status">> {
   const { ResumeThread, CloseHandle } = kernel32();
   const group = options.mark === undefined ? undefined : jobOfMark(options.mark);
-  // If this process dies before it has let the new one run, that one would stay suspended for ever.
+  // This job kills the new process if this one dies before resuming it. Otherwise it would stay suspended for ever.
   using starting = Job.create();
   starting.limit({ tied: true });
   const made = await createSuspended(handles, group ? [group, starting] : [starting], command, options);
@@ -98,7 +98,7 @@ async function createSuspended(
   { env, cwd, apart }: SpawnOptions,
 ) {
   const api = kernel32();
-  // Names are the same in any case, and Windows wants them sorted.
+  // Variable names are case-insensitive, and Windows requires them sorted.
   const variables = new Map(Object.entries(env).map(([name, value]) => [name.toUpperCase(), `${name}=${value}\0`]));
   const block = wide([...variables.keys()].sort().map((name) => variables.get(name)).join("") || "\0");
   const file = await findProgram(program, variables.get("PATH")?.slice("PATH=".length, -1), cwd);
@@ -143,31 +143,33 @@ async function endOf(process: Handle, job: Job | undefined, group: Job | undefin
   await poll(() => hasEnded(process) || undefined);
   const code = new Uint32Array(1);
   kernel32().GetExitCodeProcess(process, code);
-  // The daemons that it leaves behind go on, also without this process.
+  // The daemons that it leaves behind keep running, even after this process exits.
   job?.limit({ tied: isHost });
   group?.anchorIn(job?.pids() ?? []);
   job?.[Symbol.dispose]();
-  // Last, because from now on another process may get its number.
+  // Last, because from now on another process may get its id.
   kernel32().CloseHandle(process);
   return { code: code[0]! };
 }
 
 // The pipes to a program, as streams. Windows can't signal that such a pipe has data, and a thread for each would use
-// up those that write the state of the agent. So they are polled, less often the longer they are quiet.
+// up those that write the state of the agent. So the pipes are polled, less often the longer they are quiet.
 
-/** The room in a pipe, in bytes. */
+/** The buffer size of a pipe. */
 const ROOM = 1 << 20;
-/** The shortest and the longest pause between two looks, in milliseconds. */
+/** The bounds of the polling interval. */
 const PAUSE_MS = { min: 2, max: 100 } as const;
 
-/** Looks until `look` returns something. A pause is a tenth of the wait so far. Undefined when `signal` aborts. */
+/**
+ * Polls until `check` returns a value, at a tenth of the time waited so far. Returns undefined when `signal` aborts.
+ */
 async function poll<T>(
   look: () => T | undefined,
   signal = new AbortController().signal,
 ): Promise<T | undefined> {
   const sinceMs = performance.now();
   const pauseMs = () => Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, (performance.now() - sinceMs) / 10));
-  // A pause comes first, so that a program that prints without end can't keep the loop for itself.
+  // The delay comes first, so that a program that prints endlessly can't monopolize the event loop.
   while (await elapsed(pauseMs(), signal) && !signal.aborted) {
     const seen = look();
     if (seen !== undefined) return seen;

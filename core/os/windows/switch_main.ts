@@ -1,6 +1,7 @@
 /**
- * The dead man's switch on Windows: this executable under a hidden command. It says `ready` and its process id, reads
- * its plan as a line of JSON, follows the lines of the agent, and fires through `switch_run.ts`.
+ * The dead man's switch on Windows: a hidden subcommand that stops a group if the agent dies or hangs. It prints
+ * `ready` and its process id, reads its plan as a line of JSON, and then processes the agent's lines
+ * (`switch_lines.ts`). When it fires, `switch_run.ts` stops the group.
  *
  * @module
  */
@@ -18,9 +19,9 @@ import { inJob, jobOfMark, killProgram } from "./jobs.ts";
 import { takeWays } from "./last_resort.ts";
 import { startWith } from "./spawn.ts";
 
-/** The lowest place in the order of a shutdown that a program may have. */
+/** The lowest shutdown priority that an application may have, so that Windows terminates this process last. */
 const LAST_TO_END = 0x100;
-/** The longest wait for the disk after the last resort. */
+/** The timeout for writing the reason for a power action. */
 const DISK_MS = 2_000;
 
 /** Runs the hidden command. Returns the exit status. */
@@ -54,7 +55,7 @@ export async function main([role]: readonly string[]): Promise<number> {
 function machineFor(plan: SwitchPlan, takesOtherWays: boolean): SwitchMachine {
   const last = plan.resources.findLastIndex(({ programs, keepsLeftovers }) => programs && !keepsLeftovers);
   return {
-    // A job object does not tell resources apart, so its members are awaited after the last one that has some.
+    // A job object does not distinguish resources, so its processes are awaited after the last resource that has any.
     hasMembers: (mark, entry) => (entry === undefined || entry.resource === last) && inJob(mark).length > 0,
     killMembers: (mark) => jobOfMark(mark).kill(),
     async endMachine({ action, ways, otherWays = ways, withinMs, reasonFile }, reason): Promise<void> {
@@ -78,12 +79,14 @@ async function say(word: string): Promise<void> {
   await Deno.stdout.write(new TextEncoder().encode(`${word} ${Deno.pid}\n`)).catch(() => {});
 }
 
-/** The last words of the agent. */
+/** The state that the agent last reported. */
 interface Told extends SwitchState {
   otherWays: boolean;
 }
 
-/** Follows the agent. Unless that disarms the switch, kills the programs that it was running at the end. */
+/**
+ * Processes the agent's lines until the switch is disarmed or fires. If it fires, kills the agent's running programs.
+ */
 async function watch(
   lines: AsyncGenerator<string, undefined>,
   reseal: (input: string) => void,

@@ -1,12 +1,13 @@
 /**
- * Starts dead man's switches on Windows, where nothing that ends the agent may reach them:
+ * Starts dead man's switches on Windows. A switch stops a group if the agent dies, so nothing that kills the agent may
+ * reach it:
  *
- * - Its parent ends at once, so `taskkill /T` does not find it in the tree of the agent.
- * - Its file has another name, so `taskkill /IM baton.exe` does not find it either.
- * - It has no console, so it gets no Ctrl-C, and does not end with a window.
- * - It leaves the job of the agent, if that job allows it. Otherwise the agent reports that the two are tied.
+ * - Its parent exits immediately, so `taskkill /T` does not find it in the agent's process tree.
+ * - Its executable has another name, so `taskkill /IM baton.exe` does not find it either.
+ * - It has no console, so it gets no Ctrl-C, and does not exit when a window closes.
+ * - It leaves the agent's job object, if that job allows it. Otherwise the agent reports that it could not.
  *
- * That takes two starts of the executable. So one switch is always started ahead, and waits for its plan.
+ * That takes two starts of the executable. So one spare switch is always started in advance, and waits for its plan.
  *
  * @module
  */
@@ -24,7 +25,7 @@ import { killProcess } from "./processes.ts";
 import { secondName } from "./second_name.ts";
 import { spawn } from "./spawn.ts";
 
-/** The time for each answer of a switch, in milliseconds. A virus scanner reads a new executable first. */
+/** The timeout for each response of a switch. A virus scanner may read a new executable first. */
 const ANSWER_MS = 30_000;
 const TIED = "the agent's Windows job object does not let child processes run outside the job. Run the " +
   "agent as the Windows service that `baton install` creates";
@@ -35,12 +36,12 @@ interface Pipes {
   output: ReadableStreamDefaultReader<Uint8Array>;
 }
 
-/** The file of the switches, once an agent has given it a name. */
+/** The renamed copy of the executable, once the agent has created it. */
 let program: string | undefined;
-/** The switch that waits for its plan; undefined if it did not start. It ends with this process. */
+/** The switch that waits for its plan; undefined if it did not start. It exits with this process. */
 let spare: Promise<Pipes | undefined> | undefined;
 
-/** Gives the executable its second name in `folder`, and starts the first switch. Throws if that fails. */
+/** Copies the executable into `directory`, and starts the first spare switch. Throws if that fails. */
 export async function prepareSwitches(folder: string): Promise<void> {
   program ??= await secondName(folder, SWITCH_NAME);
   spare ??= Promise.resolve(await launch());
@@ -51,13 +52,13 @@ export async function armSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
   const waiting = spare;
   if (waiting) spare = launch().catch(() => undefined);
   const ready = await waiting;
-  // Somebody may have killed it meanwhile.
+  // The spare may have been killed meanwhile.
   return (ready && await arm(ready, plan).catch(() => undefined)) ?? await arm(await launch(), plan);
 }
 
 async function launch(): Promise<Pipes> {
   const env = childEnvironment(defined({ DENO_DIR: Deno.env.get("DENO_DIR") }));
-  // A process keeps its folder from being removed, and its volume busy.
+  // A process keeps its working directory from being removed, and its volume busy.
   const child = await spawn(ownCommand([SWITCH_COMMAND, SWITCH_LAUNCH], program), {
     env,
     cwd: systemFile(""),
@@ -65,7 +66,7 @@ async function launch(): Promise<Pipes> {
   });
   await child.stderr.cancel();
   const pipes = { pipe: child.stdin.getWriter(), output: child.stdout.getReader() };
-  // A broken pipe has no reader any more; the end of the output reports it.
+  // A broken pipe means that the switch has exited, which the end of its output reports.
   pipes.pipe.closed.catch(() => {});
   await answer(pipes, Promise.all([reportedPid(pipes.output, "ready"), child.status]));
   return pipes;
@@ -88,7 +89,7 @@ async function answer<T>({ pipe, output }: Pipes, awaited: Promise<T>): Promise<
   try {
     return await withDeadline(new AbortController().signal, ANSWER_MS, (signal) => until(awaited, signal));
   } catch (cause) {
-    // A switch that reads its plan later must not take the end of the pipe for the death of the agent.
+    // If the switch reads its plan late, it must not mistake the closed pipe for the agent's death.
     void Promise.allSettled([pipe.write(new TextEncoder().encode(LINES.disarm())), pipe.close(), output.cancel()]);
     throw new Fault(
       FAULT_CODES.internal,

@@ -1,5 +1,5 @@
 /**
- * The PowerShell texts for volumes.
+ * The PowerShell scripts that manage Windows disks and volumes, and the persistent process that runs them.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { type Child, spawn } from "./spawn.ts";
 import { INTERPRETERS } from "../../win32/command_line.ts";
 import { systemFile } from "../../win32/library.ts";
 
-/** Puts out the drive letters and folders, with the volumes that are mounted there. */
+/** Outputs the drive letters and directories, with the volumes that are mounted there. */
 export const LIST_MOUNTS = `foreach ($partition in Get-Partition) {
   $volume = $partition | Get-Volume -ErrorAction SilentlyContinue
   foreach ($path in $partition.AccessPaths) {
@@ -25,13 +25,13 @@ export const LIST_MOUNTS = `foreach ($partition in Get-Partition) {
   }
 }`;
 
-/** True if a volume of `$disk` has a drive letter or a folder. */
+/** True if a volume of `$disk` has a drive letter or a mount directory. */
 const MOUNTED =
   `($disk | Get-Partition -ErrorAction SilentlyContinue).AccessPaths | Where-Object { $_ -match '^[a-z]:' }`;
 
 /**
- * Leaves the disks that `device` may be on. It names a disk by the id of its EBS volume, with which its serial number
- * begins, or as `DISK=` and its serial number or the end of its instance id.
+ * Sets `$disks` to the disks that `device` may be on. `device` can name a disk by the id of its EBS volume, with which
+ * the serial number begins, or as `DISK=` followed by the serial number or the end of the device instance id.
  */
 const DISKS = `$disks = @(Get-Disk)
 $namesDisk = $given.device -match '^(vol-[0-9a-f]+|DISK=\\w+)$'
@@ -41,9 +41,9 @@ if ($namesDisk) {
 }`;
 
 /**
- * Sets that disk online until the next boot, and puts out its number if it has done so. Windows remembers what
- * `Set-Disk` does, so after a crash the disk would come back here while another server has it. Only
- * IOCTL_DISK_SET_DISK_ATTRIBUTES can leave that out. A disk with a mounted volume is left as it is.
+ * Brings that disk online until the next boot, and outputs its number if it has done so. `Set-Disk` is persistent, so
+ * after a crash the disk would come back online here while another server has it. Only IOCTL_DISK_SET_DISK_ATTRIBUTES
+ * can make a temporary change. A disk with a mounted volume is left as it is.
  */
 export const SET_ONLINE = `${DISKS}
 if (-not (Test-Path function:Set-OnlineUntilBoot)) {
@@ -79,15 +79,15 @@ foreach ($disk in $(if ($namesDisk) { $disks })) {
   $disk.Number
 }`;
 
-/** Sets that disk offline, also after the next boot, unless a volume of it is mounted. */
+/** Takes that disk offline persistently, unless one of its volumes is mounted. */
 export const SET_OFFLINE = `${DISKS}
 foreach ($disk in $(if ($namesDisk) { $disks })) {
   if (-not $disk.IsOffline -and -not (${MOUNTED})) { $disk | Set-Disk -IsOffline $true }
 }`;
 
 /**
- * Puts out the volumes of that disk, the largest first, or the one with that name, GUID, label or drive letter. A disk
- * that is offline has none, and stands for them.
+ * Outputs the volumes of that disk, the largest first, or the one with that name, GUID, label or drive letter. An
+ * offline disk has no visible volumes, so the disk itself is output instead.
  */
 export const FIND_VOLUME = `${DISKS}
 foreach ($disk in $disks) {
@@ -110,7 +110,7 @@ foreach ($disk in $disks) {
   }
 }`;
 
-/** Erases the one disk that `device` names, makes a volume of `fsType` on it, and puts out its number. */
+/** Erases the one disk that `device` names, makes a volume of `fsType` on it, and outputs its number. */
 export const FORMAT_DISK = `${DISKS}
 if ($namesDisk -and $disks.Count -eq 1) {
   $number = $disks[0].Number
@@ -122,16 +122,16 @@ if ($namesDisk -and $disks.Count -eq 1) {
   $number
 }`;
 
-/** Checks the volume `name`, which nobody uses, and repairs it. */
+/** Checks the unused volume `name`, and repairs it. */
 export const REPAIR_VOLUME = "Repair-Volume -Path $given.name -OfflineScanAndFix | Out-Null";
 
-/** Reads the folder `path`. */
+/** Reads the directory `path`. */
 export const READ_FOLDER = "Get-ChildItem -LiteralPath $given.path -Force | Select-Object -First 1 | Out-Null";
 
-// One PowerShell that stays, because a start takes up to a second, and its storage module as long again. It runs fixed
-// texts. Values reach them as data (`$given.device`), so PowerShell never parses one.
+// A persistent PowerShell process, because a start takes up to a second, and loading the storage module as long again.
+// It runs fixed scripts. Values are passed as data (`$given.device`), so PowerShell never parses them.
 
-/** Questions and answers are lines of JSON in base64, which no code page changes. */
+/** Requests and responses are lines of base64-encoded JSON, which no code page can alter. */
 export const LOOP = `$ErrorActionPreference = 'Stop'; $ProgressPreference = 'SilentlyContinue'
 $utf8 = [System.Text.Encoding]::UTF8
 while ($line = [Console]::In.ReadLine()) {
@@ -145,20 +145,23 @@ while ($line = [Console]::In.ReadLine()) {
 /** Starts PowerShell with these arguments. */
 type StartShell = (args: string[]) => Promise<Pick<Child, "stdin" | "stdout"> & { kill(): void }>;
 
-/** A process that waits for a text. */
+/** A PowerShell process that waits for a script. */
 interface Session {
   input: WritableStreamDefaultWriter<Uint8Array>;
   lines: AsyncGenerator<string, undefined>;
   kill(): void;
 }
 
-/** Runs texts. A call that comes during another one gets a process of its own, so a disk that hangs holds up no other. */
+/** Runs scripts. A concurrent call gets its own process, so a disk that hangs does not block calls for other disks. */
 export class PowerShell {
   #idle: Session | undefined;
 
   constructor(private readonly start: StartShell = startOnWindows) {}
 
-  /** Returns the objects that `text` puts out. Throws its error, or the reason of the signal, which kills it. */
+  /**
+   * Returns the objects that the script `text` outputs. Throws its error. An abort kills it, and throws the signal's
+   * reason.
+   */
   async run<Found>(text: string, given: Record<string, string>, signal: AbortSignal): Promise<Found[]> {
     signal.throwIfAborted();
     const idle = this.#idle;

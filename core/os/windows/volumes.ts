@@ -1,5 +1,5 @@
 /**
- * Volumes of Windows: each has a name of its own (`\\?\Volume{…}\`), and is mounted on a drive letter or a folder.
+ * Volumes of Windows: each has a name of its own (`\\?\Volume{…}\`), and is mounted on a drive letter or a directory.
  *
  * PowerShell finds and prepares them. Only the unmount has to be quick, and needs no program (`unmount.ts`).
  *
@@ -21,10 +21,10 @@ import {
   SET_ONLINE,
 } from "./volume_scripts.ts";
 
-/** The time to take a volume offline after its repair, also after one that was given up. In milliseconds. */
+/** The timeout for taking a volume offline after its repair, even an aborted one. */
 const OFFLINE_MS = 10_000;
 
-/** A volume appears within so many looks after its disk is online, with this pause in milliseconds. */
+/** After a disk comes online, its volume is polled for this many times (`looks`), at this interval (`pauseMs`). */
 const APPEARS = { looks: 40, pauseMs: 250 } as const;
 
 /** The volumes of this machine. */
@@ -67,7 +67,8 @@ export class WindowsVolumes implements Volumes {
       failed(`find ${device}`, signal),
     );
     if (found === undefined || found.offline) return;
-    // A letter that Windows has given it by itself. Only the last path can take a volume offline.
+    // Removes any letter that Windows has assigned automatically. Only removing the last path can take a volume
+    // offline.
     const [last, ...others] = await this.mountsOf(found, signal);
     for (const { path } of others) await this.run(["mountvol.exe", path, "/D"], "still-used", signal);
     if (last) await this.unmount(last.path, signal);
@@ -87,7 +88,7 @@ export class WindowsVolumes implements Volumes {
     if (made.length === 0) throw absent(device);
   }
 
-  /** A volume without a path is offline, and can't be read. So it has a folder meanwhile. */
+  /** A volume without a path is offline, and can't be read. So it is mounted on a temporary directory. */
   async repair({ name }: BlockDevice, _fsType: string | undefined, signal: AbortSignal): Promise<void> {
     const path = await Deno.makeTempDir({ prefix: "baton-repair-" });
     await using after = new AsyncDisposableStack();
@@ -113,12 +114,12 @@ export class WindowsVolumes implements Volumes {
     return (await this.mounts(signal)).filter(({ device }) => device === name);
   }
 
-  /** Windows closes what is open by itself. */
+  /** Always empty: the unmount closes open files. */
   users(): Promise<string[]> {
     return Promise.resolve([]);
   }
 
-  /** There is one table of volumes for the whole machine. */
+  /** Always empty: the whole machine has one mount table. */
   copies(): Promise<string[]> {
     return Promise.resolve([]);
   }
