@@ -1,3 +1,8 @@
+/**
+ * Builds the context object that Baton passes to every call of a plugin.
+ *
+ * @module
+ */
 import type { Ec2 } from "../aws/ec2.ts";
 import type { Imds } from "../aws/imds.ts";
 import type { AwsWay } from "../aws/proxy_settings.ts";
@@ -11,7 +16,7 @@ import { requestHttp } from "./http.ts";
 import { fileState, memoryState } from "./state.ts";
 import { tcpConnect } from "./tcp.ts";
 
-/** The parts of a context. */
+/** The inputs from which a plugin's context is built. `PluginContext` in `contract.ts` documents them. */
 export interface ContextParts<Options> {
   /** The options of this server, already parsed. */
   options: Options;
@@ -28,12 +33,12 @@ export interface ContextParts<Options> {
   imds: Imds;
   way?: AwsWay;
   leaseRemainingMs?: () => number;
-  /** The folder of a drop-in. */
+  /** The directory of a drop-in. */
   folder?: string;
   /** Only for a resource with mirrored data. */
   mirror?: PluginContext["mirror"];
   deactivation?: PluginContext["deactivation"];
-  /** Absent: state is kept in `folder`; without a folder, only for this call. */
+  /** Absent: state is kept in `folder`; without that, only for this call. */
   state?: PluginState;
   /** Absent: nothing is kept between calls. */
   memory?: PluginMemory;
@@ -112,7 +117,7 @@ function both(signal: AbortSignal, other?: AbortSignal): AbortSignal {
   return other === undefined || other === signal ? signal : AbortSignal.any([signal, other]);
 }
 
-/** Asks the name service. Throws the reason of `signal` when that aborts for another reason than a deadline. */
+/** Queries DNS. Throws the reason of `signal` when that aborts. */
 async function resolveDns(
   name: string,
   type: DnsRecordType,

@@ -1,16 +1,15 @@
 /**
  * The contract of plugins, the same for built-in types and drop-ins.
  *
- * A type name in `cluster.yaml` is the name of a module whose default export is a plugin:
- * `plugins/aws-vip/resource.ts` is the type `aws-vip`; `plugins/port443.ts` beside `cluster.yaml` is the type
- * `port443`.
+ * A type name in `cluster.yaml` is the name of a module whose default export is a plugin: `plugins/aws-vip/resource.ts`
+ * is the type `aws-vip`; `plugins/port443.ts` beside `cluster.yaml` is the type `port443`.
  *
  * The conformance suites check these rules:
  * - `activate` and `deactivate` are idempotent, also after a crash in the middle.
- * - Every call ends soon after its `signal` aborts. The signal carries the deadline and the end of the lease.
+ * - Every call ends soon after its `signal` aborts. The signal aborts at the deadline, and when the lease expires.
  * - `deactivate` removes only what belongs to this server, and works without a network for everything on this machine.
- * - A check that could not find out reports `unknown` (or throws a {@linkcode Fault} marked `uncertain`), never
- *   `error`.
+ * - A check that could not determine the state reports `unknown` (or throws a {@linkcode Fault} marked `uncertain`),
+ *   never `error`.
  *
  * @module
  */

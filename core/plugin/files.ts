@@ -4,7 +4,7 @@ import type { FileFacts, FilesHelper } from "./helpers.ts";
 import { rename } from "../base/held_files.ts";
 import { writePrivate } from "../base/private_files.ts";
 
-/** Most bytes of a file that are read. */
+/** The maximum size of a file that a plugin can read. */
 const MAX_READ_BYTES = 1024 * 1024;
 
 /**
@@ -21,11 +21,11 @@ export function filesOf(signal: AbortSignal): FilesHelper {
   };
 }
 
-/** Replaces a file in one step: writes a new one beside it and renames that. */
+/** Replaces a file atomically, by writing a temporary file next to it and renaming that. */
 export async function replaceFile(path: string, text: string, signal?: AbortSignal): Promise<null> {
   const beside = `${path}.${crypto.randomUUID().slice(0, 8)}.new`;
   try {
-    // A drop-in may not call Windows. It writes only into the state folder, whose rights its files inherit.
+    // A drop-in may not call the Windows API. It writes only to the state directory, whose ACL its files inherit.
     const restricts = Deno.build.os === "windows" && Deno.permissions.querySync({ name: "ffi" }).state === "granted";
     if (restricts) await writePrivate(beside, text, { synced: false });
     else await Deno.writeTextFile(beside, text, { mode: 0o600, ...defined({ signal }) });

@@ -1,5 +1,6 @@
 /**
- * The results of a preflight: one line for each thing that was checked, also when it is in order.
+ * The results of a preflight, which tests in advance whether a server could run its groups: one finding for each
+ * checked item, including those that pass.
  *
  * @module
  */
@@ -41,12 +42,12 @@ export interface VolumeSize {
   usedKiB: number;
 }
 
-/** Returns the finding for a thing that is in order. */
+/** Returns an `ok` finding. */
 export function fine(subject: string, message: string): Finding {
   return { status: "ok", code: null, subject, message, remedy: "" };
 }
 
-/** Returns the finding for a thing that will fail. */
+/** Returns an `error` finding, for an item that will fail. */
 export function broken(
   subject: string,
   code: number,
@@ -57,7 +58,7 @@ export function broken(
   return { status: "error", code, ...defined({ symptom }), subject, message, remedy };
 }
 
-/** Returns the finding for a thing that works now, but may cause trouble later. */
+/** Returns a `warning` finding, for an item that works now but may cause trouble later. */
 export function doubtful(
   subject: string,
   code: number,
@@ -68,7 +69,7 @@ export function doubtful(
   return { status: "warning", code, ...defined({ symptom }), subject, message, remedy };
 }
 
-/** Returns the finding for a thing that could not be checked. */
+/** Returns an `unknown` finding, for an item that could not be checked. */
 export function unclear(
   subject: string,
   code: number,
@@ -81,7 +82,7 @@ export function unclear(
 
 /**
  * Returns the finding for a thrown value. With `denied`, a denied call is an error: a monitor can conclude nothing from
- * it, but a preflight was asking for just that permission.
+ * it, but a preflight is testing exactly that permission.
  */
 export function findingOfThrown(subject: string, thrown: unknown, denied = false): Finding {
   if (thrown instanceof Fault) {

@@ -12,10 +12,10 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { Symptom } from "../base/symptom.ts";
 import type { HttpRequest, HttpResponse } from "./helpers.ts";
 
-/** Most bytes of a body that are kept. */
+/** The maximum number of bytes kept from a response body. */
 const MAX_BODY_BYTES = 64 * 1024;
 
-/** Sends a request and reads the answer. Throws the reason of `signal` when that aborts. */
+/** Sends a request and reads the response. Throws the reason of `signal` when that aborts. */
 export async function requestHttp(
   url: string,
   request: Omit<HttpRequest, "signal">,
@@ -97,14 +97,12 @@ export function shownUrl(url: string): string {
   return `${origin}${pathname}`;
 }
 
-/**
- * Returns the fault for an error of `node:http`: either about the other end, or uncertain when that was never asked.
- */
+/** Returns the fault for a `node:http` error. It is `uncertain` if the remote end was never contacted. */
 export function httpFault(url: string, error: unknown): Fault {
   return socketFault(shownUrl(url), error);
 }
 
-/** The same for any client on `node:net` or `node:tls`. `place` names the other end. */
+/** Like {@linkcode httpFault}, for any client on `node:net` or `node:tls`. `endpoint` names the remote end. */
 export function socketFault(place: string, error: unknown): Fault {
   const { code = "", message } = error as { code?: string; message: string };
   const cause = { cause: error };
@@ -135,7 +133,7 @@ export function socketFault(place: string, error: unknown): Fault {
       ...cause,
     });
   }
-  // Name resolution, file descriptors, permissions: the other end was never asked.
+  // Name resolution, file descriptors, permissions: the remote end was never contacted.
   return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${message}`, {
     symptom: "unreachable",
     uncertain: true,

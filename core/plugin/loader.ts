@@ -12,7 +12,7 @@ import { importedFiles, importStripped } from "./stripped_copy.ts";
 const EXTENSIONS = [".ts", ".js", ".mjs"] as const;
 
 /**
- * Returns the folders that are searched for drop-ins: `plugins` beside `cluster.yaml`, then `plugins` beside the
+ * Returns the directories that are searched for drop-ins: `plugins` beside `cluster.yaml`, then `plugins` beside the
  * executable. Omit `executable` when the program runs in an installed `deno`.
  */
 export function dropInDirs(configPath: string, executable?: string): string[] {
@@ -50,9 +50,9 @@ async function realFile(type: string, path: string): Promise<string | undefined>
 }
 
 /**
- * Imports a drop-in. Returns its default export, and the URL that its code has in stack traces. `scratch` is a folder
- * for temporary files; absent: the system's. `typescript` says whether this program can import TypeScript directly.
- * Throws a {@linkcode PluginError}.
+ * Imports a drop-in. Returns its default export, and the URL that its code has in stack traces. `scratch` is a
+ * directory for temporary files; absent: the system's. `typescript` says whether this program can import TypeScript
+ * directly. Throws a {@linkcode PluginError}.
  */
 export async function importDropIn(
   type: string,
@@ -88,7 +88,7 @@ async function packageError(type: string, file: string, error: unknown): Promise
   for (const path of await importedFiles(file)) {
     const source = await Deno.readTextFile(path).catch(() => "");
     for (const { 1: specifier, 2: name, index } of source.matchAll(PACKAGE_IMPORT)) {
-      // The runtime names the package, or says that it has no npm packages at all.
+      // The runtime's error either names the package, or states that npm packages are unavailable.
       const isNamed = ["'", '"', ":", ": "].some((before) => said.includes(`${before}${name}`));
       if (said.startsWith("SyntaxError") || !(isNamed || (specifier!.startsWith("npm:") && /\bnpm\b/.test(said)))) {
         continue;
@@ -102,7 +102,7 @@ async function packageError(type: string, file: string, error: unknown): Promise
   return undefined;
 }
 
-/** Turns the runtime's error for a module into a sentence with the place in the file. */
+/** Turns the runtime's import error into a message with the location in the file. */
 function importError(type: string, file: string, href: string, error: unknown): PluginError {
   const text = stripVTControlCharacters(error instanceof Error ? error.message : String(error));
   const stack = stripVTControlCharacters(error instanceof Error ? error.stack ?? "" : "");
@@ -140,7 +140,7 @@ export class PluginError extends Error {
     /** The name of the type in `cluster.yaml`. */
     readonly type: string,
     message: string,
-    /** The place in the file of a drop-in; lines and columns count from 1. */
+    /** The location in the file of a drop-in; lines and columns count from 1. */
     readonly place: { file?: string; line?: number; column?: number } = {},
     options?: ErrorOptions,
   ) {

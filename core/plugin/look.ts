@@ -1,2 +1,2 @@
-/** The time between two calls of a monitor's `look`, in milliseconds; see the contract. */
+/** The interval between calls of `MonitorPlugin.look`, a monitor's quick local check between its regular checks. */
 export const LOOK_MS = 5_000;

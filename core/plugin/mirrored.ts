@@ -1,27 +1,28 @@
 /**
- * The part of the contract for resources whose data has a copy on each server, kept the same by a mirror. Only built-in
- * types have it.
+ * The part of the plugin contract for resources whose data a mirror (DRBD) replicates to each server. Only built-in
+ * types use it.
  *
- * The mirror runs on all servers of the group for as long as they run. The engine decides by what the mirrors say of
- * their copies which server may use the data. When a mirror loses the other copy while this one is in use, it confirms
- * no write until the votes have written down that the other copy is old:
+ * The mirror runs on every server of the group for as long as that server is up. The engine decides from the reported
+ * state of the replicas which server may use the data. If a mirror loses the other replica while the local one is in
+ * use, it acknowledges no write until the voters have recorded that the other replica is outdated:
  *
- * 1. The mirror starts a program, which creates the file `asked.ID` in {@linkcode MirrorHome.folder}. Each ID is new.
- * 2. The agent reads the state of the copy and tells the engine that the mirror holds back writes.
- * 3. When the engine lets the writes go on, the agent creates `yes.ID`. Only then may the program say so to the mirror.
- *    It removes `asked.ID` when it ends, whatever its answer was.
+ * 1. The mirror starts a handler program, which creates the file `asked.ID` in {@linkcode MirrorHome.folder}. Each ID
+ *    is unique.
+ * 2. The agent reads the state of the replica, and reports to the engine that the mirror is holding back writes.
+ * 3. When the engine allows the writes to resume, the agent creates `yes.ID`. Only then may the handler report success
+ *    to the mirror. It removes `asked.ID` when it exits, whatever its result.
  *
- * The program refuses if there is no answer by its deadline, if the file `no.ID` exists, or if the process in the file
- * `agent` (its id and the time of its start, as in `/proc/ID/stat`) does not live.
+ * The handler refuses if there is no response by its deadline, if the file `no.ID` exists, or if the process in the
+ * file `agent` (its id and start time, as in `/proc/ID/stat`) is not alive.
  *
- * The mirror also leaves a shell script in the folder, {@linkcode REMOVAL_FILE}. The agent runs it when the file of the
- * cluster has no such mirror on this server any more. The script takes down everything that the mirror has set up, and
- * then removes itself. It keeps the data, and fails without a change while the data is in use.
+ * The mirror also leaves a shell script in the directory, {@linkcode REMOVAL_FILE}. The agent runs it when the
+ * configuration no longer has this mirror on this server. The script tears down everything that the mirror has set up,
+ * and then removes itself. It keeps the data, and fails without changing anything while the data is in use.
  *
  * @module
  */
 
-/** The name of the script that takes a mirror from its server. */
+/** The name of the script that removes a mirror from its server. */
 export const REMOVAL_FILE = "remove";
 /** The same on Windows. */
 export const REMOVAL_BATCH = "remove.cmd";

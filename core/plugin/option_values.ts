@@ -16,7 +16,7 @@ const LIST_ELEMENTS = {
   integers: "integer",
 } as const satisfies Partial<Record<OptionSpec["type"], OptionSpec["type"]>>;
 
-/** Most values of a list, because a plugin goes through them on every check. */
+/** The maximum length of a list, because a plugin iterates over it on every check. */
 const MAX_LIST = 256;
 
 /**

@@ -79,6 +79,6 @@ export type ParsedOption = { ok: true; value: unknown } | { ok: false; problem: 
 
 /** The context of parsing. */
 export interface ParseOptionContext {
-  /** The absolute path of the folder of `cluster.yaml`, the base of relative `path` options. */
+  /** The absolute path of the directory of `cluster.yaml`, the base of relative `path` options. */
   baseDir: string;
 }

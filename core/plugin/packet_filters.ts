@@ -1,5 +1,5 @@
 /**
- * Determines which traffic security groups and network ACLs allow. Pure.
+ * Determines whether AWS security groups and network ACLs allow the traffic between two servers. Pure.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export interface PathEnd {
   ip: string;
   port: number;
   eni: Pick<InspectedInterface, "id" | "subnetId" | "securityGroupIds">;
-  /** True for an end that AWS runs, and that has no security group of the account. */
+  /** True for an endpoint that AWS manages, and that has none of the account's security groups. */
   managed?: true;
 }
 
@@ -27,7 +27,7 @@ export interface Filters {
 /** Heartbeats use UDP, and the requests between agents TCP. Network ACLs have numbers for the protocols. */
 const NUMBERS = { UDP: "17", TCP: "6" } as const;
 type Protocol = keyof typeof NUMBERS;
-/** The ports that Linux connects from. Network ACLs are stateless, so the answers to these ports need a rule too. */
+/** The ephemeral ports of Linux. Network ACLs are stateless, so the responses to these ports need a rule too. */
 const CLIENT_PORTS = { fromPort: 32_768, toPort: 60_999 };
 
 /** The traffic that has to get through. */
@@ -147,7 +147,7 @@ function aclFinding(
   );
 }
 
-/** Returns the first port of each range for which the same entry decides. */
+/** Splits the port range where the deciding ACL entry may change, and returns the first port of each part. */
 function turns({ fromPort, toPort }: Traffic, entries: readonly { fromPort: number; toPort: number }[]): number[] {
   const starts = [fromPort, ...entries.flatMap((one) => [one.fromPort, one.toPort + 1])];
   return starts.filter((port) => fromPort <= port && port <= toPort).sort((a, b) => a - b);

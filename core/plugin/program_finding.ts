@@ -13,7 +13,10 @@ import { commandLine, findProgram } from "../win32/command_line.ts";
 /** Programs that run the file in their first argument that is not an option. */
 const INTERPRETER = /^(?:sh|bash|dash|ash|zsh|ksh|perl|ruby|node|python[\d.]*)$/;
 
-/** Its `arm…` commands are listed, because many other words begin that way. Variables and labels don't count. */
+/**
+ * Matches EXPRESSCLUSTER's commands. The `arm…` ones are listed, because many other words begin that way. Variables and
+ * labels don't count.
+ */
 const VENDOR_COMMAND =
   /(?<![\w$%{:.-])(?:clp[a-z]{2,}|arm(?:bcast|call|down|em|getcd|gwait|kill|load|loadc|log|mode|nsadd|nsdel|setcd|sleep|stdn))(?![\w=/\\}-])/gi;
 const MAX_SCRIPT_BYTES = 1 << 20;
@@ -27,7 +30,7 @@ export async function programFinding(
   const [program = "", ...args] = command;
   const places = await placesOf(program);
   const states: Awaited<ReturnType<typeof stateOf>>[] = [];
-  // One at a time, because each look takes a thread.
+  // One at a time, because each `stat` occupies a thread.
   for (const place of places) if (!states.includes("executable")) states.push(await stateOf(place));
   if (!states.includes("executable")) {
     const there = states.includes("file");
@@ -59,8 +62,8 @@ export async function programFinding(
     return { ...finding, missing: script };
   }
   if (script !== undefined) {
-    // The command names the interpreter, so the script's first line is not used. But if it ends as on Windows, all
-    // other lines do too.
+    // The command names the interpreter, so the script's first line is not used. But if it ends with CRLF, all other
+    // lines do too.
     const lines = interpreterProblem(script);
     if (lines?.said.includes("carriage return")) {
       const said = `${option}: ${script} has Windows line endings (CRLF), which ${program} reads as part of the ` +
@@ -71,7 +74,7 @@ export async function programFinding(
   const files = script === undefined ? [started] : [started, script];
   for (const file of files) {
     const open = await exposed(file).catch(() => undefined);
-    // A warning only: with an error, nobody could take the group over, and the program works.
+    // Only a warning, because the program works, and an error would keep every server from taking over the group.
     if (open) return doubtful(subject, FAULT_CODES.internal, `${option}: ${open.message}`, open.remedy, "file-exposed");
   }
   if (await neverFails(started)) {
@@ -108,7 +111,7 @@ async function vendorCommandsIn(file: string): Promise<string[]> {
   return [...new Set(code.match(VENDOR_COMMAND)?.map((name) => name.toLowerCase()))];
 }
 
-/** Returns undefined for a file that is too large to be a script. Without the zeros, UTF-16 is readable enough. */
+/** Returns undefined for a binary or oversized file. Removing the zero bytes makes UTF-16 readable enough. */
 async function scriptText(file: string): Promise<string | undefined> {
   try {
     const text = (await Deno.stat(file)).size > MAX_SCRIPT_BYTES ? undefined : await Deno.readTextFile(file);
@@ -119,8 +122,8 @@ async function scriptText(file: string): Promise<string | undefined> {
 }
 
 /**
- * Returns true for a PowerShell script without a word that reports a failure. Baton can't report it instead: scripts
- * rightly go on after an error, such as that of a stop of what does not run.
+ * Returns true for a PowerShell script that has no statement to report a failure. Baton can't treat every error as a
+ * failure instead: scripts legitimately continue after some, such as stopping a service that is not running.
  */
 async function neverFails(file: string): Promise<boolean> {
   if (!/\.ps1$/i.test(file)) return false;

@@ -31,13 +31,13 @@ export type PluginTable = Readonly<Record<PluginKind, Readonly<Record<string, Pl
 /** The sources of types. */
 export interface PluginSources {
   builtIns: PluginTable;
-  /** Folders with `NAME.ts`, `NAME.js` or `NAME.mjs`. They need not exist. */
+  /** Directories with `NAME.ts`, `NAME.js` or `NAME.mjs`. They need not exist. */
   dropInDirs: readonly string[];
-  /** A folder whose drop-ins take the place of those in the first of these. `types`: only these; absent: all. */
+  /** A directory whose drop-ins override those in the first of `dropInDirs`. `types` limits this to certain types. */
   staged?: { dir: string; types?: readonly string[] } | undefined;
   /** Families of types by their prefix, as in `ocf:heartbeat:Dummy`. */
   families?: Readonly<Record<string, PluginFamily>>;
-  /** Creates the monitor types of scripts in those folders. Absent: scripts are no types. */
+  /** Creates monitor types from the scripts in those directories. If absent, scripts define no types. */
   scripts?: ScriptLoader;
   /** Loads a drop-in. Absent: into this process, which an agent must not do. */
   load?: DropInLoader;
@@ -54,12 +54,12 @@ export type DropInLoader = (
   settings: PluginSettings,
 ) => Promise<Plugin>;
 
-/** A type name becomes a file name, so it must not lead out of the folder, or differ from another only by case. */
+/** A type name becomes a file name, so it must not lead out of the directory, or differ from another only by case. */
 export const TYPE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
 /**
- * The built-in types of the preview, whose names no drop-in could ever have. Never add to this list: users may have a
- * drop-in with the name of any later type.
+ * The built-in types of the preview release, whose names drop-ins have never been allowed to use. Never add to this
+ * list: users may have a drop-in with the name of any later type.
  */
 const RESERVED: Readonly<Record<PluginKind, readonly string[]>> = {
   resource: ["aws-dns", "aws-eip", "aws-secondary-ip", "aws-vip", "exec", "floating-ip", "script", "service"],
@@ -140,7 +140,7 @@ export async function loadPlugin<Kind extends PluginKind>(
   return value as PluginOf<Kind>;
 }
 
-/** Returns the files that define a type. Staged ones take the place of those in the first folder. */
+/** Returns the files that define a type. Staged ones override those in the first directory. */
 async function filesOf(type: string, sources: PluginSources, extensions?: readonly string[]): Promise<string[]> {
   const { dir, types = [type] } = sources.staged ?? {};
   const staged = dir !== undefined && types.includes(type) ? await dropInFiles(type, [dir], extensions) : [];

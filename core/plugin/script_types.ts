@@ -11,12 +11,15 @@ import { PluginError } from "./loader.ts";
 export const SCRIPT_EXTENSIONS = [".sh", ".py", ".ps1", ".bat"] as const;
 export type ScriptExtension = typeof SCRIPT_EXTENSIONS[number];
 
-/** The monitor type of a script. It declares no options: those that a section writes are its options. */
+/** The monitor type of a script. It declares no options, and accepts whichever the configuration sets. */
 export interface ScriptType extends MonitorPlugin {
   origin: { file: string };
-  /** Returns the type with these options. `keys`: Baton's own keys, of which an option may be a misspelling. */
+  /**
+   * Returns the type with these options. `keys` are Baton's own keys, for detecting options that are misspellings of
+   * them.
+   */
   withOptions(names: readonly string[], keys?: readonly string[]): ScriptType;
-  /** Returns the syntax error of the script as it is now; undefined if it has none, or if that can't be found out. */
+  /** Returns the syntax error of the script as it is now; undefined if it has none, or if that can't be determined. */
   syntaxError(run: RunParser): Promise<string | undefined>;
 }
 
@@ -25,7 +28,7 @@ export type ScriptLoader = (type: string, file: string) => Promise<ScriptType>;
 
 /**
  * The built-in monitor types that are older than drop-in scripts. A script with such a name is a helper that happens to
- * be in the folder. Never add to this list: users may have a script with the name of any later type.
+ * be in the directory. Never add to this list: users may have a script with the name of any later type.
  */
 const RESERVED: readonly string[] = [
   ...["aws-az", "aws-dns", "aws-ebs", "aws-eip", "aws-instance-event", "aws-secondary-ip", "aws-vip", "bgp", "exec"],

@@ -10,7 +10,7 @@ export interface Allow {
   net?: boolean | readonly string[];
   /** Programs, by name or path. Default: none. */
   run?: boolean | readonly string[];
-  /** Files and folders besides the folder of the drop-in. Default: none. */
+  /** Files and directories besides the drop-in's own directory. Default: none. */
   read?: boolean | readonly string[];
   /** Names of environment variables. Default: none. */
   env?: boolean | readonly string[];
@@ -21,11 +21,11 @@ export interface PluginSettings {
   allow: Allow;
   /** The memory limit of its process, in MiB. */
   memoryMb: number;
-  /** The folder that contains a writable folder for each drop-in. Absent: drop-ins can't write. */
+  /** The parent of the drop-ins' writable directories. Absent: drop-ins can't write. */
   stateDir?: string;
 }
 
-/** The default memory limit of a host, in MiB. Deno alone needs 60 to 80. */
+/** The default memory limit of a process that runs a drop-in, in MiB. Deno alone needs 60 to 80. */
 export const DEFAULT_MEMORY_MB = 256;
 
 /** The settings of a type that `cluster.yaml` does not mention. */

@@ -1,3 +1,8 @@
+/**
+ * Validates at load time that a drop-in (a plugin file that the user supplies) matches the contract in `contract.ts`.
+ *
+ * @module
+ */
 import type { PluginKind } from "./contract.ts";
 import type { OptionSpec } from "./options.ts";
 import { PluginError } from "./loader.ts";
@@ -163,7 +168,7 @@ function optionsProblem(options: unknown): string | undefined {
 
 const CLAIMS = "Baton uses `claims` to detect conflicts, such as two resources with the same IP address";
 
-/** Checks the claims. A claim that can't be compared would let two resources take the same thing. */
+/** Checks the claims. A claim that can't be compared would let two resources use the same thing. */
 function claimsProblem(claims: unknown, options: unknown): string | undefined {
   if (claims === undefined) return undefined;
   if (!Array.isArray(claims)) return `the property \`claims\` is ${show(claims)}: it must be a list. ${CLAIMS}`;

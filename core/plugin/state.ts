@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { replaceFile } from "./files.ts";
 import type { Json, PluginState } from "./helpers.ts";
 
-/** Most characters of JSON that are kept. */
+/** The maximum length of the state as JSON. */
 const MAX_STATE = 16 * 1024;
 
 /** Returns a state that lasts as long as the program. */
@@ -19,7 +19,7 @@ export function memoryState(): PluginState {
   };
 }
 
-/** Returns the state in `folder` for the resource, monitor or tie-breaker `name`. */
+/** Returns the state in `directory` for the resource, monitor or tie-breaker `name`. */
 export function fileState(folder: string, name: string): PluginState {
   // Names consist of letters, digits, dots, dashes and underscores, so they are valid file names.
   const path = join(folder, `state-${name}.json`);

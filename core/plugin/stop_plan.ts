@@ -14,7 +14,7 @@ interface Configured {
   pausable?: true;
 }
 
-/** Returns whether the code of a plugin runs in a host process. */
+/** Returns whether a plugin is a drop-in, whose code runs in a separate host process. */
 export function isDropIn(plugin: Pick<ResourcePlugin, "remote">): boolean {
   return plugin.remote !== undefined;
 }

@@ -14,7 +14,7 @@ export function importsTypeScript(
   standalone: boolean = Deno.build.standalone,
   version: string = Deno.version.deno,
 ): boolean {
-  // The runtime of the package would keep the result in a cache, which may belong to another account.
+  // The runtime of the npm package would keep the result in a cache, which may belong to another account.
   if (!standalone) return FORM !== "package";
   const parts = version.split(/[.+-]/).map(Number);
   for (const [index, least] of IMPORTS_TYPESCRIPT.entries()) {
@@ -34,7 +34,7 @@ interface Refusal {
 
 /**
  * Returns `source` as JavaScript. Removed types leave everything else in its place; enums, namespaces and parameter
- * properties are rewritten, so that later code may move. Throws a `SyntaxError` that ends with the place in `href`,
+ * properties are rewritten, so that later code may move. Throws a `SyntaxError` that ends with the location in `href`,
  * counted from 1.
  */
 export async function stripTypes(source: string, href: string): Promise<string> {

@@ -1,6 +1,6 @@
 /**
  * Imports a drop-in when the runtime does not support TypeScript. The file and everything that it imports by relative
- * paths are copied without types, under the same names, to a temporary folder, and imported from there.
+ * paths are copied without types, under the same names, to a temporary directory, and imported from there.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { dirname, join, parse, relative } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { stripTypes } from "./strip_types.ts";
 
-/** Most files of a drop-in. More are a mistake, such as an import that leads to a whole project. */
+/** The maximum number of files in a drop-in. More indicate a mistake, such as an import of a whole project. */
 const MAX_FILES = 200;
 
 const TYPESCRIPT = /\.m?ts$/;
@@ -30,7 +30,7 @@ interface Copied {
 
 /**
  * Imports the drop-in at `url`. Errors name the original files. The copies are in `scratch` meanwhile; absent: in the
- * system's temporary folder.
+ * system's temporary directory.
  */
 export async function importStripped(url: URL, scratch?: string): Promise<Record<string, unknown>> {
   const files = await gather(url);
@@ -44,7 +44,7 @@ export async function importStripped(url: URL, scratch?: string): Promise<Record
   try {
     for (const [path, file] of files) {
       const { root } = parse(path);
-      // The copy keeps the whole path, so that "../" leads to the right copy; a drive letter becomes a folder.
+      // The copy keeps the whole path, so that "../" leads to the right copy; a drive letter becomes a directory.
       const copy = join(folder, root.replaceAll(/[^a-z]/gi, ""), relative(root, path));
       await Deno.mkdir(dirname(copy), { recursive: true });
       if (typeof file.content === "string") await Deno.writeTextFile(copy, file.content);
@@ -65,7 +65,7 @@ export async function importedFiles(file: string): Promise<string[]> {
   const files = new Set<string>([file]);
   for (const path of files) {
     if (files.size > MAX_FILES) break;
-    // Only regular files: a pipe may never end, and somebody else may have written the drop-in.
+    // Only regular files: a pipe may never end, and the drop-in may be untrusted.
     if (!SCRIPT.test(path) || !await isFile(path)) continue;
     const source = await Deno.readTextFile(path).catch(() => "");
     for (const match of source.matchAll(RELATIVE_IMPORT)) {

@@ -4,9 +4,9 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { connectTcp } from "../base/connect.ts";
 
 /**
- * Opens a TCP connection and closes it at once. Returns the milliseconds that it took. Throws a certain {@linkcode
- * Fault} when the connection is refused or not answered, and an uncertain one when this machine could not even try.
- * Throws the reason of `signal` when that aborts for another reason than a deadline.
+ * Opens a TCP connection and closes it immediately. Returns the connect time in milliseconds. Throws a {@linkcode
+ * Fault} if the connection is refused or times out; the fault is `uncertain` if this machine could not even try. Throws
+ * the reason of `signal` if that aborts for a reason other than a deadline.
  */
 export async function tcpConnect(host: string, port: number, signal: AbortSignal): Promise<number> {
   const startedAt = performance.now();
@@ -50,7 +50,7 @@ export function connectFault(place: string, expired: boolean, elapsedMs: number,
       cause: error,
     });
   }
-  // Windows translates its texts, but not its numbers.
+  // Windows localizes its error texts, so the error numbers are matched too.
   if (/unreachable|no route|os error (?:10051|10065)\b/i.test(said)) {
     return new Fault(FAULT_CODES.requestFailed, `${place} is unreachable from this server: ${said}`, {
       symptom: "unreachable",
@@ -58,7 +58,7 @@ export function connectFault(place: string, expired: boolean, elapsedMs: number,
       cause: error,
     });
   }
-  // Name resolution, file descriptors, permissions: the other end was never asked.
+  // Name resolution, file descriptors, permissions: the remote end was never contacted.
   return new Fault(FAULT_CODES.requestFailed, `no connection to ${place} could be attempted: ${said}`, {
     symptom: "unreachable",
     uncertain: true,

@@ -1,3 +1,8 @@
+/**
+ * A verdict is the result of one health check. This file declares it, derives it from errors, and validates it.
+ *
+ * @module
+ */
 import { isTimeout } from "../base/deadline.ts";
 import { defined } from "../base/defined.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
@@ -42,8 +47,8 @@ export function normal(message: string, measurements?: Record<string, number>): 
 }
 
 /**
- * Returns the verdict of a check that threw. A certain fault is an `error` with its code. An uncertain fault, and any
- * other thrown value, says nothing about the thing that was checked, so it is `unknown`.
+ * Returns the verdict of a check that threw. A `Fault` is an `error` with its code. One that is marked `uncertain`, and
+ * any other thrown value, says nothing about the thing that was checked, so it is `unknown`.
  */
 export function faultVerdict(error: unknown): Verdict {
   if (error instanceof Fault && !error.uncertain) {
@@ -52,7 +57,7 @@ export function faultVerdict(error: unknown): Verdict {
   return unknownVerdict(error);
 }
 
-/** The symptoms with which the helpers `tcp` and `http` report on the other end. */
+/** The symptoms with which the `tcp` and `http` helpers report a failure of the remote end. */
 const OF_SERVICE: readonly (string | undefined)[] = [
   "connection-refused",
   "silent",
@@ -62,14 +67,14 @@ const OF_SERVICE: readonly (string | undefined)[] = [
 ];
 
 /**
- * Returns the verdict of a resource's `check` that threw. It asks the service itself, so a connection that has certainly
- * failed is an error, as it is for the built-in types.
+ * Returns the verdict of a resource's `check` that threw. The check contacts the service itself, so a definite
+ * connection failure is an error, as it is for the built-in types.
  */
 export function thrownCheckVerdict(error: unknown): Verdict {
   return error instanceof Fault && OF_SERVICE.includes(error.symptom) ? faultVerdict(error) : unknownVerdict(error);
 }
 
-/** Returns the verdict of a check that got no answer, for whatever reason. */
+/** Returns the verdict of a check that got no result, for whatever reason. */
 export function unknownVerdict(error: unknown): Verdict {
   if (error instanceof Fault) return { status: "unknown", ...facts(error) };
   if (isTimeout(error)) {
@@ -92,17 +97,17 @@ function facts({ code, symptom, message, remedy }: Fault): Pick<Verdict, "code" 
 // Turns the value that a plugin has returned into a valid verdict. The value may be anything, and its text may come
 // from elsewhere.
 
-/** Most characters of a message, and of the name of a measurement. */
+/** The maximum length of a message, and of the name of a measurement. */
 const MAX_MESSAGE = 2_000;
 const MAX_NAME = 64;
 const MAX_MEASUREMENTS = 32;
-/** Most dropped measurements that are named. */
+/** The maximum number of dropped measurements that the message names. */
 const MAX_TOLD = 3;
 
 /**
- * Returns the verdict of the type `type`. Throws a `TypeError` for a value that is not a verdict. Drops measurements
- * without a name or a finite number, and says so in the message; the status still counts. Also drops a symptom that is
- * no word.
+ * Validates the result that the plugin `type` has returned. Throws a `TypeError` if it is not a verdict. Drops
+ * measurements without a name or a finite number, and notes that in the message; the status still counts. Also drops a
+ * malformed symptom.
  */
 export function soundVerdict(type: string, value: unknown): Verdict {
   const { status, code, symptom, stopped, message, measurements } = fields(value);

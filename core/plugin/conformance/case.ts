@@ -1,6 +1,6 @@
 /**
- * The requirements for every type of a kind, as cases. The tests run them for built-in types, and `baton plugin test`
- * runs them for drop-ins.
+ * The building blocks of the conformance suites, which test that a plugin obeys the contract for its kind. Baton's
+ * tests run the cases for built-in types, and `baton plugin test` runs them for drop-ins.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export interface ConformanceCase<Subject> {
   run(subject: Subject): Promise<void>;
 }
 
-/** Returns the members that the case needs and the subject lacks, or undefined when it has all. */
+/** Returns the first member that the case needs and the subject lacks, or undefined if it has all. */
 export function lacking<Subject extends object>(
   { needs }: ConformanceCase<Subject>,
   subject: Subject,

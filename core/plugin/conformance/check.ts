@@ -1,6 +1,6 @@
 /**
- * The requirements that monitors and tie-breakers share: both answer a question about the world with one of four
- * states.
+ * The conformance cases that monitors and tie-breakers share: both check a target, and return `normal`, `warning`,
+ * `error` or `unknown`.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export interface CheckSubject extends AsyncDisposable {
   context(options: Record<string, unknown>, signal?: AbortSignal): PluginContext<Record<string, unknown>>;
   /** Breaks the thing that is checked. */
   breakIt?(): void | Promise<void>;
-  /** Prevents the check from finding out, without breaking the thing that is checked. */
+  /** Makes the target's state impossible to determine, without breaking the target. */
   hideIt?(): void | Promise<void>;
   /** Makes checks hang from now on, until their signal ends them. */
   hang?(): void | Promise<void>;
@@ -34,7 +34,7 @@ export interface Question {
   ask(context: PluginContext<Record<string, unknown>>): Promise<Verdict>;
 }
 
-/** Returns the question that a monitor or tie-breaker answers. */
+/** Returns the check function of a monitor or tie-breaker. */
 // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
 export function questionOf(plugin: MonitorPlugin<any> | TieBreakerPlugin<any>): Question {
   const { options } = plugin;

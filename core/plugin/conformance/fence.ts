@@ -1,5 +1,6 @@
 /**
- * The requirements for fences. Cases that stop a server need an environment with a target that may be stopped.
+ * The conformance cases for fence plugins. Cases that stop a server need an environment with a target that may be
+ * stopped.
  *
  * @module
  */
@@ -29,7 +30,7 @@ export interface FenceSubject extends AsyncDisposable {
   neverStops?(): void | Promise<void>;
   /** Forbids stopping the target from now on. */
   forbid?(): void | Promise<void>;
-  /** True when the plugin can find out that stopping is forbidden without trying it. */
+  /** True when the plugin can detect that stopping is forbidden without trying it. */
   foresees: boolean;
 }
 

@@ -1,10 +1,7 @@
 import { measured } from "../../base/durations.ts";
 import assert from "node:assert/strict";
 
-/**
- * The time in which a call has to end after its signal, in milliseconds. Generous, because test machines are slow at
- * times.
- */
+/** The time within which a call must end after its signal has aborted. Generous, because test machines can be slow. */
 export const PROMPT_MS = 1_500;
 
 /** Aborts `call` after `afterMs` milliseconds and asserts that it ends promptly. Returns how it ended. */

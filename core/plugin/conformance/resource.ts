@@ -1,5 +1,5 @@
 /**
- * The requirements for resources.
+ * The conformance cases for resource plugins.
  *
  * @module
  */
