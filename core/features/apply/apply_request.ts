@@ -1,26 +1,29 @@
-/** A request to apply a file. */
+/** A request to apply a new configuration (the text of a `cluster.yaml`) to all servers. */
 import type { FailedChange } from "../../cluster/reasons/file.ts";
 import type { DropInFiles } from "./drop_in_files.ts";
 export interface ApplyRequest {
   text: string;
-  /** Dead servers, which get the file when they return. */
+  /** Servers that are down. They fetch the configuration when they return. */
   without: readonly string[];
-  /** Servers whose machines never return, by the word of the operator. Left out: there are none. */
+  /** Servers that the operator declares permanently down. Default: none. */
   gone?: readonly string[];
-  /** The files of the drop-ins that it names. Left out: the servers have them. */
+  /** The files of the drop-in plugins that the configuration uses. If omitted, the servers already have them. */
   dropIns?: DropInFiles | undefined;
-  /** Only the decision is wanted. */
+  /** Only decides whether the configuration would be accepted. */
   dryRun?: boolean;
-  /** Agents that carry groups may start again. */
+  /** Allows the apply to interrupt running groups, by moving them or by restarting their agents. */
   mayMove: boolean;
   by: string;
-  /** Mistakes that the test before the commit finds are only warnings. */
+  /** Treats the mistakes that the pre-commit test (`pretest.ts`) finds as warnings. */
   force?: boolean;
-  /** Rolls back to the file before, because a server or a group could not start with the one that is in place. */
+  /** Marks an automatic rollback: an agent or a group could not start with the committed configuration. */
   back?: boolean;
   undoes?: FailedChange;
-  /** The digest of the shared settings with which all servers have started. */
+  /** Set if all agents were restarted with the same edit (`presented.ts`): the digest of its shared settings. */
   presented?: string;
-  /** The generation that this server had when the file was read. With it, a file that all servers have is not applied. */
+  /**
+   * This server's generation when the configuration was read. If set, the request is refused at any other generation,
+   * and a configuration that all servers already have is not applied again.
+   */
   ifChangedSince?: number;
 }

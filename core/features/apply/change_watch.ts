@@ -1,8 +1,9 @@
 /**
- * Watches the groups of the latest change on one server, by the rules of `core/cluster/files/undo.ts`.
+ * Tracks, on one server, whether the groups that the latest configuration change restarts come back online. If one does
+ * not, the change is rolled back. `core/cluster/files/undo.ts` defines this `Watch` and its rules.
  *
- * The watch is in memory, so a crash ends it. An agent that restarts for the change leaves it to its successor in
- * `watch.json`, which is read once.
+ * The watch is kept in memory, so a crash ends it. An agent that restarts for the change hands it over to its successor
+ * in `watch.json`, which is read once.
  *
  * @module
  */
@@ -32,7 +33,7 @@ export class ChangeWatch {
       await Deno.remove(this.#path);
       this.#watched = stored;
     } catch {
-      // Nothing is watched, and so nothing is undone.
+      // Without a watch, nothing is rolled back.
     }
   }
 
@@ -41,7 +42,7 @@ export class ChangeWatch {
     await writePrivate(this.#path, JSON.stringify({ format: 1, ...this.#watched })).catch(() => {});
   }
 
-  /** Begins to watch a version that is about to be committed. */
+  /** Starts to watch a configuration that is about to be committed. */
   begin({ generation, watch }: Applied): void {
     this.#watched = watch && { generation, watch };
   }
@@ -57,7 +58,7 @@ export class ChangeWatch {
     return watch && newsOf(watch);
   }
 
-  /** Follows a step of an engine that runs the configuration of this generation. */
+  /** Updates the watch after a step of the engine, which runs the configuration of this generation. */
   stepped(generation: number, state: EngineState): void {
     const watch = this.of(generation);
     if (watch) this.#watched = { generation, watch: afterStep(watch, this.server, state) };

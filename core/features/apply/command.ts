@@ -1,5 +1,6 @@
 /**
- * `baton apply` puts a configuration on every server, or on none. `baton diff` compares two.
+ * The commands `baton apply`, which installs a configuration on all servers or on none, and `baton diff`, which
+ * compares two configurations.
  *
  * @module
  */

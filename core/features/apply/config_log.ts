@@ -1,6 +1,6 @@
 /**
- * The latest committed configurations of a server, for `baton rollback`. They are in `configurations.json` in the state
- * directory, the oldest first. No agent depends on that file.
+ * The log of a server's latest committed configurations, for `baton rollback`. It is stored in `configurations.json` in
+ * the state directory, oldest first. An agent does not need that file to run.
  *
  * @module
  */
@@ -21,7 +21,7 @@ const entrySchema = z.object({
   by: z.string(),
   text: z.string(),
   dropIns: dropInFilesSchema,
-  /** Baton has undone it, because it did not work. */
+  /** True if Baton rolled it back automatically, because it did not work. */
   undone: z.optional(z.boolean()),
 });
 const logSchema = z.object({ format: z.literal(1), entries: z.array(entrySchema) });
@@ -32,7 +32,7 @@ function pathOf(stateDir: string): string {
   return join(stateDir, "configurations.json");
 }
 
-/** Returns no entry if the file is missing, torn or can't be trusted. */
+/** Returns an empty list if the file is missing, corrupt or has unsafe permissions. */
 export async function readLog(stateDir: string): Promise<LogEntry[]> {
   try {
     const { entries } = logSchema.parse(JSON.parse(await Deno.readTextFile(pathOf(stateDir))));
@@ -49,7 +49,7 @@ export function endingWith(entries: readonly LogEntry[], { generation, by }: App
   return [...entries.filter((entry) => entry.generation < generation), last];
 }
 
-/** Notes that the configuration `after` has replaced the one `before`. */
+/** Records that a commit has replaced the configuration `before`. */
 export async function logCommit(
   stateDir: string,
   before: readonly [Applied, Content],

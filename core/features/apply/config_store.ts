@@ -1,20 +1,22 @@
 /**
- * The configuration that one server has committed. `cluster.yaml` is only a proposal; the record is in the state folder:
+ * Stores the configuration that one server has committed. `cluster.yaml` is only a proposal; the authoritative copy is
+ * in the state directory:
  *
- * | file                | content                                                                 |
- * | ------------------- | ----------------------------------------------------------------------- |
- * | `applied.json`      | the generation, in the layout that earlier releases read                |
- * | `committed.json`    | the text and its drop-ins, and the previous ones for a rollback         |
- * | `provisional.json`  | what a running agent has yet to store there; only commands read it      |
- * | `applied.json.next` | the generation of a prepared version                                    |
- * | `prepared.json`     | its content, in the layout of `committed.json`                          |
- * | `drop-ins/`         | the committed drop-ins as files, while those in `plugins` are unusable  |
- * | `set-aside.yaml`    | the latest edited file that a commit has replaced                       |
- * | `set-aside.plugins` | the edited drop-ins that it has replaced                                |
- * | `set-aside.unseen`  | exists until a command has told the author of that edit                 |
+ * | file                | content                                                                  |
+ * | ------------------- | ------------------------------------------------------------------------ |
+ * | `applied.json`      | the generation, in the format that earlier releases read                 |
+ * | `committed.json`    | the text and its drop-in plugins, and the previous ones for a rollback   |
+ * | `provisional.json`  | what a running agent has not stored there yet; only CLI commands read it |
+ * | `applied.json.next` | the generation of a prepared version                                     |
+ * | `prepared.json`     | its content, in the format of `committed.json`                           |
+ * | `drop-ins/`         | the committed drop-ins as files, while those in `plugins` are unusable   |
+ * | `set-aside.yaml`    | the latest edited `cluster.yaml` that a commit has overwritten           |
+ * | `set-aside.plugins` | the edited drop-ins that it has overwritten                              |
+ * | `set-aside.unseen`  | exists until a command has notified the author of that edit              |
  *
- * The rename of `applied.json.next` decides a commit. Everything that needs space comes before it, and what follows is
- * repeated after a crash. A commit also writes `cluster.yaml`, so that editors and earlier releases start from it.
+ * The rename of `applied.json.next` is the commit point. Everything that needs disk space comes before it, and what
+ * follows is repeated after a crash. A commit also writes `cluster.yaml`, so that later edits and earlier releases
+ * start from the committed text.
  *
  * @module
  */
@@ -36,10 +38,10 @@ import {
 } from "./drop_in_files.ts";
 import { Trial } from "./trial.ts";
 
-/** The version of the file that a server has, and how the servers take it up. */
+/** The metadata of a configuration version: its generation, and how the servers roll it out. */
 export type Applied = z.output<typeof appliedSchema>;
 
-/** The longest `by` of an {@linkcode Applied}, in characters. */
+/** The maximum length of `by` (who applied it) in an {@linkcode Applied}, in characters. */
 export const MAX_BY = 256;
 
 const servers = z.array(z.string()).check(z.maxLength(64));
@@ -58,31 +60,43 @@ export const watchSchema = z.object({
   failure: z.optional(failedChange),
 });
 
-/** The schema of what is on disk. */
+/** The schema of `applied.json`. */
 export const appliedSchema = z.object({
   /** The number of configurations that were applied; 0 if none ever was. */
   generation: count,
-  /** The SHA-256 of its bytes, in hex. */
+  /** The SHA-256 of the configuration's text, in hex. */
   digest: z.string().check(z.maxLength(64)),
   /** The order in which the agents restart with it. */
   order: servers,
   /** Agents that run groups may restart too. Their groups move, or are down for that time. */
   mayMove: z.boolean(),
   by: z.string().check(z.maxLength(MAX_BY)),
-  /** This is the rollback from a configuration with which a server could not start. It can't be rolled back itself. */
+  /**
+   * Marks the automatic rollback of a configuration with which a server could not start. It can't be rolled back
+   * itself.
+   */
   back: z.optional(z.boolean()),
-  /** The failed start for which it undoes the configuration before. */
+  /** The failed group start because of which this version rolls back the previous one. */
   undoes: z.optional(failedChange),
-  /** The groups that have to start with it. Only the servers that take part in its commit watch them. */
+  /**
+   * The groups that must come back online with this version, or it is rolled back. Only the servers that take part in
+   * the commit watch them.
+   */
   watch: z.optional(watchSchema),
-  /** Absent if it was applied by the rules of the first cluster version. */
+  /**
+   * The configuration revision: a summary of all changes so far, for servers that lack this version. Absent if the
+   * version was applied under the rules of the first cluster version.
+   */
   edition: z.optional(edition),
   /**
-   * The servers that take part, the coordinator first; whether one is left out; the generation that the plan started
-   * from; and the servers that never return. Earlier releases omit it.
+   * `asked`: the participating servers, the coordinator first. `strict`: a server is left out. `after`: the generation
+   * that the apply was based on. `gone`: the servers that are permanently down. Earlier releases omit the plan.
    */
   plan: z.optional(z.object({ asked: servers, strict: z.boolean(), after: count, gone: z.optional(servers) })),
-  /** The digest of the shared settings with which all servers have started. Each of them commits its own text. */
+  /**
+   * Set if all agents were restarted with the same edit (`presented.ts`): the digest of its shared settings. Each
+   * server then commits its own text.
+   */
   presented: z.optional(z.string().check(z.maxLength(64))),
 });
 
@@ -92,12 +106,12 @@ export interface Content {
   dropIns: DropInFiles;
 }
 
-/** The committed configuration. `previous` is the one that ran at its commit. */
+/** The committed configuration. `previous` is the one that was running at the commit. */
 export interface Committed extends Content {
   previous?: Content | undefined;
 }
 
-/** A configuration in the state folder, with the `cluster.yaml` that it belongs to. */
+/** A configuration in the state directory, with the `cluster.yaml` that it belongs to. */
 export type Stored = Committed & { path: string };
 
 const CONTENT = { text: z.string(), dropIns: dropInFilesSchema };
@@ -109,7 +123,7 @@ const committedSchema = z.object({
   previous: z.optional(z.object(CONTENT)),
 });
 
-/** The configuration of one server. Its changes run one after the other. */
+/** The stored configuration of one server. Writes are serialized. */
 export class ConfigStore {
   readonly committedPath: string;
   readonly dropInsDir: string;
@@ -130,9 +144,9 @@ export class ConfigStore {
     this.#provisionalPath = join(stateDir, "provisional.json");
   }
 
-  /** Returns what was applied last, with generation 0 if nothing was or if it can't be read. */
+  /** Returns the metadata of the latest commit, with generation 0 if there was none or if it can't be read. */
   async recall(): Promise<Applied> {
-    // The file then counts as one that nobody applied, and a newer one of a peer takes precedence.
+    // The configuration then counts as never applied, and a peer's newer one takes precedence.
     return await read(this.#appliedPath, appliedSchema) ??
       { generation: 0, digest: "", order: [], mayMove: false, by: "" };
   }
@@ -147,10 +161,13 @@ export class ConfigStore {
     return readTrusted(this.#provisionalPath);
   }
 
-  /** Shows commands a configuration that is not stored yet, or none. It binds no later agent, so it is not synced. */
+  /**
+   * Publishes a configuration that is not stored yet to CLI commands, or clears it. No later agent depends on it, so it
+   * is not synced.
+   */
   setProvisional(committed: Committed | undefined): Promise<void> {
     return this.#inTurn(async () => {
-      // A leftover may have other access rights.
+      // A leftover file may have different permissions.
       await remove(this.#provisionalPath);
       if (committed) await writePrivate(this.#provisionalPath, this.#textOf(committed), { synced: false });
     });
@@ -162,7 +179,7 @@ export class ConfigStore {
     return applied && await this.#preparedAs(applied) ? applied : undefined;
   }
 
-  /** Replaces the committed configuration within its generation. */
+  /** Overwrites the committed configuration without changing its generation. */
   keep(committed: Committed): Promise<void> {
     return this.#inTurn(async () => {
       await replaceSynced(this.committedPath, this.#textOf(committed));
@@ -171,26 +188,26 @@ export class ConfigStore {
     });
   }
 
-  /** Removes a committed configuration that no longer holds. */
+  /** Removes a committed configuration that is no longer valid. */
   forget(): Promise<void> {
     return this.#inTurn(() => remove(this.committedPath));
   }
 
-  /** Puts the drop-ins of a new version where it can be checked with them. */
+  /** Stages the drop-ins of a new version, so that it can be validated with them. */
   stage(dropIns: DropInFiles = {}): Promise<void> {
     return this.#inTurn(() => stageDropIns(this.path, dropIns));
   }
 
   /**
-   * Writes all that a commit needs. Throws if that fails, because a full disk must be known while a refusal is free.
-   * `keepsFile`: the commit leaves `cluster.yaml` alone.
+   * Writes everything that a commit needs. Throws on failure, so that a full disk is detected while the apply can still
+   * be refused. `keepsFile`: the commit leaves `cluster.yaml` untouched.
    */
   prepare(applied: Applied, next: Committed, keepsFile = false): Promise<void> {
     return this.#inTurn(async () => {
       await remove(this.#preparedPath);
-      // A leftover may have other access rights.
+      // A leftover file may have different permissions.
       await remove(`${this.path}.next`);
-      // A file that has the text already may be read-only.
+      // If `cluster.yaml` already has this text, it is not written: it may be read-only.
       if (!keepsFile && await this.#onDisk() !== next.text) {
         await writePrivate(`${this.path}.next`, next.text);
         if (existsSync(this.path)) await sameRights(`${this.path}.next`, this.path);
@@ -212,9 +229,9 @@ export class ConfigStore {
   }
 
   /**
-   * Commits the prepared version. With `onTrial`, an agent that can't start with it starts with the previous one.
-   * `isSetAside`: `cluster.yaml` had another text than this one and `unedited`, and that was saved. `isAnnounced`:
-   * the author of that text knows that it is replaced.
+   * Commits the prepared version. With `onTrial`, an agent that can't start with it falls back to the previous one. If
+   * `cluster.yaml` holds an edit (neither the new text nor `unedited`), the edit is saved and `isSetAside` is returned
+   * as true. `isAnnounced`: the author of that edit knows that it is being replaced.
    */
   commit(
     applied: Applied,
@@ -252,7 +269,7 @@ export class ConfigStore {
     return Deno.remove(this.#unseenPath).then(() => true, () => false);
   }
 
-  /** Returns whether `cluster.yaml` has an edit that is none of these texts. */
+  /** Returns whether `cluster.yaml` differs from all of these texts. */
   async hasEditBesides(...texts: string[]): Promise<boolean> {
     const text = await this.#onDisk();
     return text !== undefined && !texts.includes(text);
@@ -267,7 +284,10 @@ export class ConfigStore {
     });
   }
 
-  /** Writes drop-ins as files. From then on the folder follows the committed ones, until it is removed. */
+  /**
+   * Writes drop-ins to `drop-ins/`. From then on that directory is updated with the committed ones, until it is
+   * removed.
+   */
   unpack(dropIns: DropInFiles): Promise<void> {
     return this.#inTurn(async () => {
       await remove(this.dropInsDir, true);
@@ -279,7 +299,7 @@ export class ConfigStore {
     return this.#inTurn(() => remove(this.dropInsDir, true));
   }
 
-  /** Resolves when no change is under way. */
+  /** Resolves when all pending writes have finished. */
   async settled(): Promise<void> {
     await this.#changed;
   }
@@ -320,7 +340,7 @@ export class ConfigStore {
   }
 }
 
-/** Reads a record; undefined if it is missing or torn. */
+/** Reads a JSON file; undefined if it is missing or corrupt. */
 function read<Value>(path: string, schema: z.ZodMiniType<Value>): Promise<Value | undefined> {
   return Deno.readTextFile(path).then((text) => schema.safeParse(JSON.parse(text)).data).catch(() => undefined);
 }

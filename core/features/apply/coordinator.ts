@@ -1,6 +1,11 @@
 /**
- * Applies a file to all servers, from the server where the operator asked for it. Either every server prepares it, or
- * none has it.
+ * The coordinator of the two-phase commit that applies a new configuration to all servers. It runs on the server that
+ * received the operator's request; `participant.ts` is the other side. Either all servers prepare the configuration, or
+ * none commits it.
+ *
+ * If the cluster has a witness, the coordinator *stamps* it between the two phases: it writes the new generation into
+ * the witness's record of each group, so that a server with an older configuration can't acquire a changed group
+ * (`core/cluster/files/editions.ts`). An apply is `strict` if a server is left out; then the stamps are required.
  *
  * @module
  */
@@ -39,22 +44,22 @@ export interface ApplyOutcome {
   generation: number;
   digest: string;
   reach: Reach;
-  /** The order in which the agents start again. */
+  /** The order in which the agents restart. */
   order: string[];
-  /** Servers that have prepared the file but did not confirm the commit, and why. They fetch it by themselves. */
+  /** Servers that prepared the configuration but did not confirm the commit, and why. They fetch it later. */
   late: { server: string; why: string }[];
   warnings: string[];
-  /** The groups that stop for it, and where. No other group does. */
+  /** The only groups that the change stops, with their active servers. */
   stops: { group: string; server: string }[];
   /** New groups that can't start until the servers that are left out return. Absent: there are none. */
   cannotStart?: string[];
-  /** The cluster version to which the file raises the cluster; null if it does not. */
+  /** The new cluster version, if the configuration raises it; otherwise null. */
   raisesVersion: number | null;
-  /** False if all servers had the file already, and nothing was applied. */
+  /** False if all servers already had the configuration, and nothing was applied. */
   changed: boolean;
 }
 
-/** The refusal of a file, as data and as a sentence. */
+/** A refused apply, with the reason as data and as a message. */
 export class ApplyRefused extends Error {
   override name = "ApplyRefused";
 
@@ -63,35 +68,36 @@ export class ApplyRefused extends Error {
   }
 }
 
-/** Every server has this time to check the file. */
+/** The time that each server has to validate and store the configuration. */
 const PREPARE_MS = 20_000;
-/** Every server has this time to put the file in place. */
+/** The time that each server has to commit the configuration. */
 const COMMIT_MS = 10_000;
-/** A server that was busy with another file is asked again after this time. */
+/** The delay before retrying a server that was busy with another apply. */
 const AGAIN_MS = 200;
 
 /**
- * The witness has this time for its stamps: if all servers take part and they are only tried, and if they are needed.
+ * The timeout for stamping the witness. `tried`: all servers take part, so the stamps are optional. `needed`: a server
+ * is left out.
  */
 const STAMP_MS = { tried: 2_000, needed: 10_000 };
-/** The work that is left for the file before gets this time to end. */
+/** How long to wait for the remaining work of the previous apply to finish. */
 const SETTLE_MS = 3_000;
-/** The time between two looks at both. */
+/** The polling interval while waiting for the stamps or for the previous apply. */
 const LOOK_MS = 25;
 
-/** Obstacles that the cluster clears by itself. */
+/** Reasons to refuse an apply that clear up without an operator. */
 const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
 
-/** Applies files, one at a time. */
+/** Applies configurations, one at a time. */
 export class Coordinator {
-  /** The operator whose file is being applied. */
+  /** The operator whose apply is in progress. */
   #busy: string | null = null;
 
   constructor(private readonly applying: Applying, private readonly proposals: () => Proposals) {}
 
   /**
-   * Applies a file. Resolves once the file counts, or for a dry run once it is decided; throws an {@linkcode
-   * ApplyRefused} if it does not.
+   * Applies a configuration. Resolves once it is committed or, for a dry run, once it is known to be acceptable.
+   * Otherwise throws an {@linkcode ApplyRefused}.
    */
   async apply(request: ApplyRequest, signal: AbortSignal): Promise<ApplyOutcome> {
     if (this.#busy !== null) throw new ApplyRefused({ kind: "applying", by: this.#busy });
@@ -204,12 +210,12 @@ export class Coordinator {
       await abort();
       throw new ApplyRefused({ kind: "obstacles", obstacles: [{ kind: "frozen", group }] });
     }
-    // From here on the file counts. A server that does not hear of it fetches it.
+    // The commit point. A server that misses the commit fetches the configuration later.
     const late: ApplyOutcome["late"] = [];
     try {
       await applying.commit(applied);
     } catch (error) {
-      // The stamps of a file that all servers have prepared can't be taken back.
+      // If all servers have prepared the configuration, its stamps can't be withdrawn.
       if (proposal?.strict !== false || !host.view().witness) {
         await abort();
         throw new ApplyRefused({ kind: "not-in-place", message: said(error) });
@@ -224,7 +230,10 @@ export class Coordinator {
     return { ...outcome, late };
   }
 
-  /** Has the servers test a configuration that an operator has sent. One that does not answer refuses nothing. */
+  /**
+   * Has the servers test a configuration that an operator has sent. A server that does not respond does not block the
+   * apply.
+   */
   async #pretest(
     { text, dropIns, back, presented, force }: ApplyRequest,
     without: readonly string[],
@@ -243,7 +252,7 @@ export class Coordinator {
     return judged(new Map([[host.server, own], ...results]), force === true);
   }
 
-  /** Returns the outcome for a file that every server that is heard has committed, or is about to fetch. */
+  /** Returns a no-op outcome if every reachable server has committed this configuration, or is about to fetch it. */
   async #unchanged({ text, dropIns = {} }: ApplyRequest): Promise<ApplyOutcome | undefined> {
     const { host, board, news } = this.applying;
     const [digest, digests] = [await digestOf(text), JSON.stringify(await dropInDigests(dropIns))];
@@ -267,7 +276,7 @@ export class Coordinator {
     };
   }
 
-  /** Decides about a file as things are now. The dry run and the real one have nothing else. */
+  /** Plans the apply from the current state of the cluster. A dry run and a real apply both rely on this plan alone. */
   #plan(
     { change, difference, config }: Prepared,
     request: ApplyRequest,
@@ -277,7 +286,7 @@ export class Coordinator {
     const { gone = [], mayMove } = request;
     const presented = request.presented !== undefined;
     const view = host.view();
-    // A server that is removed takes part only if it is heard.
+    // A server that the change removes takes part only if it is reachable.
     const absent = view.servers.filter(({ name, status }) =>
       without.includes(name) || (change.gone.includes(name) && status !== "online")
     ).map(({ name }) => name);
@@ -301,12 +310,12 @@ export class Coordinator {
       ...unheard(view, others),
       ...demands(view, change, { mayMove, presented }, undefined, decision.proposal ? undefined : decision.old),
       ...waitsForAbsent(view, change, without),
-      // Servers that present a file are reached at its addresses too.
+      // Servers that were restarted with the new configuration are also reachable at its addresses.
       ...presented ? [] : outOfReach(change, without),
       ...decision.obstacles,
     ];
     const order = inTurn(view, asked.filter((server) => !change.gone.includes(server)));
-    // A group without a record in the witness needs a majority of servers, or the word of all of them.
+    // A group without a record in the witness needs a majority of servers, or a response from all of them.
     const needsAll = Boolean(view.witness) && absent.some((server) => !change.gone.includes(server)) &&
       view.votes.visible.filter((vote) => vote !== WITNESS_VOTE).length < view.votes.majority;
     const cannotStart = config.groups.filter(({ name, startup }) =>
@@ -315,7 +324,7 @@ export class Coordinator {
     return { ...decision, after, obstacles, absent, others, order, cannotStart, stops: interrupted(view, change) };
   }
 
-  /** Has the engine stamp the records of the witness. Resolves with how far it has come in its time. */
+  /** Has the engine stamp the witness's records. Resolves with the state of the stamping when it ends or times out. */
   async #stamp(proposal: Proposal, signal: AbortSignal): Promise<Stamping> {
     this.applying.host.handle({ type: "proposal", proposal });
     const untilMs = performance.now() + (proposal.strict ? STAMP_MS.needed : STAMP_MS.tried);
@@ -324,10 +333,10 @@ export class Coordinator {
   }
 
   /**
-   * Asks all servers to prepare the file. Resolves with those that refused or did not answer, and why.
+   * Sends the prepare request to all servers. Resolves with those that refused or did not respond, and why.
    *
-   * If two servers apply at the same time, each may have the consent of some. The one that comes later by name gives
-   * up, since the other refuses it too. So the earlier one asks those again that were busy with the later one.
+   * If two coordinators apply at the same time, each may have prepared some servers. The one whose name sorts later
+   * gives up, since the other refuses it too. So the earlier one retries the servers that were busy with the later one.
    */
   async #prepareAll(
     servers: readonly string[],
@@ -352,7 +361,7 @@ export class Coordinator {
     return failed;
   }
 
-  /** Asks all servers at once. Resolves with the answer of each, or with why it has not answered. */
+  /** Sends an RPC to all servers in parallel. Resolves with each server's response or failure. */
   async #ask<Asked, Answered>(
     servers: readonly string[],
     question: Question<Asked, Answered>,
@@ -375,10 +384,10 @@ export class Coordinator {
 
 /** The result of the test before a commit. */
 interface Tested {
-  /** The mistakes that refuse the change. */
+  /** The mistakes for which the change is refused. */
   mistakes: Mistake[];
   warnings: string[];
-  /** The server of each group that serves. */
+  /** Healthy, online group -> its active server. */
   serving: Map<string, string>;
 }
 
@@ -398,7 +407,10 @@ function judged(results: ReadonlyMap<string, PretestResult | undefined>, force: 
   return { mistakes: refusing.map(({ mistake }) => mistake), warnings, serving };
 }
 
-/** Returns the configured servers that are left out. Throws if one is heard, or if the others are no majority. */
+/**
+ * Returns the configured servers that the apply leaves out. Throws if one of them is reachable, or if there is no
+ * quorum.
+ */
 function absentServers(view: View, request: ApplyRequest): string[] {
   const isOnlyStamped = (server: string) =>
     view.files?.later?.servers.includes(server) && !view.servers.some(({ name }) => name === server);
@@ -412,7 +424,7 @@ function absentServers(view: View, request: ApplyRequest): string[] {
   return without;
 }
 
-/** Sorts servers: standbys first, carriers last. */
+/** Sorts servers: standbys first, active servers last. */
 function inTurn(view: View, servers: readonly string[]): string[] {
   const carriers = new Set(view.groups.map(({ carrier }) => carrier));
   return [...servers.filter((name) => !carriers.has(name)), ...servers.filter((name) => carriers.has(name))];
@@ -434,15 +446,15 @@ function said(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-// Finds the changes that can't be applied while servers are left out (`--without`). A dead server comes back with the
-// file on its disk, and serves and votes by it until it has heard of the newer one. It may come back where it hears
-// nobody.
+// The functions below find the changes that can't be applied while servers are left out (`--without`). Such a server
+// returns with its old configuration, and runs groups and votes by it until it learns of the newer one. It may return
+// in a partition where it reaches no other server.
 
 /** Returns why the change has to wait for the servers that are left out; empty if it need not wait. */
 function waitsForAbsent(view: View, change: Change, without: readonly string[]): FileObstacle[] {
   const absent = without.filter((server) => !change.gone.includes(server));
   const found: FileObstacle[] = [];
-  // Nobody could tell it the new times or the new witness, if it returns where it hears no other server.
+  // If it returns isolated, it can't learn of the new timing settings or the new witness.
   const lasting = [
     ...change.timing ? ["timing" as const] : [],
     ...change.down.filter(({ lasts }) => lasts).map(({ why }) => why),
@@ -457,8 +469,9 @@ function outOfReach({ replaced }: Change, without: readonly string[]): FileObsta
 }
 
 /**
- * A new server has no memory, and votes only once it has heard all of the others (`core/cluster/votes/forgetful.ts`).
- * Until then its vote only makes the majority larger, and groups that are online now would go down.
+ * A new server has no vote records, and votes only once it has heard from all the others
+ * (`core/cluster/votes/forgetful.ts`). Until then its vote only raises the majority, and groups that are online now
+ * would go down.
  */
 function votesThatAreMissing(view: View, { added }: Change, absent: readonly string[]): FileObstacle[] {
   if (added.length === 0) return [];

@@ -1,7 +1,7 @@
 /**
- * Finds what the operator has to do or allow before a file is applied. Each server compares the new file with what it
- * runs itself: the next file may come while one is being taken up, and then demands more of a server that is behind
- * than of the server that applies it.
+ * Finds the unmet preconditions of a configuration change: what the operator has to do or allow before it is applied.
+ * Each server compares the new configuration with the one that it runs itself. The next apply may arrive while one is
+ * still being rolled out, and then it requires more of a lagging server than of the coordinator.
  *
  * @module
  */
@@ -12,15 +12,19 @@ import type { View } from "../../cluster/view.ts";
 import { EDITIONS_VERSION, FIRST_VERSION } from "../../cluster/votes/durable.ts";
 import type { Change } from "../../config/change.ts";
 
-/** The operator's consent. `presented`: all agents were restarted with the file, so groups stop as it needs. */
+/**
+ * The operator's consent. `presented`: all agents were restarted with the new configuration, so groups may be stopped
+ * as needed.
+ */
 export interface Consent {
   mayMove: boolean;
   presented?: boolean;
 }
 
 /**
- * Returns the conditions that must hold before the change can be made. `of` is the server whose agent starts again; if
- * absent, all agents do. `old`: the file gets no edition, because of these servers.
+ * Returns the unmet preconditions of a change. `of` is the server whose agent restarts; if absent, all agents do. `old`
+ * is set if the change gets no configuration revision (`core/cluster/files/editions.ts`), and lists the servers whose
+ * cluster version is too old for one.
  */
 export function demands(
   view: View,
@@ -42,7 +46,7 @@ export function demands(
   for (const { groups, ...more } of [...down, ...withoutEdition]) {
     const up = view.groups.filter(({ name, carrier, intent, blocked, servers }) =>
       groups.includes(name) && !(blocked && more.why === "removed") &&
-      // Without an edition, an agent that restarts would forget the group that it is still cleaning up.
+      // Without a revision, an agent that restarts would forget the group that it is still cleaning up.
       (carrier !== null || intent.run || (old !== undefined && servers.some(({ why }) => why?.kind === "sweeping")))
     );
     if (up.length > 0) found.push({ kind: "up", groups: up.map(({ name }) => name), ...more });
@@ -56,7 +60,8 @@ export function demands(
       found.push({ kind: "takes-data", ...copies });
     }
   }
-  // The voters give such a group to nobody, so it could not be seen down, and its heirs would stay down.
+  // `givers` are groups that may lose a resource to other groups. The voters grant a group without a current replica to
+  // no server, so its stop could not be confirmed, and the receiving groups would stay down.
   for (const { name: group, carrier, servers } of view.groups.filter(({ name }) => change.givers.includes(name))) {
     const hasNoCopy = carrier === null && servers.every(({ why }) => why !== null && lacksData(why));
     if (hasNoCopy) found.push({ kind: "no-valid-copy", group });
@@ -67,7 +72,7 @@ export function demands(
   return found;
 }
 
-/** Returns the groups that stop for a change, and the servers on which they do. No other group does. */
+/** Returns the only groups that a change stops, with their active servers. */
 export function interrupted(view: View, change: Change): { group: string; server: string }[] {
   return view.groups.flatMap(({ name: group, carrier: server, blocked }) =>
     server !== null && blocked?.server !== server &&
@@ -77,7 +82,7 @@ export function interrupted(view: View, change: Change): { group: string; server
   );
 }
 
-/** An agent of the first cluster version also restarts for other servers, times and groups. */
+/** An agent of the first cluster version also restarts for changed servers, timing settings and group membership. */
 function restartsOn({ servers, version }: View, change: Change, server: string): boolean {
   const isOld = version !== undefined && servers.find(({ name }) => name === server)?.speaks === FIRST_VERSION;
   const { restarts, added, gone, replaced, timing, givers } = change;
@@ -85,7 +90,7 @@ function restartsOn({ servers, version }: View, change: Change, server: string):
     (isOld && (timing || [added, gone, replaced, givers].some((all) => all.length > 0)));
 }
 
-/** Conditions that a server reports before it looks at its copy. They say nothing about the data. */
+/** Conditions that a server reports before it has checked its replica. They say nothing about the data. */
 const UNJUDGED: ReadonlySet<Condition["kind"]> = new Set([
   "sweeping",
   "not-ready",
@@ -94,7 +99,7 @@ const UNJUDGED: ReadonlySet<Condition["kind"]> = new Set([
   "copy-unseen",
 ]);
 
-/** Returns whether it is certain that the copy of a server has every confirmed write. */
+/** Returns whether a server's replica certainly has every acknowledged write. */
 function hasAllData({ servers, groups }: View, name: string, server: string): boolean {
   if (servers.find((one) => one.name === server)?.status !== "online") return false;
   const group = groups.find((one) => one.name === name);

@@ -1,6 +1,7 @@
 /**
- * The files of drop-ins that travel with a `cluster.yaml`: those in the folder `plugins` beside it that define one of
- * its types, and what they import from there. They wait in `plugins.next` until the file counts.
+ * Collects, compares and installs the drop-in plugin files that are distributed with a configuration: the files in the
+ * `plugins` directory next to `cluster.yaml` that define one of its types, and what they import from there. They are
+ * staged in `plugins.next` until the configuration is committed.
  *
  * @module
  */
@@ -18,11 +19,11 @@ import { digestOf, replaceSynced, syncFolder } from "../../base/synced_files.ts"
 /** The path below `plugins`, with slashes -> the text. */
 export type DropInFiles = Record<string, string>;
 
-/** The most characters of all files together. */
+/** The maximum total size of the files. */
 const MAX_CHARACTERS = 192 * 1024;
-/** Enough to tell two versions of a file apart, and little in a heartbeat. */
+/** Long enough to distinguish two versions of a file, and short enough for a heartbeat. */
 const DIGEST_LENGTH = 12;
-/** No part of such a path begins with a dot, so it stays in its folder. */
+/** No segment may begin with a dot, so a path can't escape its directory. */
 const PATH = /^\w[\w.-]*(?:\/\w[\w.-]*)*$/;
 
 /** The schema of the files. */
@@ -32,7 +33,7 @@ function folderOf(configPath: string): string {
   return join(dirname(configPath), "plugins");
 }
 
-/** Returns the folder in which the drop-ins of a prepared version wait. */
+/** Returns the directory in which the drop-ins of a prepared version are staged. */
 export function stagedDropIns(configPath: string): string {
   return `${folderOf(configPath)}.next`;
 }
@@ -43,7 +44,7 @@ export async function dropInDigests(files: DropInFiles): Promise<Record<string, 
   return Object.fromEntries(await Promise.all(Object.keys(files).sort().map(digest)));
 }
 
-/** Returns the types in `dir` of which a file differs from that beside the `cluster.yaml` at `configPath`. */
+/** Returns the plugin types in `dir` that have a file which differs from the one installed next to `configPath`. */
 export async function differingTypes(configPath: string, dir: string, files: DropInFiles): Promise<string[]> {
   const changed = (await changedDropIns(configPath, files)).map((below) => join(dir, below));
   const types: string[] = [];
@@ -53,20 +54,20 @@ export async function differingTypes(configPath: string, dir: string, files: Dro
   return types;
 }
 
-/** Returns the files for a configuration, and those that have to be copied by hand. */
+/** Returns the drop-in files of a configuration. `left`: the plugins that can't be sent, and must be copied by hand. */
 export async function dropInsOf(config: ClusterConfig): Promise<{ files: DropInFiles; left: string[] }> {
   const folder = folderOf(config.path);
   const [files, left]: [DropInFiles, string[]] = [{}, []];
   let size = 0;
   for (const [type, file] of dropInsIn(config)) {
-    // Another server may need the script for another system.
+    // Another server may need the variant of the script for its operating system.
     const found = await dropInFiles(type, [folder], isScriptFile(file) ? SCRIPT_EXTENSIONS : undefined);
     const [main] = found;
     const read = await Promise.all(
       (main && !isScriptFile(main) ? await importedFiles(main) : found).map(async (path) => {
         const below = relative(folder, path).replaceAll(sep, "/");
         if (below.startsWith("../") || isAbsolute(below)) return [];
-        // What looks like an import may be none.
+        // The import scan may report files that don't exist.
         const bytes = await Deno.readFile(path).catch(() => undefined);
         return bytes ? [{ below, text: textOf(bytes) }] : [];
       }),
@@ -103,7 +104,7 @@ export async function changedDropIns(configPath: string, files: DropInFiles): Pr
   return Object.keys(files).filter((_, index) => !same[index]);
 }
 
-/** Copies the present versions of those `files` that differ into `dir`, because they are about to be replaced. */
+/** Backs up into `dir` the installed drop-ins that `files` is about to overwrite with different content. */
 export async function setDropInsAside(configPath: string, files: DropInFiles, dir: string): Promise<void> {
   for (const below of await changedDropIns(configPath, files)) {
     const text = await Deno.readTextFile(join(folderOf(configPath), below)).catch(() => undefined);
@@ -111,14 +112,14 @@ export async function setDropInsAside(configPath: string, files: DropInFiles, di
   }
 }
 
-/** Writes those of the files that are not in the folder `plugins` yet. Returns their paths below it. */
+/** Writes the files that are missing from `plugins`. Returns their relative paths. */
 export async function addMissingDropIns(configPath: string, files: DropInFiles): Promise<string[]> {
   const missing = Object.entries(files).filter(([below]) => !existsSync(join(folderOf(configPath), below)));
   await writeDropIns(folderOf(configPath), Object.fromEntries(missing));
   return missing.map(([below]) => below);
 }
 
-/** Lets the files wait, in place of any that did. Nothing is written if this server has them all. */
+/** Stages the files, replacing any staged before. Writes nothing if this server already has them all. */
 export async function stageDropIns(configPath: string, files: DropInFiles): Promise<void> {
   const staged = stagedDropIns(configPath);
   await Deno.remove(staged, { recursive: true }).catch(() => {});
@@ -129,12 +130,12 @@ export async function stageDropIns(configPath: string, files: DropInFiles): Prom
   await writeDropIns(staged, files);
 }
 
-/** Writes those of the files into `dir` that differ. */
+/** Writes the files into `dir`, skipping those that are unchanged. */
 export async function writeDropIns(dir: string, files: DropInFiles): Promise<void> {
   for (const [below, text] of Object.entries(files)) await write(join(dir, below), text);
 }
 
-/** Puts the files that wait in their place. */
+/** Moves the staged files into `plugins`. */
 export async function installDropIns(configPath: string, below = ""): Promise<void> {
   const from = join(stagedDropIns(configPath), below);
   const entries = await Array.fromAsync(Deno.readDir(from)).catch(() => []);
@@ -145,7 +146,7 @@ export async function installDropIns(configPath: string, below = ""): Promise<vo
   if (below === "") await Deno.remove(from, { recursive: true }).catch(() => {});
 }
 
-/** Commands of other accounts read drop-ins too. */
+/** Writes a world-readable file, because CLI commands run by other users read drop-ins too. */
 async function write(path: string, text: string): Promise<void> {
   if (await Deno.readTextFile(path).catch(() => undefined) === text) return;
   await Deno.mkdir(dirname(path), { recursive: true, mode: 0o755 });

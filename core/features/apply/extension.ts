@@ -8,12 +8,17 @@ import { FileChanges } from "./file_changes.ts";
 import { reconfigure } from "./reconfigure.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
-    /** Applies a file to all servers. Rejects with an `ApplyRefused`, whose message is a sentence. */
+    /**
+     * Applies a configuration to all servers. Rejects with an `ApplyRefused`, whose message is meant for the operator.
+     */
     apply(request: ApplyRequest): Promise<ApplyOutcome>;
   }
 }
 
-/** Lets an agent take up new versions of its `cluster.yaml`, if it was told how to read them. */
+/**
+ * Creates the agent extension that applies new configurations. An agent without a configuration loader refuses every
+ * apply.
+ */
 export async function extend(host: ExtensionHost): Promise<Extension> {
   const { parts, engine, handle } = host;
   const { load: read, config, server } = parts;
@@ -54,7 +59,7 @@ export async function extend(host: ExtensionHost): Promise<Extension> {
         changed: host.reconfigure,
         signal: host.signal,
       }),
-    // The new configuration may be the fix for an obstacle.
+    // Forced, because the new configuration may fix the known problem that would otherwise refuse the move.
     move: (group, to, by) => host.request({ op: "move", group, to, by, force: true }),
     startAgain: (group, by) => void host.request({ op: "start", group, by }),
     async pretest(...asked) {

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Gives all servers a new `cluster.yaml` while their groups run. */
+/** The feature that applies a new `cluster.yaml` to all servers while their groups run. */
 export default {
   commands: [
     {

@@ -1,5 +1,6 @@
 /**
- * Puts together all parts of an agent that deal with new versions of its `cluster.yaml`.
+ * Wires together the parts of an agent that handle configuration changes: the coordinator and the participant of the
+ * two-phase commit, and the admission of replacement machines (`joining.ts`).
  *
  * @module
  */
@@ -19,7 +20,7 @@ import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
 
-/** The agent's side of file changes. */
+/** What {@linkcode ConfigChanges} needs from the agent. */
 export interface FileChangesParts extends
   Pick<
     ApplyingHost,
@@ -31,15 +32,15 @@ export interface FileChangesParts extends
   view(): View;
   record(reasons: readonly Reason[]): void;
   ask: Ask;
-  /** Goes on with another file in the running agent. Resolves with the configuration that runs then. */
+  /** Switches the running agent to another configuration, and resolves with it. */
   reconfigure(before: ClusterConfig, text: string): Promise<ClusterConfig>;
-  /** Moves a group in order. Returns why it can't, or undefined if it does. */
+  /** Starts a switchover of a group. Returns the reason if it is refused. */
   move(group: string, to: string, by: string): Why | undefined;
-  /** Leaves in order, then starts again with the file. */
+  /** Shuts the agent down gracefully, then restarts it with the committed configuration. */
   restart(by: string): void;
 }
 
-/** Handles the file changes of one agent. */
+/** Handles the configuration changes of one agent. */
 export class FileChanges {
   readonly #stop = new AbortController();
 
@@ -76,7 +77,7 @@ export class FileChanges {
       ask: parts.ask,
       swap: async (text) => {
         running = await parts.reconfigure(running, text);
-        // The engine has forgotten them with the new file.
+        // Loading the new configuration has cleared these lists in the engine.
         [down.vacated, down.held] = [[], []];
       },
       move: parts.move,
@@ -90,18 +91,21 @@ export class FileChanges {
     return changes;
   }
 
-  /** Tells the engine which files there are. */
+  /** Reports the running, committed and prepared configurations to the engine. */
   start(): void {
     this.applying.start();
   }
 
-  /** Follows a step of the engine, which runs the configuration with this digest. It may have brought news of a file. */
+  /**
+   * Called after each step of the engine, which may have learned of a newer configuration. `digest` identifies the one
+   * that it runs.
+   */
   stepped(digest: string): void {
     this.applying.stepped(digest, this.engine.state());
     this.applying.look();
   }
 
-  /** Returns what the heartbeats say about the file. */
+  /** Returns the configuration state that this server sends in its heartbeats. */
   get news(): FileNews {
     return this.applying.news;
   }
@@ -114,7 +118,7 @@ export class FileChanges {
     this.applying.receive(from, file);
   }
 
-  /** Returns the handlers for the questions of other servers about the file. */
+  /** Returns the handlers for other servers' RPCs about the configuration. */
   get handlers(): Handler[] {
     return [
       ...this.applying.handlers,
@@ -122,11 +126,11 @@ export class FileChanges {
     ];
   }
 
-  /** Gives a new instance the place of `server` if the old one is proven gone. */
+  /** Lets a new instance replace `server` if the old one is proven to be gone. */
   async #admit(server: string, endpoints: readonly Endpoint[]): Promise<Admission> {
     const { applying, applying: { host } } = this;
     const text = withAddresses(applying.versions.committed.text, server, endpoints);
-    // The answer to its question before may have been lost.
+    // The response to its previous request may have been lost.
     if (await digestOf(text) === applying.news.digest) return { file: applying.versions.version };
     const { servers, version } = host.view();
     if (servers.some(({ name, status }) => name === server && status === "online")) {
@@ -161,7 +165,7 @@ export class FileChanges {
     }
   }
 
-  /** Applies a file to all servers; throws an {@linkcode ApplyRefused}. */
+  /** Applies a configuration to all servers; throws an {@linkcode ApplyRefused}. */
   async apply(request: ApplyRequest): Promise<ApplyOutcome> {
     const isStopping = this.#stop.signal.aborted || this.applying.host.view().leaving;
     if (isStopping) throw new ApplyRefused({ kind: "agent-stopping" });

@@ -1,12 +1,12 @@
 /**
- * Keeps what the servers say about their `cluster.yaml` in their heartbeats.
+ * Keeps the configuration state (`FileNews`: generation, digests) that each peer has sent in its latest heartbeat.
  *
  * @module
  */
 import type { PeerFile } from "../../agent/reports.ts";
 import type { FileNews } from "../../cluster/protocol/message.ts";
 
-/** The latest news of each server. */
+/** The latest configuration state of each peer. */
 export class FileNewsBoard {
   readonly #latest = new Map<string, FileNews>();
 
@@ -14,7 +14,7 @@ export class FileNewsBoard {
     if (news) this.#latest.set(server, news);
   }
 
-  /** Forgets the servers that the file does not have. */
+  /** Forgets all servers except these, which are in the configuration. */
   keepOnly(servers: readonly string[]): void {
     for (const server of this.#latest.keys()) if (!servers.includes(server)) this.#latest.delete(server);
   }
@@ -23,12 +23,12 @@ export class FileNewsBoard {
     return this.#latest.get(server);
   }
 
-  /** Returns the server with the newest file, if that is newer than `generation`. */
+  /** Returns the peer with the newest configuration, if that is newer than `generation`. */
   newerThan(generation: number): PeerFile | undefined {
     return this.all().filter((one) => one.generation > generation).sort((a, b) => b.generation - a.generation)[0];
   }
 
-  /** Returns the highest generation in any news; 0 if there is none. */
+  /** Returns the highest generation of any peer; 0 if there is none. */
   get generation(): number {
     return Math.max(0, ...this.all().map((one) => one.generation));
   }

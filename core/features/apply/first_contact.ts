@@ -1,6 +1,7 @@
 /**
- * Asks the other servers, before this one has an agent, whether their cluster already runs, and for its drop-ins. That
- * needs only the names, the addresses and the key, so it works with a configuration whose types are still missing.
+ * Before this server has an agent, queries the other servers for whether their cluster already runs, and for its
+ * drop-in plugins. That needs only the names, the addresses and the key, so it works with a configuration whose plugin
+ * types are still missing.
  *
  * @module
  */
@@ -19,10 +20,13 @@ import { addMissingDropIns, type DropInFiles } from "./drop_in_files.ts";
 import { ownAddresses } from "./joining.ts";
 import { fetchFile } from "./questions.ts";
 
-/** The time in which a knock has arrived, and that for the answers, in milliseconds. */
+/**
+ * How long to wait for a `knock` (a UDP request to accept our TCP connection) to arrive, and the timeout for the
+ * responses.
+ */
 const [KNOCK_MS, ANSWER_MS] = [100, 3_000];
 
-/** The answer of another server. */
+/** The response of another server. */
 export interface Contact {
   server: string;
   /** True if the cluster has run groups. Otherwise it is being installed for the first time. */
@@ -30,7 +34,7 @@ export interface Contact {
   dropIns: DropInFiles;
 }
 
-/** Returns the configuration without any of its types. It has only the names, the addresses and the paths. */
+/** Loads only the names, addresses and paths of a configuration, so that none of its plugin types is needed. */
 export function outlineOf(path: string, text: string): Promise<ClusterConfig> {
   const { cluster, key, state, servers } = valuesIn(text) as Record<string, unknown>;
   const groups = { "any-group": { resources: { "any-resource": { type: "service", service: "any" } } } };
@@ -42,7 +46,10 @@ export function mayLackDropIns(thrown: unknown): boolean {
   return thrown instanceof ConfigError && thrown.problems.some(({ keyPath }) => keyPath.endsWith(".type"));
 }
 
-/** Returns the first answer; undefined if there is none. Never rejects. `named`: this server, if it was specified. */
+/**
+ * Returns the first response; undefined if there is none. Never rejects. `named`: this server's name, if it was
+ * specified.
+ */
 export async function contactCluster(path: string, text: string, named?: string): Promise<Contact | undefined> {
   try {
     const config = await outlineOf(path, text);

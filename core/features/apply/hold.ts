@@ -1,13 +1,14 @@
 /**
- * Remembers which server is giving this one a file at the moment. Two files at a time would each find a server that has
- * agreed to it, and two files would count under one number.
+ * The lock that lets a server prepare only one coordinator's configuration at a time, and the errors with which it
+ * refuses others. Without it, two concurrent applies could both be accepted, and two configurations would be committed
+ * under one generation.
  *
  * @module
  */
 import type { FileObstacle, FileRefusal } from "../../cluster/reasons/file.ts";
 import { fileRefusalText } from "../../sentences/file.ts";
 
-/** A server does not prepare a file, because of another one. */
+/** A server refuses to prepare a configuration because of a conflict with another one. */
 export class Occupied extends Error {
   override name = "Occupied";
 
@@ -16,7 +17,7 @@ export class Occupied extends Error {
   }
 }
 
-/** The server `by` applies another file. */
+/** The server `by` is applying another configuration. */
 export class Busy extends Occupied {
   override name = "Busy";
 
@@ -25,7 +26,7 @@ export class Busy extends Occupied {
   }
 }
 
-/** A server has committed another file than the one that a plan started from. */
+/** The server has committed a different configuration from the one that the apply was based on. */
 export class Outdated extends Occupied {
   override name = "Outdated";
 
@@ -34,7 +35,7 @@ export class Outdated extends Occupied {
   }
 }
 
-/** A server that is not heard may have committed the file that this one has prepared. */
+/** An unreachable server may have committed the configuration that this server has prepared. */
 export class InDoubt extends Occupied {
   override name = "InDoubt";
 
@@ -43,62 +44,62 @@ export class InDoubt extends Occupied {
   }
 }
 
-/** A server that has prepared a file for one server refuses others for this time. */
+/** After preparing for one coordinator, a server refuses the others for this long. */
 const HELD_MS = 45_000;
-/** The server that applies the file has all answers by then: the commit comes at once or not at all. */
+/** The coordinator has all responses by then, so the commit comes within this time or not at all. */
 const SOON_MS = 5_000;
 
-/** A file that is being given to this server. */
+/** The holder of the lock: a coordinator and the configuration that it is applying. */
 export interface Held {
   readonly from: string;
   readonly digest: string;
   readonly sinceMs: number;
 }
 
-/** Lets one file in at a time. */
+/** Admits one configuration at a time. */
 export class Hold {
   #held: Held | null = null;
 
   constructor(private readonly nowMs: () => number = () => performance.now()) {}
 
-  /**
-   * Holds the door for a file, before anything is awaited. Throws {@linkcode Busy} while it is held for another
-   * server's file.
-   */
+  /** Takes the lock; call it before any `await`. Throws {@linkcode Busy} while another coordinator holds it. */
   acquire(from: string, digest: string): Held {
     const held = this.#held;
     if (held && held.from !== from && this.nowMs() < held.sinceMs + HELD_MS) throw new Busy(held.from);
     return this.#held = { from, digest, sinceMs: this.nowMs() };
   }
 
-  /** Holds a file that an earlier agent prepared: its coordinator may still be at work, but no commit is imminent. */
+  /**
+   * Restores the lock for a configuration that a previous agent prepared. Its coordinator may still be active, but no
+   * commit is imminent.
+   */
   restore(from: string, digest: string): void {
     this.#held = { from, digest, sinceMs: this.nowMs() - SOON_MS };
   }
 
-  /** Returns true if the door is still held for this very file. */
+  /** Returns true if `held` still holds the lock. */
   has(held: Held): boolean {
     return this.#held === held;
   }
 
-  /** Opens the door again for the next file. A caller may know the held file only by its digest. */
+  /** Releases the lock if `held` holds it. A caller may identify the holder by the configuration's digest. */
   release(held: Held | string): boolean {
     const same = typeof held === "string" ? this.#held?.digest === held : this.#held === held;
     if (same) this.#held = null;
     return same;
   }
 
-  /** Opens the door, whatever it was held for. */
+  /** Releases the lock, whoever holds it. */
   clear(): void {
     this.#held = null;
   }
 
-  /** The server for which the door is held. */
+  /** The coordinator that holds the lock. */
   get from(): string | undefined {
     return this.#held?.from;
   }
 
-  /** Returns true if a commit is most likely on its way. */
+  /** Returns true if a commit is probably about to arrive. */
   get commitComes(): boolean {
     return this.#held !== null && this.nowMs() < this.#held.sinceMs + SOON_MS;
   }

@@ -1,7 +1,7 @@
 /**
- * A new instance with the name of a server and another address, as an Auto Scaling group starts one. It asks the others
- * to write its address into the file. They do so when the old instance is proven gone
- * (`core/cluster/files/replacements.ts`), with an ordinary `baton apply`.
+ * Lets a replacement machine join the cluster: a new instance with a configured server's name but a different address,
+ * as an Auto Scaling group launches it. It asks the other servers to write its address into the configuration. They do
+ * so with an ordinary apply, once the old instance is proven to be gone (`core/cluster/files/replacements.ts`).
  *
  * @module
  */
@@ -19,10 +19,13 @@ import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { ConfigStore } from "./config_store.ts";
 import { type FileVersion, versionSchema } from "./questions.ts";
 
-/** The answer: the file with the new address, or why there is none yet. `waits`: that will pass. */
+/**
+ * The response to a join request: the configuration with the new address, or a refusal. `waits`: the refusal is
+ * temporary.
+ */
 export type Admission = z.output<typeof joinQuestion.answered>;
 
-/** "Give me the place of the server with my name, at these addresses." */
+/** The RPC with which a new instance asks to replace the server of the same name. The payload is its addresses. */
 export const joinQuestion = {
   name: "join",
   asked: z.array(z.object({
@@ -32,9 +35,9 @@ export const joinQuestion = {
   answered: z.union([z.object({ file: versionSchema }), z.object({ refused: z.string(), waits: z.boolean() })]),
 } satisfies AnyQuestion;
 
-/** A server that has answered has this time to apply the file; one that has not yet has the shorter one. */
+/** The RPC timeout. A server that has responded before gets the longer one, so that it can apply the configuration. */
 const ANSWER_MS = { first: 3_000, later: 45_000 };
-/** The pause between two rounds of questions. */
+/** The delay between two rounds of requests. */
 const AGAIN_MS = 500;
 
 /** Returns `text` with other addresses for a server. */
@@ -49,8 +52,8 @@ export function withAddresses(text: string, server: string, endpoints: readonly 
 }
 
 /**
- * Returns the addresses of this machine that take the place of those in the file: for each of these, the one with the
- * longest common beginning. Empty if the machine has one of those in the file.
+ * Returns the addresses of this machine that replace the configured ones (`listed`): for each, the one with the longest
+ * common prefix. Empty if the machine has one of the configured addresses.
  */
 export function ownAddresses(listed: readonly Endpoint[], present: readonly string[]): Endpoint[] {
   const isLocal = (host: string) => /^(?:127\.|169\.254\.|::1$|fe80:)/i.test(host);
@@ -69,13 +72,14 @@ export interface Newcomer {
   server: string;
   keys: KeyRing;
   own: Endpoint[];
-  /** Gets each new refusal of a server. */
+  /** Called with each new refusal by a peer. */
   refused(peer: string, answer: { refused: string; waits: boolean }): void;
   signal: AbortSignal;
 }
 
 /**
- * Asks until it has the file with its addresses. Resolves with false if no server answers, or if they refuse for good.
+ * Repeats the join request until it receives and installs the configuration with its addresses. Resolves with false if
+ * no server responds, or if they refuse permanently.
  */
 export async function join({ config, server, keys, own, refused, signal }: Newcomer): Promise<boolean> {
   const nothing = () => {};

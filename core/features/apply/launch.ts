@@ -1,12 +1,13 @@
 /**
- * Chooses the configuration with which an agent starts. No edit may keep a server down, so each of these is tried in
+ * Chooses the configuration with which an agent starts. A bad edit must never keep a server down, so these are tried in
  * turn:
  *
- * 1. An edited `cluster.yaml`: as it is if it changes only local settings, and otherwise only its local settings.
+ * 1. An edited `cluster.yaml`: in full if it changes only this server's local settings. Otherwise only its local
+ *    settings are used, and the rest is *presented* to the cluster as a proposal (`presented.ts`).
  * 2. The committed configuration.
- * 3. The previous one, while the committed one is on trial.
+ * 3. The previous one, while the committed one is on trial (`trial.ts`).
  *
- * A configuration whose drop-ins can't be used is tried again with their committed versions.
+ * A configuration whose drop-in plugins can't be used is retried with their committed versions.
  *
  * @module
  */
@@ -29,7 +30,10 @@ import { join, type Newcomer, ownAddresses } from "./joining.ts";
 import { find, type Found, proposalOf, type Startup } from "./startup.ts";
 import type { Trial } from "./trial.ts";
 
-/** Returns the launch of one process. Its restarts for a commit are not the operator's, so they present no later edit. */
+/**
+ * Returns the function that starts the agent in this process. Restarts for a commit are not initiated by the operator,
+ * so they ignore edits made since the first start.
+ */
 export function launcher(): Launch {
   let first: Found | undefined;
   return async (path, run, stop, server) => {
@@ -132,7 +136,7 @@ async function runCommitted<Result>(starts: Starts<Result>, startup: Startup, tr
   }
 }
 
-/** The attempts of one launch. */
+/** The start attempts of one launch. */
 class Starts<Result> {
   #hasStarted = false;
 
@@ -142,7 +146,7 @@ class Starts<Result> {
     private readonly stop: AbortSignal,
   ) {}
 
-  /** True if no further attempt may follow, because an agent has run or a signal has come. */
+  /** True if no further attempt may follow, because an agent has run or a stop signal has arrived. */
   get isOver(): boolean {
     return this.#hasStarted || this.stop.aborted;
   }
@@ -162,7 +166,7 @@ class Starts<Result> {
     }
     const { path, dropInsDir: dir } = this.store;
     await this.store.unpack(dropIns);
-    // The others stay in their folder, where they may have data files.
+    // Unchanged drop-ins stay in `plugins`, where they may have data files.
     const types = await differingTypes(path, dir, dropIns);
     const staged = { dir, ...types.length > 0 && { types } };
     return await this.#attempt({ ...startup, isUnpacked: true }, { ...more, source: { text, staged } });
@@ -171,7 +175,7 @@ class Starts<Result> {
   #attempt(startup: Startup, { parts, started, ...rest }: Attempt): Promise<Result> {
     const { stateDir } = this.store;
     return this.start({
-      // The folder may have moved since the commit.
+      // The state directory may have moved since the commit.
       adjust: (config) => ({ ...config, stateDir }),
       ...rest,
       parts: { ...parts, startup },
@@ -184,7 +188,10 @@ class Starts<Result> {
   }
 }
 
-/** Lets a new instance with another address than the file's ask the others for its place. Returns whether it has one. */
+/**
+ * If this is a new instance whose address differs from the configured one, asks to join as a replacement. Returns
+ * whether it was admitted.
+ */
 async function hasJoined(
   { config, server, keys }: Pick<AgentParts, "config" | "server" | "keys">,
   addresses: readonly string[],
@@ -198,6 +205,6 @@ async function hasJoined(
     printLog("warning", `${peer} refused to let this machine join the cluster as ${server}: ${answer.refused}`);
     if (answer.waits) waits();
   };
-  // If that fails, the start says which address of the file can't be bound.
+  // If joining fails, the normal start reports which configured address can't be bound.
   return await join({ config, server, keys, own, refused, signal }).catch(() => false);
 }

@@ -1,7 +1,7 @@
 /**
- * Watches `cluster.yaml` and the folder `plugins` of a running agent. An edited file is only reported, with its first
- * error, so that a mistake is not found months later at a reboot. A new version of a drop-in runs at once, so it becomes
- * the committed one as soon as the configuration can be loaded with it.
+ * Watches `cluster.yaml` and the `plugins` directory of a running agent. An edited `cluster.yaml` is only reported,
+ * with its first error, so that a mistake is not discovered months later at a reboot. A new version of a drop-in plugin
+ * runs immediately, so it becomes the committed one as soon as the configuration can be loaded with it.
  *
  * @module
  */
@@ -17,17 +17,16 @@ import { assertScriptsParse, type DropInFiles, dropInsOf } from "./drop_in_files
 import { firstLineOf } from "./first_line.ts";
 import type { Startup } from "./startup.ts";
 
-/** The interval between two looks. */
 const LOOK_MS = 10_000;
 
-/** The agent's side. */
+/** What {@linkcode LocalFiles} needs from the agent. */
 export interface LocalFilesHost {
   running(): ClusterConfig;
   load: LoadConfig;
   record(reasons: readonly Reason[]): void;
 }
 
-/** The result of a look. */
+/** The result of a scan. */
 export interface LocalFindings {
   /** The digest of `cluster.yaml`; empty if it can't be read. */
   digest: string;
@@ -36,10 +35,13 @@ export interface LocalFindings {
   dropIns?: DropInFiles;
 }
 
-/** The files of one agent. */
+/** Scans the configuration files of one agent for edits. */
 export class LocalFiles {
   #lookedMs = -Infinity;
-  /** The latest edit that was checked, and the latest drop-ins that failed. A check starts processes. */
+  /**
+   * The latest edit that was validated, and the latest drop-ins that failed. Cached, because validation spawns
+   * processes.
+   */
   #edit: { seen: string; trouble: FileWait } | undefined;
   #broken: { seen: string; trouble: FileWait } | undefined;
   /** True until the drop-ins in `plugins` have been loaded once. */
@@ -49,12 +51,12 @@ export class LocalFiles {
     this.#doubtsDropIns = startup.isUnpacked === true;
   }
 
-  /** Lets the next look come at once, because a commit has written the files. */
+  /** Lets the next scan run immediately, because a commit has written the files. */
   replaced(): void {
     this.#lookedMs = -Infinity;
   }
 
-  /** Compares the files with the configuration that runs. Returns undefined if the latest look is recent. */
+  /** Compares the files with the running configuration. Returns undefined if the previous scan is too recent. */
   async look(committed: Content): Promise<LocalFindings | undefined> {
     if (performance.now() - this.#lookedMs < LOOK_MS) return undefined;
     this.#lookedMs = performance.now();
@@ -86,11 +88,11 @@ export class LocalFiles {
     const { files } = await dropInsOf(this.host.running());
     const seen = canonical(files);
     if (seen === canonical(dropIns) && !this.#doubtsDropIns) return {};
-    // Wrong access rights don't show in the content, so those drop-ins are tried each time.
+    // Wrong permissions don't show in the content, so drop-ins that match the committed ones are retried each time.
     if (seen === this.#broken?.seen && seen !== canonical(dropIns)) return { trouble: this.#broken.trouble };
     try {
       await assertScriptsParse(await this.host.load({ text }), dropIns);
-      // A file that was being written is looked at again.
+      // A file that changed meanwhile is left to the next scan.
       if (canonical((await dropInsOf(this.host.running())).files) !== seen) return {};
       this.#doubtsDropIns = false;
       return { dropIns: files };

@@ -1,10 +1,12 @@
 /**
- * The part of an agent that takes up new versions of the configuration. It answers the coordinator of an apply, fetches
- * versions that it has missed, and lets the agent go on with the committed version when that is safe.
+ * The participant of the two-phase commit that applies a new configuration; every agent has one. It responds to the
+ * coordinator (`coordinator.ts`), fetches versions that it has missed, switches the agent to the committed version when
+ * that is safe (`take_up.ts`), and starts the rollback of a version that does not work.
  *
- * Every server first prepares a version: it checks it with its own plugins and stores it. The version counts once the
- * coordinator has committed it, or has stamped the witness with all servers prepared (`core/cluster/files/editions.ts`).
- * A server that missed this sees in the heartbeats that a peer has a newer version, and fetches it.
+ * Every server first prepares a version: it validates it with its own plugins and stores it. The version is committed
+ * once the coordinator has committed it, or has *stamped* the witness (written the new generation to its records) with
+ * all servers prepared (`core/cluster/files/editions.ts`). A server that missed this sees in the heartbeats that a peer
+ * has a newer version, and fetches it.
  *
  * @module
  */
@@ -49,16 +51,16 @@ import { TakeUp, type TakeUpHost } from "./take_up.ts";
 import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
 
-/** The agent's side of taking up a file. */
+/** What the participant needs from the agent. */
 export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
-  /** Returns the edition that the engine knows. */
+  /** Returns the latest configuration revision that the engine knows. */
   edition(): Edition | undefined;
-  /** Costs less than a view. */
+  /** Cheaper than building a view. */
   hasQuorum(): boolean;
   preparedFate(): Proposals["preparedFate"];
   keepsPrepared: Proposals["keepsPrepared"];
   handle(event: Event): void;
-  /** Loads the drop-ins anew whose files have changed. */
+  /** Reloads the drop-in plugins whose files have changed. */
   renewDropIns(): Promise<void>;
   /** Tests a configuration against what runs here. `committed`: the drop-ins that the cluster has now. */
   pretest(next: Content, committed: DropInFiles, signal: AbortSignal): Promise<Omit<PretestResult, "setsAside">>;
@@ -67,47 +69,49 @@ export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   ask: Ask;
 }
 
-/** The interval between two looks for something to do. */
+/** The interval between two polls for pending work. */
 const LOOK_MS = 250;
-/** The agent tries again after this time if it could not fetch or read a file. */
+/** The delay before retrying after a configuration could not be fetched or read. */
 const AGAIN_MS = 5_000;
-/** This server may see what the server that applies a file has seen by so much later. */
+/** How far this server's view of the cluster may lag behind the coordinator's. */
 const SETTLE_MS = 2_000;
-/** Fetching a file takes no longer than this. */
 const FETCH_MS = 20_000;
 
 /** A commit waits this long for the new versions of drop-ins to run. */
 const RENEW_MS = 5_000;
 
-/** A file that this server has checked. */
+/** A configuration that this server has validated. */
 export interface Prepared {
-  /** The change from the file that runs, and the difference to the latest one. */
+  /** `change` is relative to the running configuration, and `difference` to the latest committed one. */
   change: Change;
   difference: Difference;
   config: ClusterConfig;
 }
 
-/** Takes up new files for one agent. */
+/** Prepares, commits and loads new configurations for one agent. */
 export class Applying {
   readonly board = new FileNewsBoard();
-  /** The generation of the file that runs. */
+  /** The generation of the running configuration. */
   #runs: number;
   readonly #files: LocalFiles;
   readonly #presenter: Presenter;
   readonly #hold = new Hold();
-  /** The change that the prepared file means for this server. */
+  /** What the prepared configuration changes for this server. */
   #change: Change | null = null;
   #waits: FileWait | null = null;
   /** The problem with `cluster.yaml` or a drop-in. */
   #trouble: FileWait | null = null;
-  /** The latest complaint. A failure that repeats is reported once. */
+  /** The latest failure message, so that a repeated failure is logged once. */
   #complaint: string | null = null;
   #notBeforeMs = 0;
-  /** False while a first file has seen no quorum. One that never does must stay easy to correct. */
+  /**
+   * False until a server with its first configuration has seen a quorum. Until then that configuration is not stored,
+   * so that it stays easy to correct.
+   */
   #isBound: boolean;
   readonly #taking: TakeUp;
   readonly #watch: ChangeWatch;
-  /** The wait of a failed change for its undo, and the earliest time of the next attempt. */
+  /** What the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
   #undoing: { waits: FileWait; notBeforeMs: number } | undefined;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
@@ -123,7 +127,7 @@ export class Applying {
     this.#presenter = new Presenter(host, this.board, host.startup.presented);
     this.#taking = new TakeUp(host, this.board);
     this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
-    // The file before a rejected one may be of any earlier generation.
+    // The predecessor of a rejected configuration may be of any earlier generation.
     this.#runs = versions.rejected ? 0 : versions.applied.generation;
     const { prepared } = versions, coordinator = prepared?.plan?.asked[0] ?? host.server;
     if (prepared && coordinator !== host.server) this.#hold.restore(coordinator, prepared.digest);
@@ -143,11 +147,11 @@ export class Applying {
     this.#presenter.start();
   }
 
-  /** Tells the engine which files there are. */
+  /** Reports the running, committed and prepared configurations to the engine. */
   #tell(commits = false): void {
     const { applied: { generation: has, edition }, isRunning, prepared: next } = this.versions;
     if (isRunning) this.#runs = has;
-    // A coordinator that is still at work has its proposal instead.
+    // While this server is the coordinator, its engine has the proposal instead.
     const isOwn = this.#hold.from === this.host.server;
     const prepared = next?.edition && next.plan && !isOwn &&
       { generation: next.generation, servers: next.edition.servers, asked: next.plan.asked, strict: next.plan.strict };
@@ -156,7 +160,7 @@ export class Applying {
     this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });
   }
 
-  /** Follows a step of the engine, which runs the configuration with this digest. */
+  /** Called after each step of the engine, which runs the configuration with this digest. */
   stepped(digest: string, state: EngineState): void {
     if (digest === this.versions.digest) this.#watch.stepped(this.versions.applied.generation, state);
   }
@@ -166,7 +170,9 @@ export class Applying {
     if (news) this.#watch.receive(news);
   }
 
-  /** Looks at the files if it is time. Only while a change is under way a timer does so too. */
+  /**
+   * Polls for pending work, rate-limited. Called after engine steps, and also by a timer while a change is in progress.
+   */
   look(): void {
     // Groups may start from now on, and the next step may be a heartbeat interval away.
     if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lookedMs] = [true, -Infinity];
@@ -195,7 +201,7 @@ export class Applying {
     if (this.#taking.restarting) await this.#watch.bequeath();
   }
 
-  /** Returns what the heartbeats say about the file. */
+  /** Returns the configuration state that this server sends in its heartbeats. */
   get news(): FileNews {
     const { applied: { generation }, digest, dropInDigests: dropIns } = this.versions;
     const { file } = this.#presenter;
@@ -217,14 +223,14 @@ export class Applying {
     return { ...this.news, by, ...undoes && { undoes }, waits, others: this.board.all() };
   }
 
-  /** Returns the handlers for the questions of other servers about the file. */
+  /** Returns the handlers for other servers' RPCs about the configuration. */
   get handlers(): Handler[] {
     return [
       handler(prepareFile, async (file, { server }) => {
         try {
           return { refused: await this.#agree(server, file) };
         } catch (refusal) {
-          // A coordinator of an earlier release has words only for the first kind.
+          // A coordinator of an earlier release (which sends no plan) can only display `Busy`.
           if (refusal instanceof Busy || (refusal instanceof Occupied && file.applied.plan)) {
             return { refused: refusal.why };
           }
@@ -253,8 +259,8 @@ export class Applying {
   }
 
   /**
-   * Checks a file and stores it. Throws the refusal as a sentence, or {@linkcode Occupied} because of another file.
-   * `gone`: the servers that never return.
+   * Validates and stores a configuration. Throws an error with the reason for a refusal, or {@linkcode Occupied} for a
+   * conflict with another configuration. `gone`: the servers that are permanently down.
    */
   async prepare(from: string, sent: FileVersion, gone: readonly string[] = []): Promise<Prepared> {
     const { applied } = sent;
@@ -262,7 +268,7 @@ export class Applying {
     if (applied.generation <= generation || generation > (applied.plan?.after ?? generation)) {
       throw new Outdated(generation);
     }
-    // A new file replaces the prepared one, even if it is refused later.
+    // A new configuration replaces the prepared one, even if it is refused later.
     const doubt = this.versions.prepared && this.host.keepsPrepared([from, ...gone]);
     if (doubt) throw new InDoubt(doubt);
     const held = this.#hold.acquire(from, applied.digest);
@@ -277,7 +283,8 @@ export class Applying {
       await this.versions.prepare(version, config);
       this.#change = prepared.change;
       this.#tell();
-      // Its vote may already be with a server that is left out (`core/cluster/files/editions.ts`).
+      // A server that is shutting down may already have transferred its vote to a server that this apply leaves out
+      // (`core/cluster/files/editions.ts`).
       if (applied.plan?.strict) this.#assertStays();
       const hasChange = generation === applied.generation - 1;
       if (applied.undoes && hasChange && !allowsUndo(this.#watch.of(generation), applied.undoes.group)) {
@@ -290,7 +297,10 @@ export class Applying {
     }
   }
 
-  /** Returns a presented version with the text of this server, which may have other local settings. */
+  /**
+   * If this agent was started with the same edit (`presented.ts`), substitutes its own text, which may have different
+   * local settings.
+   */
   #ownVariant(version: FileVersion): FileVersion {
     const { file } = this.#presenter;
     if (file === undefined || file.shared !== version.applied.presented) return version;
@@ -298,8 +308,8 @@ export class Applying {
   }
 
   /**
-   * Prepares a file for another server. Resolves with why this server refuses, or with null. It may run another file
-   * than that one, so that the same new file demands more here.
+   * Prepares a configuration for a remote coordinator. Resolves with the reason for a refusal, or null. This server may
+   * run a different configuration from the coordinator's, so the same change may have more preconditions here.
    */
   async #agree(from: string, file: FileVersion): Promise<FileRefusal | null> {
     const { applied } = file;
@@ -315,7 +325,10 @@ export class Applying {
     }
   }
 
-  /** Makes the prepared file the one that counts. The coordinator and the witness may both say so at once. */
+  /**
+   * Commits the prepared configuration. Serialized, because the coordinator and the witness's stamp may both trigger it
+   * at once.
+   */
   commit(applied: Applied): Promise<void> {
     const done = this.#committing.then(() => this.#commit(applied));
     this.#committing = done.catch(() => {});
@@ -334,12 +347,12 @@ export class Applying {
       );
     }
     const own = isSame(versions.prepared) ? { ...applied, digest: versions.prepared!.digest } : applied;
-    // The undo goes back to what runs here now.
+    // A rollback would return to what runs here now.
     if (versions.isRunning) this.#watch.begin(own);
     try {
       await this.#took(own, this.#change);
     } finally {
-      // Whatever comes of it, nobody has to wait for this file any more.
+      // Whatever the outcome, other applies need not wait for this one any more.
       this.#change = null;
       this.#hold.clear();
       this.#tell();
@@ -355,12 +368,12 @@ export class Applying {
 
   async #dropPrepared(): Promise<void> {
     this.#change = null;
-    // The engine may deny the file only when no restart can bring it back.
+    // The engine may report that it has no prepared configuration only once no restart can bring it back.
     await this.versions.dropPrepared();
     this.#tell();
   }
 
-  /** Returns the change to a file from what this server runs and from what it has committed. Throws if it can't be made. */
+  /** Compares a configuration with the running and the committed one. Throws if the change is not allowed. */
   async #changeTo(config: ClusterConfig, from: string, { edition, presented }: Applied): Promise<Prepared> {
     const { server } = this.host;
     const mayLeave = from !== server && edition !== undefined;
@@ -370,7 +383,7 @@ export class Applying {
     const running = this.host.running();
     const changeFrom = (before: ClusterConfig) => changeOf(before, config, presented !== undefined);
     const change = changeFrom(running);
-    // If no agent could start here with a file, nothing was done with it on this server.
+    // If no agent could start here with the committed configuration, it has had no effect on this server.
     const { rejected } = this.versions;
     const latest = rejected ? await this.versions.config().catch(() => running) : await this.versions.config();
     const refusals = new Set([
@@ -399,7 +412,7 @@ export class Applying {
     this.#files.replaced();
     this.#taking.replaced();
     this.#tell();
-    // The take-up waits for this too, and reports what fails.
+    // The rollout awaits this too, and reports failures.
     this.#renewing = this.host.renewDropIns().catch(() => {});
   }
 
@@ -407,7 +420,9 @@ export class Applying {
     if (this.host.view().leaving) throw new Error(`the agent on ${this.host.server} is stopping`);
   }
 
-  /** Throws if a group may outlive this agent. The next one could not find it with another file. */
+  /**
+   * Throws if a group may outlive this agent, because the next agent could not find it with a different configuration.
+   */
   #assertMayCommit(): void {
     this.#assertStays();
     const group = this.host.view().groups.find(({ frozen }) => frozen?.server === this.host.server)?.name;
@@ -419,7 +434,10 @@ export class Applying {
     }
   }
 
-  /** Commits a prepared file that counts, because its coordinator may be gone. */
+  /**
+   * Completes a prepared configuration without its coordinator, which may be gone: commits it if the cluster has, and
+   * drops it if it is superseded.
+   */
   async #rollForward(): Promise<void> {
     const { prepared, applied } = this.versions;
     if (prepared?.edition === undefined || prepared.generation <= applied.generation) return;
@@ -457,7 +475,7 @@ export class Applying {
     }
   }
 
-  /** Keeps the committed version up to date, and follows what `cluster.yaml` proposes. */
+  /** Stores the committed version with its current drop-ins, and tracks edits of `cluster.yaml`. */
   async #watchFiles(): Promise<void> {
     const { versions, versions: { committed } } = this;
     const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
@@ -472,7 +490,10 @@ export class Applying {
     this.#waits = this.#trouble ?? presented;
   }
 
-  /** Has all servers go back to the previous version as soon as they can, because no agent can run the committed one. */
+  /**
+   * Rolls all servers back to the previous version as soon as possible, because no agent can start here with the
+   * committed one.
+   */
   async #goBack(rejected: Rejected): Promise<void> {
     const { applied, runs: { text, dropIns } } = this.versions;
     const waiting = rollbackOf(applied, this.host.view());
@@ -487,7 +508,7 @@ export class Applying {
     this.#waits = null;
   }
 
-  /** Has all servers go back to the previous version if a group does not start with the committed one. */
+  /** Rolls all servers back to the previous version if a group does not start with the committed one. */
   async #undo(): Promise<void> {
     const { host, versions: { applied, applied: { generation }, committed: { previous } } } = this;
     const watch = this.#watch.of(generation);
@@ -519,19 +540,22 @@ export class Applying {
       .catch((thrown) => waitFor({ kind: "failed", message: firstLineOf(thrown) }, AGAIN_MS));
   }
 
-  /** A group that has failed everywhere is stopped, and would stay so with the configuration that works. */
+  /** A group that has failed on all servers is stopped, and would otherwise stay stopped after the rollback. */
   #startAfterUndo({ undoes, by }: Applied): void {
     const intent = this.host.view().groups.find(({ name }) => name === undoes?.group)?.intent;
     if (intent?.run === false && typeof intent.by !== "string") this.host.startAgain(undoes!.group, by);
   }
 
-  /** Returns whether a fetched version would replace a later prepared one that may count (`editions.ts`). */
+  /**
+   * Returns whether a fetched version would replace a later prepared one that may be committed elsewhere
+   * (`editions.ts`).
+   */
   #awaitsLater(generation: number): boolean {
     return (this.versions.prepared?.generation ?? 0) > generation &&
       (this.#hold.commitComes || this.host.keepsPrepared([]) !== undefined);
   }
 
-  /** Fetches a newer file from a peer. */
+  /** Fetches a newer configuration from a peer, and commits it. */
   async #catchUp({ server, generation }: PeerFile): Promise<void> {
     const { versions } = this;
     this.#assertMayCommit();
@@ -550,7 +574,7 @@ export class Applying {
     const held = this.#hold.acquire(server, sent.applied.digest);
     try {
       const version = this.#ownVariant(sent);
-      // A file that the others have taken up counts, unless this server can't read it or is not in it.
+      // A configuration that the others have committed is binding, unless this server can't load it or is not in it.
       const config = await versions.check(version);
       if (!config.servers.some(({ name }) => name === this.host.server)) {
         throw new Error(
@@ -558,7 +582,7 @@ export class Applying {
             `the cluster. Stop the agent on ${this.host.server} permanently`,
         );
       }
-      // The other servers may present the same edit on top of the fetched version.
+      // The other servers may be restarted with this server's edit on top of the fetched version, so the edit is kept.
       const { file } = this.#presenter;
       const keepsFile = file !== undefined && file.shared !== await sharedDigest(version.text);
       await versions.prepare(version, config, keepsFile);
@@ -572,7 +596,7 @@ export class Applying {
     this.host.record([warning({ kind: "file-fetched", generation, peer: server })]);
   }
 
-  /** Takes up the committed version, which is not the one that runs. */
+  /** Advances the switch from the running version to the committed one. */
   async #takeUp(): Promise<void> {
     await this.#renewing;
     const { versions, versions: { committed, version: { applied } } } = this;
@@ -592,7 +616,10 @@ function rejectedWait({ why }: Rejected, state: Rollback): FileWait {
   return { kind: "rejected", failure: why, rollback: state };
 }
 
-/** Returns whether an agent that can't start with a file may go on with the one before, while others run it. */
+/**
+ * Returns whether an agent that can't start with a configuration may keep running the previous one, while others run
+ * the new one.
+ */
 function isBearable(change: Change | null, { edition }: Applied): boolean {
   return change !== null && change.bearable && (!change.timing || edition !== undefined);
 }

@@ -1,9 +1,10 @@
 /**
- * An edited file with which an agent has started. Its shared settings take effect only when every server presents the
- * same ones, and then by an ordinary apply. Until then the committed votes and groups hold.
+ * An agent that starts with an edited `cluster.yaml` *presents* it: it advertises the digest of the edit's shared
+ * (cluster-wide) settings in its heartbeats. These settings take effect only when every server presents the same ones,
+ * and then through an ordinary apply (`presenter.ts`). Until then the committed votes and groups remain in force.
  *
- * A running agent presents nothing, because an edit that waits for tonight's maintenance must not take effect when a
- * standby happens to reboot.
+ * An edit made while the agent runs is not presented, because an edit that waits for tonight's maintenance must not
+ * take effect when a standby happens to reboot.
  *
  * @module
  */
@@ -11,28 +12,31 @@ import type { View } from "../../cluster/view.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { FileNewsBoard } from "./file_news.ts";
 
-/** An edited file that changes shared settings. */
+/** An edited `cluster.yaml` that changes shared settings. */
 export interface Presented {
   text: string;
-  /** Its drop-ins can't be called. */
+  /** Loaded for inspection only: its drop-in plugins can't be called. */
   config: ClusterConfig;
   /** The digest of its shared settings. */
   shared: string;
 }
 
-/** How far the servers are with a presented file. */
+/** How far the servers agree on a presented configuration. */
 export interface Agreement {
   /** The servers that stay in the cluster and don't present it. */
   missing: string[];
-  /** True if one of them is heard. */
+  /** True if one of the missing servers is reachable. */
   isDeclined: boolean;
-  /** The servers that the file removes and that are down. */
+  /** The servers that the configuration removes and that are down. */
   without: string[];
   /** True if this server is the one to apply it. */
   leads: boolean;
 }
 
-/** Compares what the servers present. One that runs the file counts too, as earlier releases do after a restart. */
+/**
+ * Compares what the servers present. A server that already runs the configuration counts as agreeing, as earlier
+ * releases do run it after a restart.
+ */
 export function agreementOn(
   { config, shared }: Presented,
   { me, servers }: Pick<View, "me" | "servers">,

@@ -1,5 +1,6 @@
 /**
- * Has the file that an agent presents (`presented.ts`) committed once all servers agree.
+ * Applies the edited `cluster.yaml` with which this agent was started, once all servers have been started with the same
+ * edit. Until then the agent only *presents* the edit in its heartbeats (`presented.ts`).
  *
  * @module
  */
@@ -13,14 +14,17 @@ import type { FileNewsBoard } from "./file_news.ts";
 import { firstLineOf } from "./first_line.ts";
 import { agreementOn, type Presented } from "./presented.ts";
 
-/** Groups that the file changes wait this long after the start, so that they don't start only to be stopped. */
+/**
+ * Groups that the edit changes are held back this long after the agent starts, so that they don't start only to be
+ * stopped.
+ */
 const HOLD_MS = 5_000;
-/** After the commit they wait this long for the agent to take it up. */
+/** After the commit they are held back up to this long, for the agent to load the configuration. */
 const TAKE_UP_MS = 15_000;
-/** The first and the longest pause after a refusal. */
+/** The first and the maximum retry delay after a refusal. */
 const AGAIN_MS = { first: 250, longest: 10_000 };
 
-/** The agent's side. */
+/** What the presenter needs from the agent. */
 export interface PresenterHost {
   server: string;
   running(): ClusterConfig;
@@ -29,11 +33,11 @@ export interface PresenterHost {
   inherits(group: string): boolean;
   /** Keeps these groups from starting here. */
   holdBack(groups: readonly string[]): void;
-  /** Applies a file to all servers. Throws the refusal as a sentence. */
+  /** Applies a configuration to all servers. Throws if it is refused. */
   apply(request: ApplyRequest): Promise<void>;
 }
 
-/** The presented file of one agent. */
+/** Manages the presented configuration of one agent. */
 export class Presenter {
   #holdsUntilMs: number | undefined;
   #refusal: { message: string; pauseMs: number; untilMs: number } | undefined;
@@ -41,7 +45,7 @@ export class Presenter {
   constructor(
     private readonly host: PresenterHost,
     private readonly board: FileNewsBoard,
-    /** Undefined if there is none, or none any more. */
+    /** The presented configuration; undefined if there is none, or none any more. */
     public file: Presented | undefined,
   ) {}
 
@@ -55,18 +59,18 @@ export class Presenter {
     holdBack(changing.filter((group) => !inherits(group)));
   }
 
-  /** Notes that the file is committed, or that another one has replaced it. */
+  /** Notes that the presented configuration is committed, or that another one has replaced it. */
   committed(): void {
     this.file = undefined;
     if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = performance.now() + TAKE_UP_MS;
   }
 
-  /** Lets the groups start when their time is over, or if no take-up is pending. */
+  /** Releases the held groups after the timeout, or when no configuration remains to be loaded. */
   watch(isRunning: boolean): void {
     if (performance.now() >= (this.#holdsUntilMs ?? Infinity) || (isRunning && !this.file)) this.#release();
   }
 
-  /** Applies the file if it is time. Resolves with what it waits for, or null. */
+  /** Applies the presented configuration if all servers agree. Resolves with what it waits for, or null. */
   async next(): Promise<FileWait | null> {
     const { file, host } = this;
     if (file === undefined) return null;

@@ -2,8 +2,8 @@
  * Tests a configuration before its commit: each server runs the preflight of the resources that change, and the checks
  * that change. Nothing starts or stops.
  *
- * A mistake is *certain* only if the same test passes with the configuration that runs, and the change would take down
- * a group that serves. Everything else is a warning.
+ * A failure is a *certain* mistake, which refuses the apply, only if the same test passes with the running
+ * configuration, and the change would take down a healthy group. Everything else is a warning.
  *
  * @module
  */
@@ -31,10 +31,10 @@ import { differingTypes, type DropInFiles, writeDropIns } from "./drop_in_files.
 import { PRETEST_MS, type PretestResult } from "./questions.ts";
 import { namesakeIn } from "./watch_plan.ts";
 
-/** A check has to fail this many times in a row, with this pause in milliseconds. */
+/** A check must fail this many times in a row, with this delay between the attempts. */
 const [TRIES, PAUSE_MS] = [2, 250];
 
-/** The agent's side. */
+/** What the test needs from the agent. */
 export interface PretestHost {
   server: string;
   os: Os;
@@ -95,7 +95,10 @@ class Pretest {
   /** Its own contexts, so that no state is shared with the running plugins, and no call has a lease. */
   readonly #contexts: Contexts;
 
-  /** `edited`: the types with another drop-in. `misplaced`: those that may fail only because they run from elsewhere. */
+  /**
+   * `edited`: the types whose drop-in plugin has changed. `misplaced`: those that may fail only because they run from a
+   * temporary directory.
+   */
   constructor(
     private readonly host: PretestHost,
     private readonly after: ClusterConfig,
@@ -127,7 +130,7 @@ class Pretest {
     const former = this.#formerOf(group);
     const old = namesakeIn(former, resource);
     if (isSameResource(old, resource, server) && former?.servers.includes(server)) return undefined;
-    // What is running now stands for the new resources below this one only if they are the same.
+    // The running group can stand in for the resources that start before this one only if they are unchanged.
     const isBelowSame = former && unchangedCount(former, group, server) >= group.resources.indexOf(resource);
     const isOnline = this.host.view().groups.some(({ name, status }) => name === group.name && status === "online");
     const [error] = await this.#errorsOf(this.after, resource, isOnline && isBelowSame === true);

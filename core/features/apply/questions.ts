@@ -1,5 +1,6 @@
 /**
- * The questions that servers ask each other about the file.
+ * The RPCs with which servers test, prepare, commit, abort and fetch a configuration. "File" in their names means a
+ * version of `cluster.yaml`.
  *
  * @module
  */
@@ -13,10 +14,10 @@ import { dropInFilesSchema } from "./drop_in_files.ts";
 /** The longest `cluster.yaml`, in characters. */
 const MAX_TEXT = 256 * 1024;
 
-/** A file with its version. */
+/** A configuration's text and drop-in plugins, with its version metadata. */
 export type FileVersion = z.output<typeof versionSchema>;
 
-/** The schema of a file with its version. */
+/** The schema of a {@linkcode FileVersion}. */
 export const versionSchema = z.object({
   applied: appliedSchema,
   text: z.string().check(z.maxLength(MAX_TEXT)),
@@ -25,7 +26,8 @@ export const versionSchema = z.object({
 });
 
 /**
- * Asks a server to check a file and keep it, and to change nothing yet. The answer says why it refuses, if it does.
+ * Asks a server to validate and store a configuration without using it yet. The response has the reason for a refusal,
+ * if any.
  */
 export const prepareFile = {
   name: "prepare file",
@@ -33,17 +35,17 @@ export const prepareFile = {
   answered: z.object({ refused: z.nullable(reasonSchema<FileRefusal>()) }),
 } satisfies AnyQuestion;
 
-/** Tells a server that the prepared file counts. */
+/** Commits the prepared configuration on a server. */
 export const commitFile = { name: "commit file", asked: appliedSchema, answered: done } satisfies AnyQuestion;
 
-/** Tells a server to forget the file with this digest. */
+/** Discards the prepared configuration with this digest. */
 export const abortFile = {
   name: "abort file",
   asked: z.string().check(z.maxLength(64)),
   answered: done,
 } satisfies AnyQuestion;
 
-/** Asks a server for the file that it has. */
+/** Fetches a server's committed configuration. */
 export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyQuestion;
 
 /** The time for the test of a configuration on one server, in milliseconds. */
@@ -56,11 +58,14 @@ export const pretestFile = {
   name: "pretest file",
   asked: z.omit(versionSchema, { applied: true }),
   answered: z.object({
-    /** A certain mistake refuses the change if its `group` serves, or if it has none. */
+    /**
+     * The failed tests. One that `isCertain` refuses the change if its `group` is healthy on some server, or if it has
+     * no group.
+     */
     found: z.array(
       z.object({ mistake: reasonSchema<Mistake>(), isCertain: z.boolean(), group: z.optional(z.string()) }),
     ),
-    /** The groups that serve there with the committed configuration. */
+    /** The groups that are online and healthy there with the committed configuration. */
     serving: z.array(z.string()),
     /** The place to which the commit would move an unapplied edit of its `cluster.yaml`. */
     setsAside: z.optional(z.string()),

@@ -1,6 +1,7 @@
 /**
- * Lets a running agent go on with another `cluster.yaml`: other monitors, rules, tie-breakers, servers and times, and
- * other resources of groups that are down here. `core/config/change.ts` finds the changes that need more.
+ * Switches a running agent to a new configuration without a restart. This covers monitors, rules, tie-breakers, servers
+ * and timing settings, and the resources of groups that are stopped on this server. `core/config/change.ts` finds the
+ * changes that need more.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import type { Groups } from "../../agent/groups/groups.ts";
 import type { TieBreakers } from "../../agent/votes/tie_breakers.ts";
 import type { Monitors } from "../../agent/monitors/monitors.ts";
 
-/** The agent's side of going on. */
+/** What {@linkcode reconfigure} needs from the agent. */
 export interface ReconfigureParts {
   /** Reads a configuration, with plugins that can be called for as long as the agent runs. */
   load(text: string): Promise<ClusterConfig>;
@@ -21,14 +22,14 @@ export interface ReconfigureParts {
   groups: Pick<Groups, "add" | "startUp" | "change" | "keep" | "remove">;
   server: string;
   handle(event: Event): void;
-  /** Returns the groups of which nothing is up on this server. */
+  /** Returns the groups that are completely stopped on this server. */
   down(): readonly string[];
   /** Notes that the agent runs this configuration now. */
   changed(config: ClusterConfig): void;
   signal: AbortSignal;
 }
 
-/** Goes on with the configuration in `text`. Rejects with a sentence if that can't be done now; then nothing has changed. */
+/** Switches to the configuration in `text`. Rejects, without changing anything, if that is not possible now. */
 export async function reconfigure(
   before: ClusterConfig,
   text: string,

@@ -30,7 +30,7 @@ import {
 } from "./sending.ts";
 import { find } from "./startup.ts";
 
-/** A reload tries this long while another apply is under way, with random pauses of up to the second time. */
+/** A reload retries for `inAll` while another apply is in progress, with random delays of up to `pause`. */
 const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
 
 /** `baton reload`. */
@@ -67,7 +67,9 @@ ${OPTIONS_HELP}`,
   },
 };
 
-/** Throws if the file that was found in the current directory would replace an edit of the agent's own file. */
+/**
+ * Throws if the `cluster.yaml` found in the current directory would overwrite an unapplied edit of the agent's own one.
+ */
 async function refuseStaleCopy(path: string): Promise<void> {
   const { store, text = "" } = await find(path);
   const committed = await store.committed();
@@ -79,7 +81,7 @@ async function refuseStaleCopy(path: string): Promise<void> {
   );
 }
 
-/** Throws if the file has no edit only because the change of another server has replaced it. */
+/** Throws if `cluster.yaml` is unchanged only because another server's apply has overwritten the edit. */
 async function refuseReplacedEdit(path: string, { status }: Sent): Promise<void> {
   const { store } = await find(path);
   if (await store.takeUnseen()) throw overtaken(status.file?.by, store.setAsidePath, store.path);
@@ -92,7 +94,10 @@ function overtaken(by: string | undefined, kept: string, own: string): WorkError
   );
 }
 
-/** Sends the file in place. It is read anew for each try, because the apply of another server may have replaced it. */
+/**
+ * Sends the local `cluster.yaml`. It is read again for each attempt, because another server's apply may have replaced
+ * it.
+ */
 async function reloadWhenFree(options: Options, path: string): Promise<Sent & { plan: Plan }> {
   const committed = (await committedVersion(options))?.config;
   const waiting = new Waiting(options.boolean("json"));

@@ -79,7 +79,7 @@ async function entriesOf(path: string): Promise<LogEntry[]> {
     );
   }
   const [logged, applied] = [await readLog(store.stateDir), await store.recall()];
-  // Release 0.3.0 kept only the configuration before.
+  // Release 0.3.0 kept only the previous configuration.
   const previous = logged.length === 0 && committed.previous && applied.generation > 0 &&
     { ...committed.previous, generation: applied.plan?.after ?? applied.generation - 1, at: null, by: "" };
   return endingWith(previous ? [{ ...previous, undone: applied.back }] : logged, applied, committed);
@@ -113,7 +113,7 @@ async function printList(options: Options, path: string, entries: readonly LogEn
   const configurations = entries.map((entry, index) => {
     const { generation, at, by, undone = false, text, dropIns } = entry;
     const [before, old, next] = [entries[index - 1], configs[index - 1], configs[index]];
-    // Only a configuration that loads says which of its values are secret.
+    // Which values are secret is known only for a configuration that loads.
     const keys = before && old && next ? keyChanges(before.text, text, secretOptions(old, next)) : null;
     const files = Object.keys(dropIns).filter((file) => before && before.dropIns[file] !== dropIns[file]);
     return { generation, at, by, undone, current: index === entries.length - 1, keys, dropIns: files };

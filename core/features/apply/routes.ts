@@ -1,3 +1,8 @@
+/**
+ * The HTTP route that applies a new configuration to all servers.
+ *
+ * @module
+ */
 import * as z from "zod/mini";
 import type { ApplyRefused } from "./coordinator.ts";
 import { defined } from "../../base/defined.ts";

@@ -1,5 +1,6 @@
 /**
- * The steps that `baton apply`, `baton reload` and `baton rollback` share: compare, send, and follow.
+ * The CLI steps that `baton apply`, `baton reload` and `baton rollback` share: compare the new configuration with the
+ * committed one, send it to the local agent, and wait for the rollout.
  *
  * @module
  */
@@ -59,7 +60,7 @@ export interface Plan {
   dropIns: { files: DropInFiles; changed: string[]; left: string[] };
 }
 
-/** A file that an agent has accepted, and its status before. */
+/** An apply that the agent has accepted, with the agent's status from before it. */
 export interface Sent {
   client: AgentClient;
   status: Status;
@@ -86,7 +87,7 @@ export async function compared(
 ): Promise<Omit<Plan, "warnings">> {
   const before = await committedVersion(options);
   const digests = await dropInDigests(files), paths = Object.keys(digests);
-  // The committed drop-ins of this server follow its edits, so only the other servers show what is new.
+  // This server commits edits of its own drop-ins automatically, so only the other servers show what is new.
   const agent = before && paths.length > 0 ? await answering([AgentClient.of(before.config, options)]) : undefined;
   const changed = paths.filter((path) =>
     before?.dropIns?.[path] !== files[path] ||
@@ -96,7 +97,9 @@ export async function compared(
   return { before, after, told, dropIns: { files, changed, left } };
 }
 
-/** Returns the committed configuration of this server. Earlier releases keep none, so it is their file then. */
+/**
+ * Returns the committed configuration of this server. Earlier releases store none, so for them it is `cluster.yaml`.
+ */
 export async function committedVersion(options: Options): Promise<Version | undefined> {
   const path = await configPath(options.string("config"));
   const { committed, provisional, store: { dropInsDir: dir } } = await find(path);
@@ -128,7 +131,10 @@ export function printPlan(options: Options, { told, warnings, dropIns }: Plan): 
   }
 }
 
-/** Finds the agent. An edit may have given the file another address than the one at which it listens. */
+/**
+ * Finds the local agent. The committed address is tried first, because an edit may have changed the one in
+ * `cluster.yaml`.
+ */
 export async function agentOf(options: Options, committed?: ClusterConfig): Promise<Omit<Sent, "applied">> {
   const found = committed && options.string("url") === undefined &&
     await answering([AgentClient.of(committed, options)]);
@@ -187,18 +193,18 @@ export async function follow(
   return await taken(clients, applied, { before: status, waitMs, say, setAsidePath });
 }
 
-/** Prints the warnings that only the agents know of. */
+/** Prints the warnings that only the agents have found. */
 function printWarnings({ told }: Pick<Plan, "told">, { warnings }: ApplyOutcome): void {
   for (const warning of warnings) if (!told?.change.warnings.includes(warning)) printMessage(`warning: ${warning}`);
 }
 
-/** Asks the agent for its decision, and prints it. Without an agent that can tell, the differences are all. */
+/** Runs the apply as a dry run on the agent, and prints the decision. Prints nothing if no agent supports that. */
 export async function rehearse(
   options: Options,
   plan: Plan,
 ): Promise<Partial<Pick<ApplyOutcome, "stops" | "raisesVersion">> & { refused?: string }> {
   const agent = await agentOf(options, plan.before?.config).catch(() => undefined);
-  // An agent of 0.1.0 knows no dry run, and would apply the file.
+  // An agent of 0.1.0 has no dry run, and would apply the configuration.
   if (agent?.status.view.version === undefined) return {};
   try {
     const outcome = await send(options, plan, agent.client, agent.status);
@@ -230,7 +236,7 @@ function raiseText(version: number): string {
     "After that, no server can be downgraded to Baton 0.1.0.";
 }
 
-/** Returns a change as words, and as data for `--json`. */
+/** Describes a change as text, and as data for `--json`. */
 export function toldChange(before: Version, after: Version, hasNewDropIns = false) {
   const keys = keyChanges(before.text, after.text, secretOptions(before.config, after.config));
   const change = changeOf(before.config, after.config);
@@ -238,7 +244,7 @@ export function toldChange(before: Version, after: Version, hasNewDropIns = fals
   return { change, words, data: { keys, change } };
 }
 
-/** Names the servers that have not confirmed the file, with the reason. */
+/** Lists the servers that have not confirmed the commit, with the reasons. */
 function notYet({ late }: Pick<ApplyOutcome, "late">): string {
   if (late.length === 0) return "";
   return `, except ${late.map(({ server, why }) => `${server} (${why})`).join(", ")}. ` +

@@ -1,5 +1,6 @@
 /**
- * Finds out what a server has when its agent starts: the committed configuration, and what `cluster.yaml` proposes.
+ * Reads the configuration files of a server when its agent starts: the committed configuration in the state directory,
+ * and any edit of `cluster.yaml`. `launch.ts` chooses between them.
  *
  * @module
  */
@@ -19,17 +20,17 @@ import { type Rejected, Trial } from "./trial.ts";
 export interface Startup {
   committed: Committed;
   /**
-   * `stored`: it is in the state folder. `edited`: it replaces the stored one, from which it differs only in local
-   * settings. `first`: none is stored, and this one binds the server once it has seen a quorum.
+   * `stored`: it is in the state directory. `edited`: it replaces the stored one, from which it differs only in local
+   * settings. `first`: none is stored yet; this one is stored once the server has seen a quorum.
    */
   origin: "stored" | "edited" | "first";
   /** Set if no agent can start with it, so that this one runs `committed.previous`. */
   rejected?: Rejected;
-  /** The edited file, if it changes shared settings. */
+  /** The edited `cluster.yaml`, if it changes cluster-wide settings (`presented.ts`). */
   presented?: Presented;
-  /** Why no agent could start with the edited file that has this digest. */
+  /** Why no agent could start with the edited `cluster.yaml` that has this digest. */
   unusable?: { digest: string; message: string };
-  /** True if drop-ins run from the state folder. */
+  /** True if drop-ins run from the state directory. */
   isUnpacked?: true;
 }
 
@@ -40,15 +41,15 @@ declare module "../../agent/extension.ts" {
   }
 }
 
-/** The files of a server. */
+/** The configuration files of a server. */
 export interface Found {
   store: ConfigStore;
   /** The text of `cluster.yaml`; undefined if it can't be read or trusted, for the reason in `error`. */
   text: string | undefined;
   error?: unknown;
-  /** Undefined if the server is bound to none. */
+  /** Undefined if the server has no committed configuration yet. */
   committed: Committed | undefined;
-  /** The configuration that an agent has started with and not stored yet. That agent may have ended. */
+  /** The configuration that an agent has started with and not stored yet. That agent may have exited. */
   provisional: Committed | undefined;
   trial: Trial | null;
   /** False if it was taken over from an earlier release. */
@@ -66,12 +67,12 @@ export async function find(path: string): Promise<Found> {
   }
   const store = new ConfigStore(resolve(path), stateDirIn(readable ?? "", path));
   const text = error === undefined ? readable : undefined;
-  // In this order, because an agent removes the first after it has written the second.
+  // Read in this order, because an agent removes the provisional configuration after it has written the committed one.
   const [unstored, stored] = [await store.provisional(), await store.committed()];
-  // A file that says nothing about its state folder may have led to that of another cluster.
+  // If `cluster.yaml` names no state directory, the default one may belong to another cluster.
   const isOwn = async (one: Stored): Promise<boolean> =>
     one.path === store.path || (text !== undefined && await isValid(path, text));
-  // Scripts that the configuration names may be in the same folder.
+  // Scripts that the configuration names may be in the same directory.
   const isTrusted = text !== undefined || await trustFile(dirname(store.path)).then(() => true, () => false);
   const provisional = unstored && isTrusted && await isOwn(unstored) ? unstored : undefined;
   const found = { store, text, error, provisional };
@@ -97,7 +98,10 @@ function isValid(path: string, text: string): Promise<boolean> {
   return inspectConfig(path, { text }).then(() => true, () => false);
 }
 
-/** Returns false if the server has no state, or if an earlier release may have run another file since the commit. */
+/**
+ * Returns false if the server has no state, or if an earlier release may have run another configuration since the
+ * commit.
+ */
 async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {
   const writers = await Promise.all(
     ["state.json", "state.before.json"].map((name) =>
@@ -107,7 +111,9 @@ async function wasLastRunByThisRelease(stateDir: string): Promise<boolean> {
   return writers.some((version) => version !== "" && !lacksCommittedConfiguration(version));
 }
 
-/** Takes over a trial of 0.2.0 or 0.1.0, which kept it and the previous text beside the file. */
+/**
+ * Takes over a trial (`trial.ts`) from 0.2.0 or 0.1.0, which stored it and the previous text next to `cluster.yaml`.
+ */
 async function earlierTrial({ path, stateDir }: ConfigStore, text: string): Promise<Partial<Found>> {
   const trial = await Trial.open(stateDir, await digestOf(text), `${path}.trial`);
   if (trial === null) return {};

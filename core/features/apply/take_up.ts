@@ -1,7 +1,7 @@
 /**
- * Takes an agent from the configuration that it runs to the committed one. If possible, the running agent goes on with the new
- * file, after the groups that change have left this server if they must. Otherwise the agent starts again when it is
- * its turn.
+ * Switches one agent from the configuration that it runs to the committed one. If possible, the running agent reloads,
+ * after moving away or stopping the changed groups that require it. Otherwise the agent restarts when it is its turn in
+ * a rolling restart.
  *
  * @module
  */
@@ -22,44 +22,44 @@ import { clause } from "../../sentences/why.ts";
 import type { Applied } from "./config_store.ts";
 import type { FileNewsBoard } from "./file_news.ts";
 
-/** The agent's side of taking up a file. */
+/** What the rollout needs from the agent. */
 export interface TakeUpHost {
   server: string;
   /** Returns the configuration with which the agent runs now. */
   running(): ClusterConfig;
   view(): View;
   record(reasons: readonly Reason[]): void;
-  /** Goes on with the configuration in `text`. Rejects with a sentence if that can't be done now. */
+  /** Switches the running agent to the configuration in `text`. Rejects if that is not possible now. */
   swap(text: string): Promise<void>;
-  /** Moves a group in order. Returns why it can't, or undefined if it does. */
+  /** Starts a switchover of a group. Returns the reason if it is refused. */
   move(group: string, to: string, by: string): Why | undefined;
-  /** Stops these groups here, and keeps them down until the agent goes on with another file. */
+  /** Stops these groups here, and keeps them stopped until the agent loads another configuration. */
   vacate(groups: readonly string[]): void;
-  /** Listens to the servers of the configuration too. */
+  /** Also accepts traffic from the servers of this configuration. */
   expect(config: ClusterConfig): void;
-  /** Leaves in order, for good. */
+  /** Shuts the agent down gracefully and permanently. */
   retire(by: string): void;
-  /** Leaves in order, then starts again with the configuration. */
+  /** Shuts the agent down gracefully, then restarts it with the configuration. */
   restart(config: ClusterConfig, by: string): void;
 }
 
-/** A group that was asked to move has begun to stop after this time, in milliseconds. */
+/** A group has begun to stop within this time after its move was requested. */
 const LEAVE_MS = 1_000;
 
-/** Takes up the files of one agent. */
+/** Rolls out committed configurations on one agent. */
 export class TakeUp {
-  /** True once the agent was told to start again. It has nothing more to do then. */
+  /** True once the agent's restart or shutdown was requested. Nothing remains to be done then. */
   restarting = false;
   #waitingSinceMs: number | null = null;
   /**
-   * Groups that were asked to leave for the file on disk. Each is asked once; otherwise one that fails elsewhere would
-   * come and go.
+   * Group -> the target of the move requested for this configuration. Each group is moved only once; otherwise one that
+   * fails elsewhere would bounce back and forth.
    */
   readonly #moved = new Map<string, string>();
-  /** Those among them that are online here again, or have never left. They restart in place. */
+  /** The moved groups that are online here again, or have never left. They restart in place. */
   readonly #returned = new Set<string>();
   #movedMs = -Infinity;
-  /** The groups that stop here for the file on disk. */
+  /** The groups that are being stopped here for this configuration. */
   #vacated: readonly string[] = [];
 
   constructor(
@@ -67,7 +67,7 @@ export class TakeUp {
     private readonly board: FileNewsBoard,
   ) {}
 
-  /** Forgets what was done for the former file, because another one is on disk. */
+  /** Resets the progress, because another configuration has been committed. */
   replaced(): void {
     this.#waitingSinceMs = null;
     this.#moved.clear();
@@ -76,8 +76,8 @@ export class TakeUp {
   }
 
   /**
-   * Does what can be done now for the file on disk. Resolves with what it waits for, or null if the agent runs the
-   * file.
+   * Takes the next possible step towards the committed configuration. Resolves with what it waits for, or null once the
+   * agent runs it.
    */
   async next(config: ClusterConfig, text: string, applied: Applied, watch?: Watch): Promise<FileWait | null> {
     const { server: me } = this.host;
@@ -93,7 +93,8 @@ export class TakeUp {
     // Only the old configuration can stop what is left of a blocked group, and a restart would move the other groups.
     const blocked = view.groups.filter(({ name, blocked }) => up.includes(name) && blocked?.server === me);
     if (blocked.length > 0) return { kind: "stops", groups: blocked.map(({ name }) => name) };
-    // No server may start these as they were, and other groups wait for their stop; or they don't work as they are.
+    // These groups stop instead of moving. Either no server may start them with the old definition, and other groups
+    // wait for their stop (`givers` pass a resource to `heirs`); or the old definition does not work.
     const { givers = [], heirs = [], removed = [] } = applied.edition ?? {};
     const passing = up.filter((name) =>
       stopsAll ||
@@ -129,7 +130,7 @@ export class TakeUp {
     const waiting = up.length > 0 && leaving.length === 0 ? null : waitsFor(facts);
     this.#waitingSinceMs = waiting?.patient ? this.#waitingSinceMs ?? nowMs : null;
     if (waiting) return waiting.why;
-    // A group leaves while this server still votes for the server that takes it, and can come back.
+    // Move a group first, while this server can still vote for the target, and the group can come back.
     if (leaving.length > 0 && leaving.every((name) => this.#moved.has(name) || takerOf(name, facts) !== undefined)) {
       if (this.#moveAway(leaving, facts)) {
         return { kind: "moves", groups: leaving.map((group) => ({ group, to: this.#moved.get(group)! })) };
@@ -143,8 +144,8 @@ export class TakeUp {
   }
 
   /**
-   * Notes the groups that are back from their move. One that has failed elsewhere is tried here only if Baton can undo
-   * the change then. Otherwise it keeps running as it is, and its failure is returned.
+   * Records the groups that have returned from their move. A group that failed elsewhere is restarted here only if
+   * Baton can then roll the change back. Otherwise it keeps running unchanged, and its failure is returned.
    */
   #noteReturns(view: View, up: readonly string[], watch: Watch | undefined): FailedChange | undefined {
     if (performance.now() - this.#movedMs < LEAVE_MS) return undefined;
@@ -165,14 +166,17 @@ export class TakeUp {
     return { kind: "stops", groups };
   }
 
-  /** Ends the agent of a server that the file does not have. The others confirm it until its groups are down. */
+  /**
+   * Shuts down the agent of a server that the configuration removes. The others renew its leases until its groups are
+   * stopped.
+   */
   #retire(up: readonly string[], { by }: Applied): FileWait {
     this.restarting = true;
     this.host.retire(by);
     return { kind: "stops", groups: up };
   }
 
-  /** Takes the file up in the running agent. Resolves with what it waits for, or null if it has. */
+  /** Loads the configuration in the running agent. Resolves with what it waits for, or null when it is done. */
   async #reconfigure(config: ClusterConfig, text: string, change: Change, view: View): Promise<FileWait | null> {
     const before = this.host.running();
     this.host.expect(config);
@@ -182,16 +186,16 @@ export class TakeUp {
     this.#vacated = [];
     this.host.record([
       info({ kind: "file-goes-on", digest: config.digest, changes: takenUp(before, change) }),
-      // An agent reports these when it starts. This one does not start, and the operator who applied the file may sit
-      // elsewhere.
+      // An agent normally logs these at startup. This one does not restart, and the operator may have applied the
+      // configuration on another server.
       ...config.warnings.map((message) => warning({ kind: "file-warning", path: config.path, message })),
     ]);
     return null;
   }
 
   /**
-   * Moves the groups that the file changes away from this server, so that the running agent can take it up. False if
-   * one can't move.
+   * Moves the changed groups away from this server, so that the running agent can reload. Returns false if one can't
+   * move.
    */
   #moveAway(groups: readonly string[], facts: RestartOrderFacts): boolean {
     for (const name of groups) {
@@ -215,14 +219,17 @@ function failedStartOf({ me, servers }: View, group: string): FailedChange | und
   )[0];
 }
 
-/** Returns false if a stop has failed, or a sweep does: only a new agent tries that with the new file. */
+/**
+ * Returns false if a stop or a startup cleanup has failed: only a restarted agent retries that with the new
+ * configuration.
+ */
 function canStop({ groups }: View, names: readonly string[]): boolean {
   return groups.every(({ name, status, why }) =>
     !names.includes(name) || (status !== "offline-failure" && why.kind !== "sweep-failed")
   );
 }
 
-/** Returns the differences that a running agent has taken up. */
+/** Summarizes, for the journal, the changes that a running agent has loaded. */
 function takenUp(
   { groups: before }: ClusterConfig,
   { monitors, groups, moves, tieBreakers, witness, ...change }: Change,
@@ -238,10 +245,10 @@ function takenUp(
   return { monitors, options: moves, rules, added, tieBreakers, witness, ...(more.length > 0 ? { more } : {}) };
 }
 
-// Decides when a server may start its agent again with a new file. The servers take turns, in the order that was
-// decided with the file, so that never more than one vote is missing. Carriers come last, and only if the operator
-// allowed it. Every server decides for itself from the heartbeats: no server has to lead, and no server that dies
-// leaves the work half done.
+// The rest of this file decides when a server may restart its agent with a new configuration. The servers take turns,
+// in the order that was committed with the configuration, so that at most one vote is missing at a time. Active servers
+// come last, and only if the operator allowed it. Each server decides for itself from the heartbeats, so there is no
+// leader whose failure would leave the rollout half done.
 
 /** The facts that decide whether it is a server's turn. */
 interface RestartOrderFacts {
@@ -249,38 +256,35 @@ interface RestartOrderFacts {
   applied: Applied;
   view: View;
   board: FileNewsBoard;
-  /**
-   * The time for which everything has been in order, except that no other server was ready for the own groups. In
-   * milliseconds.
-   */
+  /** How long this server has been waiting only for a standby to become ready for its groups. */
   waitedMs: number;
-  /** Groups that have to be down here. If absent, all of them, because the agent starts again. */
+  /** The groups that must be stopped here. If absent, all of them, because the agent restarts. */
   groups?: readonly string[];
   /**
-   * No server may carry a group until all run the file. So no vote is missed, and no server waits for one: servers
-   * whose times differ do not count each other's votes.
+   * True if no server may run a group until all run the new configuration. A missing vote then does no harm, and no
+   * server waits for one: servers with different timing settings don't count each other's votes.
    */
   still?: boolean;
 }
 
-/** A carrier waits this long for another server that is ready to take its groups, then stops them all the same. */
+/** An active server waits this long for a standby to become ready for its groups, then stops them anyway. */
 export const READY_MS = 30_000;
 
 /**
- * Returns what this server waits for before it starts again, or null if it is its turn. With `patient`, it may go
- * without that after a while.
+ * Returns what this server waits for before it restarts, or null if it is its turn. `canTimeOut`: the wait ends after a
+ * timeout.
  */
 export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: true } | null {
   const { me, applied, view, board, still = false } = facts;
   const before = applied.order.slice(0, Math.max(0, applied.order.indexOf(me)));
   for (const server of before) {
     const seen = view.servers.find(({ name }) => name === server);
-    // A server that is not in the file that runs here is none of those whose votes count.
+    // A server that is not in the running configuration has no vote that counts here.
     if (!seen || server === me) continue;
     const waits = (is: "unheard" | "behind" | "without-vote") => ({
       why: { kind: "comes-before" as const, server, is },
     });
-    // A group that is down may need this server with the new file.
+    // A stopped group may be waiting for this server to load the new configuration.
     if (seen.status !== "online" && isAwaited(view)) continue;
     if (seen.status !== "online") return waits("unheard");
     if (!runs(board.of(server), applied)) return waits("behind");
@@ -311,9 +315,7 @@ function isAwaited({ groups, me }: View): boolean {
   );
 }
 
-/**
- * Returns the server that takes a group while this one takes up the file, if possible one that runs the file already.
- */
+/** Returns the target for a group while this server reloads, preferring one that already runs the new configuration. */
 export function takerOf(name: string, { me, applied, view, board }: RestartOrderFacts): string | undefined {
   const ready = view.groups.find((group) => group.name === name)?.servers.filter((one) => one.name !== me && one.ready);
   const unfit = view.servers.filter(({ obstacles }) => blockingObstacle(obstacles, name)).map((one) => one.name);

@@ -1,5 +1,6 @@
 /**
- * Follows an applied file from the command line until the cluster runs it.
+ * The CLI's wait after an apply: polls the local agent and prints the progress until the whole cluster runs the new
+ * configuration.
  *
  * @module
  */
@@ -12,15 +13,14 @@ import type { FailedChange, Rollback } from "../../cluster/reasons/file.ts";
 import { failedChangeText } from "../../sentences/file.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 
-/** The time between two checks of the outcome, in milliseconds. */
 const POLL_MS = 200;
-/** The least time before the command says what it waits for, and between two such lines. In milliseconds. */
+/** The minimum time before the command prints what it waits for, and between two such lines. */
 const SAY_MS = 3_000;
 
-/** The states of an undo that needs no operator. */
+/** The states of a rollback that proceeds without an operator. */
 const UNDOING: readonly (Rollback["kind"] | undefined)[] = ["begun", "storage-pending"];
 
-/** Returns the first client whose agent answers, with the answer. */
+/** Returns the first client whose agent responds, with its status. */
 export async function answering(
   clients: readonly AgentClient[],
 ): Promise<{ client: AgentClient; status: Status } | undefined> {
@@ -37,20 +37,21 @@ function activeServersIn({ view }: Pick<Status, "view">): Map<string, string | u
   return new Map(groups.map(({ name, servers }) => [name, servers.find(({ status }) => status === "online")?.name]));
 }
 
-/** The circumstances of a change that is followed. */
+/** The options of {@linkcode waitForRollout}. */
 export interface Following {
   /** The status before the change. */
   before: Pick<Status, "view">;
   waitMs: number;
-  /** Is told what has become true, and what takes long. */
+  /** Prints a line of progress: a completed step, or a long wait. */
   say(text: string): void;
-  /** The place to which an undo moves the configuration. */
+  /** The path to which a rollback moves the failed configuration. */
   setAsidePath: string;
 }
 
 /**
- * Waits until every server of `order` runs the file, and until all new groups and those that were online before are
- * online. Throws as soon as that can't happen any more. `clients`: the addresses that the agent has before and after.
+ * Waits until every server of `order` runs the configuration, and until all new groups and those that were online
+ * before are online. Throws as soon as that can't happen any more. `clients`: the addresses that the agent has before
+ * and after the change.
  */
 export async function taken(
   clients: readonly AgentClient[],
@@ -76,7 +77,7 @@ export async function taken(
   let said = { wait: "", atMs: startedMs };
   let down: string[] = [];
   while (performance.now() - startedMs < waitMs) {
-    // The agent of this server restarts meanwhile, and does not answer then.
+    // The local agent may be restarting, and does not respond then.
     const seen = (await answering(clients))?.status;
     if (seen?.file) {
       const { undoes, watch, waits, by } = seen.file;
@@ -162,7 +163,7 @@ function failedStartsIn({ view }: Pick<Status, "view">): FailedChange[] {
   );
 }
 
-/** Returns whether a group has failed on all servers that are heard, or has fallen back to one without the change. */
+/** Returns whether a group has failed on all reachable servers, or has fallen back to one without the change. */
 function isLost(
   { group }: FailedChange,
   { view }: Status,

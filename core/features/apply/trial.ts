@@ -1,7 +1,8 @@
 /**
- * Puts a file that was applied on trial until an agent of this server has run with it for a while. A check can't find
- * everything that keeps an agent from starting, such as an address that can't be bound or a port in use, and no file
- * may leave a server down. So an agent that can't start with the new file starts with the former one.
+ * Keeps a newly applied configuration *on trial* until an agent on this server has run with it for a while. During the
+ * trial, an agent that can't start with it falls back to the previous configuration. Validation can't find everything
+ * that prevents a start, such as an address that can't be bound or a port in use, and no configuration may leave a
+ * server down.
  *
  * @module
  */
@@ -21,14 +22,14 @@ export interface Rejected {
 
 type Remembered = z.output<typeof schema>;
 
-/** An agent that has run for this long has started. */
+/** An agent that has run for this long has started successfully. */
 const SETTLED_MS = 10_000;
 /**
- * An agent that ends without a word (power loss, out of memory) may have ended for another reason than the file. So it
- * may do so this many times.
+ * An agent that dies without an error (power loss, out of memory) may have died for a reason other than the
+ * configuration, so it gets this many starts.
  */
 const MAX_STARTS = 3;
-/** The longest reason, in characters. Longer ones are cut. */
+/** The maximum length of a stored error. Longer ones are truncated. */
 const MAX_WHY = 1_000;
 
 const schema = z.object({
@@ -43,11 +44,11 @@ function trialPath(stateDir: string): string {
   return join(stateDir, "trial.json");
 }
 
-/** The trial of one file on one server. */
+/** The trial of one configuration on one server. */
 export class Trial {
   private constructor(private readonly stateDir: string, private remembered: Remembered) {}
 
-  /** Puts a version on trial before it becomes the file. Resolves once the record would survive a power loss. */
+  /** Puts a version on trial before it is committed. Resolves once the record is durable. */
   static async announce(stateDir: string, digest: string): Promise<void> {
     await replaceSynced(trialPath(stateDir), JSON.stringify({ format: 1, digest, why: "", starts: 0 }));
   }
@@ -58,12 +59,12 @@ export class Trial {
       const { data } = schema.safeParse(JSON.parse(await Deno.readTextFile(from)));
       return data?.digest === digest ? new Trial(stateDir, data) : null;
     } catch {
-      // The record is missing or torn, so the file counts like any other.
+      // The record is missing or corrupt, so the configuration is not on trial.
       return null;
     }
   }
 
-  /** Counts a start. Resolves with why no agent should start with this file, or null if one may. */
+  /** Counts a start. Resolves with the reason if no agent should start with this configuration, otherwise with null. */
   async begin(): Promise<Rejected | null> {
     const { digest, why, starts } = this.remembered;
     if (starts >= MAX_STARTS) {
@@ -76,7 +77,7 @@ export class Trial {
     return null;
   }
 
-  /** Notes that no agent could be started with the file. */
+  /** Records that the agent could not start with the configuration. */
   async failed(why: string): Promise<Rejected> {
     const { digest, starts } = this.remembered;
     const said = why.slice(0, MAX_WHY);
@@ -85,8 +86,8 @@ export class Trial {
   }
 
   /**
-   * Ends the trial once an agent has run with the file for a while, or was stopped in order. `ended` resolves when the
-   * agent ends, with its exit status.
+   * Ends the trial once an agent has run with the configuration for a while, or was stopped gracefully. `ended`
+   * resolves with the agent's exit status.
    */
   async settle(ended: Promise<{ status: number }>): Promise<void> {
     let forced = false;
@@ -94,12 +95,12 @@ export class Trial {
     if (!forced) await Trial.pass(this.stateDir);
   }
 
-  /** Ends the trial of the file. */
+  /** Ends the trial. */
   static async pass(stateDir: string): Promise<void> {
     await Deno.remove(trialPath(stateDir)).catch(() => {});
   }
 
-  /** Writes the record. If the disk takes nothing, the agent starts all the same: only the record is lost. */
+  /** Writes the record. If the write fails, the agent starts anyway: only the record is lost. */
   async #remember(remembered: Remembered): Promise<void> {
     this.remembered = remembered;
     await replaceSynced(trialPath(this.stateDir), JSON.stringify({ format: 1, ...remembered })).catch(() => {});

@@ -13,7 +13,7 @@ import type { FileVersion } from "./questions.ts";
 import type { Startup } from "./startup.ts";
 import { type Rejected, Trial } from "./trial.ts";
 
-/** The agent's side. */
+/** What {@linkcode Versions} needs from the agent. */
 export interface VersionsHost {
   /** Returns the configuration with which the agent runs now. */
   running(): ClusterConfig;
@@ -21,7 +21,7 @@ export interface VersionsHost {
   startup: Startup;
 }
 
-/** The versions of one agent. */
+/** The running, committed and prepared configuration of one agent. */
 export class Versions {
   readonly store: ConfigStore;
   applied!: Applied;
@@ -29,13 +29,13 @@ export class Versions {
   /** The digests of the committed text, and of its drop-ins. */
   digest = "";
   dropInDigests: Record<string, string> = {};
-  /** The version that a commit would take. */
+  /** The version that is prepared for a commit. */
   prepared: Applied | undefined;
   /** Set while no agent can start here with the committed version. */
   rejected: Rejected | undefined;
-  /** The content that runs. */
+  /** The content of the running version. */
   runs: Content;
-  /** False until the state folder has the committed version. */
+  /** False until the state directory has the committed version. */
   isStored: boolean;
 
   private constructor(private readonly host: VersionsHost) {
@@ -54,7 +54,7 @@ export class Versions {
     [versions.applied, versions.prepared] = [await store.recall(), await store.prepared()];
     const isNew = !versions.isStored && !versions.rejected && !host.startup.isUnpacked;
     await versions.#set(isNew ? { ...committed, dropIns: (await dropInsOf(host.running())).files } : committed);
-    // It only improves what commands show, which is no reason to keep a server down.
+    // It only improves the output of CLI commands, so a failure must not keep the server down.
     await store.setProvisional(versions.isStored ? undefined : versions.committed).catch(() => {});
     return versions;
   }
@@ -75,7 +75,7 @@ export class Versions {
     return this.isRunning ? this.host.running() : await this.host.load({ text: this.committed.text });
   }
 
-  /** Writes the committed version into the state folder, with later versions of its drop-ins if there are any. */
+  /** Writes the committed version into the state directory, with later versions of its drop-ins if there are any. */
   async keep(dropIns: DropInFiles = this.committed.dropIns): Promise<void> {
     const committed = { ...this.committed, dropIns };
     await this.store.keep(committed);
@@ -83,7 +83,7 @@ export class Versions {
     await this.#set(committed);
   }
 
-  /** Checks a version with the plugins of this server. Throws a `ConfigError`. */
+  /** Validates a version with the plugins of this server. Throws a `ConfigError`. */
   async check({ text, dropIns }: FileVersion): Promise<ClusterConfig> {
     await this.store.stage(dropIns);
     return await this.host.load({ text, staged: { dir: stagedDropIns(this.store.path) } });
@@ -117,13 +117,16 @@ export class Versions {
     return isSetAside;
   }
 
-  /** Notes that the running agent has taken up this content. */
+  /** Records that the running agent has loaded this content. */
   async tookUp(content: Content): Promise<void> {
     this.runs = content;
     if (this.isRunning) await Trial.pass(this.store.stateDir);
   }
 
-  /** A heartbeat must not name the generation of one version and the digest of another, so all changes in one step. */
+  /**
+   * Updates all fields in one synchronous step, so that no heartbeat has the generation of one version and the digest
+   * of another.
+   */
   async #set(committed: Committed, more = (): void => {}): Promise<void> {
     const digests = [await digestOf(committed.text), await dropInDigests(committed.dropIns)] as const;
     [this.digest, this.dropInDigests] = digests;

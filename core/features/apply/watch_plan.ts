@@ -1,5 +1,6 @@
 /**
- * Determines what the servers watch after a change (`core/cluster/files/undo.ts`).
+ * Determines which groups the servers *watch* after a configuration change: the healthy groups that have to restart for
+ * it. If one of them does not come back, the change is rolled back (`core/cluster/files/undo.ts`).
  *
  * @module
  */
@@ -10,7 +11,9 @@ import type { ClusterConfig, GroupConfig, MonitorConfig, ResourceConfig } from "
 import { meaningOn } from "../../config/outline.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 
-/** Returns undefined if no group has to start again. `serving`: the server of each group that serves now. */
+/**
+ * Returns the watch for a change; undefined if no group has to restart. `serving`: healthy group -> its active server.
+ */
 export function watchOf(
   before: ClusterConfig,
   after: ClusterConfig,
