@@ -1,5 +1,5 @@
 /**
- * `baton drill`: rehearses a failover, and compares the outage with what `baton check` promises.
+ * `baton drill`: rehearses a failover, and compares the outage with the worst case that `baton check` calculates.
  *
  * @module
  */
@@ -29,7 +29,7 @@ const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {
 /** The shortest `--max-outage`, in milliseconds. */
 const MIN_OUTAGE_MS = 1_000;
 
-/** The command. */
+/** `baton drill`. */
 export const drill: Command = {
   help: `baton drill GROUP --yes [--how move|agent|isolation|power] [--probe PROBE]
             [--max-outage TIME] [--consent-power] [-c FILE [--url URL]] [--json]
@@ -118,7 +118,7 @@ async function tookOf(client: AgentClient, group: string): Promise<Took | undefi
   return await client.operate("start", { group, dryRun: true }).then(({ took }) => took, () => undefined);
 }
 
-/** Has the result written down, so that `baton why` tells it later. The drill counts also if that fails. */
+/** Records the result in the history, for `baton why`. A failure to record it does not fail the drill. */
 async function keepResult(
   client: AgentClient,
   { group, how, promisedMs }: DrillWish,

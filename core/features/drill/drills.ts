@@ -1,7 +1,7 @@
 /**
- * Drills: rehearsed failovers. The agent that an operator asks decides whether the cluster is well enough, tells all
- * servers that are heard, and lets the right one do its part. So the journals and histories of all of them say that it
- * was a drill, also if one of them can't be asked afterwards.
+ * The agent's side of drills (rehearsed failovers). The agent that receives the request checks that the cluster is
+ * healthy enough, announces the drill to all reachable servers, and has one of them, the *actor*, inject the fault.
+ * Every server's history therefore marks the outage as a drill, even if one of them is unreachable afterwards.
  *
  * @module
  */
@@ -19,23 +19,23 @@ import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
 import { clockMs, name, words } from "../../agent/schemas.ts";
 import type { Isolation } from "../../agent/interconnect/isolation.ts";
 
-/** A drill that an operator asks for. */
+/** An operator's request for a drill. */
 export interface DrillRequest {
   group: string;
   how: DrillHow;
   by: string;
-  /** True if the operator accepts that the machine of the carrier ends. */
+  /** True if the operator accepts that the active server may be powered off or reset. */
   consentPower: boolean;
-  /** An isolation ends when clients are without the group for so long, in milliseconds. Left out: it does not. */
+  /** Ends an isolation once the outage has lasted this long. Default: no limit. */
   maxMs?: number;
-  /** True: nothing is done. */
+  /** Only checks whether the drill could begin. */
   dryRun: boolean;
 }
 
-/** A drill that has begun, or could. */
+/** A drill that has begun, or could begin. `carrier` is the group's active server. */
 export interface DrillBegun {
   carrier: string;
-  /** The server that the group moves to, or that comes first after the carrier. */
+  /** The standby that is expected to take over. */
   to: string;
   /** The length of the isolation, in milliseconds; null if there is none. */
   isolationMs: number | null;
@@ -43,10 +43,10 @@ export interface DrillBegun {
   shortened: boolean;
 }
 
-/** The part of one server in a drill. */
+/** The announcement of a drill, which each server receives. */
 type Part = z.output<typeof drillQuestion.asked>;
 
-/** "A drill begins." */
+/** The RPC that announces a drill. `carrier` is the group's active server. */
 const drillQuestion = {
   name: "drill",
   asked: z.object({
@@ -54,22 +54,20 @@ const drillQuestion = {
     how: z.enum(["move", "agent", "isolation", "power"]),
     by: words,
     carrier: name,
-    /** The server that has to do something. The others only record the drill. */
+    /** The server that injects the fault. The others only record the drill. */
     actor: name,
     isolationMs: clockMs,
   }),
   answered: done,
 } satisfies AnyQuestion;
 
-/**
- * The times that other servers have to write the drill down, and to answer that they do their part. In milliseconds.
- */
+/** The RPC timeouts for the servers that only record the drill, and for the actor. */
 const NOTE_MS = 1_000;
 const ACT_MS = 3_000;
-/** The answer is on its way before the server falls silent. In milliseconds. */
+/** The actor waits this long, so that its response is sent before it becomes unreachable. */
 const SOON_MS = 250;
 
-/** The surroundings of the drills of one agent. */
+/** What the drills need from the agent. */
 export interface DrillPorts {
   server: string;
   config(): Pick<
@@ -77,45 +75,45 @@ export interface DrillPorts {
     "timing" | "witness" | "servers" | "groups" | "quorum" | "fence" | "watchdog" | "monitors"
   >;
   noPower: boolean;
-  /** Returns the time on a clock that never goes back, in milliseconds. */
+  /** Returns the time on a monotonic clock. */
   nowMs(): number;
-  /** Resolves after so many milliseconds; with false if the agent stops before. */
+  /** Resolves after `ms`; with false if the agent stops first. */
   after(ms: number): Promise<boolean>;
-  /** Returns what this server sees of the cluster. */
+  /** Returns this server's view of the cluster. */
   seen(): Seen;
-  /** Hands a request to the engine. Returns why it is refused. */
+  /** Passes a request to the engine. Returns the reason if it is refused. */
   request(request: PassedRequest): Why | undefined;
   ask: Ask;
   record(reasons: readonly Reason[]): void;
   isolation: Pick<Isolation, "begin">;
-  /** Stops another server with the fence. */
+  /** Powers off another server by fencing. */
   stop(server: string): Promise<FenceAnswer>;
-  /** Ends this process at once, as `kill -9` does. */
+  /** Kills this process, like `kill -9`. */
   kill(): void;
-  /** Runs work that nobody waits for. */
+  /** Runs work in the background. */
   spawn(work: Promise<void>): void;
 }
 
 /** The drills of one agent. */
 export class Drills {
-  /** Answers other servers. */
+  /** Handles other servers' announcements. */
   readonly handlers: readonly Handler[] = [
     handler(drillQuestion, (part) => {
       const hindrance = this.#hindrance(part.group);
       if (hindrance !== undefined) throw new Error(hindranceText(hindrance));
-      // Nobody can end an isolation from elsewhere, so it lasts no longer than this server would ask for itself.
+      // No other server can end an isolation, so cap it at the length that this server would choose itself.
       this.#doPart({ ...part, isolationMs: Math.min(part.isolationMs, this.#failoverMs(part.group)) });
       return null;
     }),
   ];
-  /** The latest drill that this server knows of, and until when it may take a server. */
+  /** The latest drill that this server knows of, and until when it may take a server down. */
   #latest: { group: string; by: string; untilMs: number } | undefined;
 
   constructor(private readonly ports: DrillPorts) {}
 
   /**
-   * Begins a drill. Returns why it can't begin, if that is so. Rejects with a sentence if another server refuses it, or
-   * if the one that has to do something does not answer.
+   * Begins a drill, or returns why it can't begin. Rejects if another server refuses it, or if the actor does not
+   * respond.
    */
   async begin(request: DrillRequest): Promise<DrillBegun | { hindrance: DrillHindrance }> {
     const { group, how, by, maxMs = Infinity } = request;
@@ -123,7 +121,7 @@ export class Drills {
     if ("kind" in plan) return { hindrance: plan };
     const { carrier, reserve } = plan;
     const to = reserve[0]!;
-    // A carrier serves until its lease ends.
+    // The active server keeps serving until its lease expires.
     const limitMs = this.ports.config().timing.leaseMs + maxMs;
     const neededMs = this.#failoverMs(group);
     const isolationMs = Math.min(limitMs, neededMs);
@@ -146,40 +144,40 @@ export class Drills {
       this.#latest = undefined;
       return { hindrance: { kind: "request", why } };
     }
-    // From now on this server refuses the drill that somebody begins elsewhere at the same time.
+    // From now on this server refuses a drill that is started concurrently on another server.
     this.#remember(part);
     try {
       await this.#tellAll(part);
       this.#doPart(part);
     } catch (thrown) {
-      // One that does not answer may do its part all the same.
+      // An actor that does not respond may still inject the fault.
       if (thrown instanceof Declined) this.#latest = undefined;
       throw thrown;
     }
     return begun;
   }
 
-  /** Writes down what a drill has shown. The command that asked for the drill has measured it. */
+  /** Records the result of a drill, as measured by the command that requested it. */
   end(result: DrillResult): void {
     this.ports.record([info({ kind: "drill-ended", ...result })]);
   }
 
-  /** Tells the other servers of the drill, and last the one that has to do something. */
+  /** Announces the drill to the other servers, the actor last. */
   async #tellAll(part: Part): Promise<void> {
     const { server, seen } = this.ports;
-    // Those that only write it down come first, because one of them may be all that is left to tell it.
+    // The servers that only record it come first, because one of them may be the only one left to report it.
     const heard = seen().view.servers.filter(({ name, status }) => name !== server && status === "online");
     const others = heard.map(({ name }) => name).filter((name) => name !== part.actor);
     await Promise.all(others.map((name) =>
       this.#sendPart(name, part, NOTE_MS).catch((thrown) => {
-        // One that is silent does not know the drill, and takes no part in another one.
+        // A server that does not respond misses the drill, and takes no part in another one.
         if (thrown instanceof Declined) throw thrown;
       })
     ));
     if (part.actor !== server) await this.#sendPart(part.actor, part, ACT_MS);
   }
 
-  /** Returns why this server takes part in no drill of `group` now. */
+  /** Returns why this server refuses a drill of `group` now. */
   #hindrance(group: string): DrillHindrance | undefined {
     const groups = this.ports.config().groups.map(({ name }) => name);
     if (!groups.includes(group)) return { kind: "no-group", group, groups };
@@ -202,7 +200,7 @@ export class Drills {
     }
     if (how === "move" || consentPower) return plan;
     if (fence !== undefined) return { kind: "power", carrier: plan.carrier, by: "fence" };
-    // The watchdog of an isolated agent is fed until its groups are down.
+    // An isolated agent keeps feeding its watchdog until its groups are stopped.
     return watchdog === undefined || how === "isolation"
       ? plan
       : { kind: "power", carrier: plan.carrier, by: "watchdog" };
@@ -224,12 +222,12 @@ export class Drills {
     }
   }
 
-  /** Writes the drill down, and does the part of this server in it. */
+  /** Records the drill, and injects the fault if this server is the actor. */
   #doPart(part: Part): void {
     const { server, seen, spawn } = this.ports;
     const { how, group, actor, carrier } = part;
     if (actor !== server) return this.#recordPart(part);
-    // An agent of an earlier release checks only its own --no-power before it asks.
+    // An agent of an earlier release checks only its own --no-power before it sends the request.
     if (how === "power" && this.ports.noPower) {
       throw new Error(hindranceText({ kind: "actor-no-power", actor, carrier }));
     }
@@ -269,7 +267,9 @@ export class Drills {
   }
 }
 
-/** Returns the server that has to do something: the carrier itself, or the one that has it stopped. */
+/**
+ * Returns the server that injects the fault: this one for a move, the standby for fencing, otherwise the active server.
+ */
 function actorOf(how: DrillHow, { server, carrier, to }: Record<"server" | "carrier" | "to", string>): string {
   return how === "move" ? server : how === "power" ? to : carrier;
 }

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Rehearses failovers, and measures their outage. */
+/** The feature `baton drill`, which rehearses failovers and measures their outage. */
 export default {
   commands: [
     {

@@ -1,4 +1,4 @@
-/** The measurement of a probe: the time for which clients were not served. */
+/** Computes the outage that clients saw from the checks of a drill's probe (`probe.ts`). */
 
 /** One check of the probe. Times are on one clock, in milliseconds. */
 export interface Check {
@@ -10,15 +10,15 @@ export interface Check {
 /** The outage as clients see it. */
 export interface MeasuredOutage {
   /**
-   * From the first check that failed to the first answer after the last one that did. In milliseconds; null if it goes
-   * on.
+   * From the start of the first failed check to the first success after the last failed one; null if the outage
+   * continues.
    */
   outageMs: number | null;
   failed: number;
   checks: number;
 }
 
-/** Returns the outage. The checks may overlap, and come in the order in which they started. */
+/** Returns the outage. The checks may overlap, and must be sorted by their start. */
 export function measuredOutage(checks: readonly Check[]): MeasuredOutage {
   const first = checks.findIndex(({ served }) => !served);
   const failed = checks.filter(({ served }) => !served).length;

@@ -1,5 +1,6 @@
 /**
- * Checks from here, every 100 ms, whether clients are served: by a TCP connection, an HTTP request or a program.
+ * The probe of `baton drill`: checks every 100 ms from this machine whether the service responds, with a TCP
+ * connection, an HTTP request or a program.
  *
  * @module
  */
@@ -10,16 +11,15 @@ import { tcpConnect } from "../../plugin/tcp.ts";
 import { UsageError } from "../../cli/command.ts";
 import type { Check } from "./measured_outage.ts";
 
-/** The time between two checks, and the time that each has. In milliseconds. */
 const EVERY_MS = 100;
 const CHECK_MS = 1_000;
-/** Checks that have no answer yet go on beside the next ones, so that the end of an outage is seen at once. */
+/** Pending checks overlap with the next ones, so that the end of an outage is seen immediately. */
 const AT_ONCE = CHECK_MS / EVERY_MS;
 
-/** Resolves if the client was served, and rejects otherwise. */
+/** One check. Resolves if the service responded, and rejects otherwise. */
 type Ask = (signal: AbortSignal) => Promise<unknown>;
 
-/** Returns what `--probe` asks for. Throws a {@linkcode UsageError}. */
+/** Parses the value of `--probe`. Throws a {@linkcode UsageError}. */
 function askOf(text: string): Ask {
   const [, host, port] = /^tcp:\[?([^\s\]]+?)\]?:(\d+)$/.exec(text) ?? [];
   if (host !== undefined && Number(port) >= 1 && Number(port) <= 65_535) {
@@ -50,33 +50,33 @@ async function request(url: string, signal: AbortSignal): Promise<void> {
   });
 }
 
-/** A probe. */
+/** Checks a service periodically, and keeps the results. */
 export class Probe {
   readonly #ask: Ask;
   readonly #checks: Check[] = [];
   readonly #open = new Set<Promise<void>>();
   readonly #end = new AbortController();
   #timer: ReturnType<typeof setInterval> | undefined;
-  /** Why the latest check that failed did so. */
+  /** The error of the latest failed check. */
   said = "";
 
-  /** Throws a {@linkcode UsageError} if `text` is no probe. */
+  /** Throws a {@linkcode UsageError} if `text` is not a valid probe. */
   constructor(readonly text: string) {
     this.#ask = askOf(text);
   }
 
-  /** Returns the checks that have ended, in the order in which they started. */
+  /** Returns the completed checks, sorted by their start. */
   get checks(): Check[] {
     return this.#checks.toSorted((a, b) => a.startedMs - b.startedMs);
   }
 
-  /** Returns whether the latest check that has ended was served, and began at `sinceMs` or later. */
+  /** Returns whether the latest completed check succeeded, and began at `sinceMs` or later. */
   servedSince(sinceMs: number): boolean {
     const latest = this.checks.at(-1);
     return latest !== undefined && latest.served && latest.startedMs >= sinceMs;
   }
 
-  /** Checks once, and from now on. Resolves with true if the client was served. */
+  /** Starts the periodic checks. Resolves with whether the first one succeeded. */
   async start(): Promise<boolean> {
     const first = this.#look();
     this.#timer = every("a probe", EVERY_MS, () => {
@@ -86,7 +86,7 @@ export class Probe {
     return this.#checks[0]!.served;
   }
 
-  /** Ends the probe. Resolves when its last checks have ended; `atOnce` ends these too, with their programs. */
+  /** Stops the probe, and waits for the pending checks. `atOnce` aborts them, and kills their programs. */
   async stop(atOnce = false): Promise<void> {
     clearInterval(this.#timer);
     if (atOnce) this.#end.abort();

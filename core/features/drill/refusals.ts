@@ -1,6 +1,6 @@
 /**
- * Whether a drill of a group may begin: it takes the group from its carrier, so the cluster has to be well enough for a
- * failover.
+ * Decides whether a drill (a rehearsed failover) may begin. A drill really takes the group away from its active server,
+ * so the cluster must be healthy enough for a failover.
  *
  * @module
  */
@@ -16,22 +16,22 @@ import { tellProblem } from "../../sentences/problems/tell.ts";
 import { clause } from "../../sentences/why.ts";
 import { list } from "../../sentences/words.ts";
 
-/** The reason why no drill may begin. */
+/** The reason why a drill is refused. `carrier` is the group's active server. */
 export type DrillHindrance =
   | { kind: "no-group"; group: string; groups: string[] }
-  /** The drill that `by` has begun may take another server, so it has to be over first. */
+  /** The drill that `by` has begun may take another server down, so it has to finish first. */
   | { kind: "other-drill"; group: string; by: string; leftMs: number }
   | { kind: "problem"; problem: Problem }
-  /** No other server may have the group now. */
+  /** The group has no eligible standby. */
   | { kind: "alone"; group: string; carrier: string }
   /** Without `carrier`, only these votes are left of `total`, and a failover needs more. */
   | { kind: "votes"; carrier: string; left: string[]; needed: number; total: number }
-  /** No server takes the group over by itself (`failover: manual`). */
+  /** The group does not fail over automatically (`failover: manual`). */
   | { kind: "by-hand"; group: string }
-  /** The silence of `carrier` would end its machine: the fence stops it, or its watchdog resets it. */
+  /** The drill would get `carrier` powered off by fencing, or reset by its watchdog. */
   | { kind: "power"; carrier: string; by: "fence" | "watchdog" }
   | { kind: "no-fence" }
-  /** Servers run with `--no-power`, so nothing stops a machine. */
+  /** The agent runs with `--no-power`, so it can't power off a machine. */
   | { kind: "no-power" }
   /** `actor` would have to fence `carrier`, and runs with `--no-power`. */
   | { kind: "actor-no-power"; actor: string; carrier: string }
@@ -40,15 +40,15 @@ export type DrillHindrance =
 /** The servers of a drill. */
 export interface DrillPlan {
   carrier: string;
-  /** The servers that could take the group, in the order of its policy. */
+  /** The eligible standbys, in the order of the group's policy. */
   reserve: string[];
 }
 
-/** Problems of a group, without being critical, that speak against a drill of it. */
+/** Non-critical problems of a group that rule out a drill of it. */
 const OF_GROUPS: readonly ProblemKind[] = ["no-reserve", "group-stopped", "group-frozen"];
-/** Problems of any server that speak against a drill, because somebody maintains it. */
+/** Problems of any server that rule out a drill, because they indicate maintenance. */
 const OF_SERVERS: readonly ProblemKind[] = ["server-drained", "leaving"];
-/** Problems that speak against the loss of a server, because a vote or the fence may be missing then. */
+/** Problems that rule out taking a server down, because a vote or fencing might then be unavailable. */
 const OF_LOSSES: readonly ProblemKind[] = [
   "vote-unreachable",
   "witness-read-only",
@@ -69,7 +69,7 @@ export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | D
   const group = groups.find((each) => each.name === name);
   if (group === undefined) return { kind: "no-group", group: name, groups: groups.map((each) => each.name) };
   const carrier = onlineOn(group);
-  // Whatever ends a server takes all its groups with it.
+  // A drill that takes a server down affects all its groups.
   const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === carrier);
   const problem = problemsOf(seen).find(({ kind, severity, subject }) =>
     severity === "critical" || OF_SERVERS.includes(kind) || (how !== "move" && OF_LOSSES.includes(kind)) ||
@@ -85,7 +85,7 @@ export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | D
   return reserve.length === 0 ? { kind: "alone", group: name, carrier } : { carrier, reserve };
 }
 
-/** Returns the votes that are left without `carrier`, if they are too few. A fence makes up for a missing vote. */
+/** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */
 function votesWithout({ view: { votes, servers, fence } }: Seen, carrier: string): DrillHindrance | undefined {
   const lost = servers.find(({ name }) => name === carrier)?.votes ?? [];
   const left = votes.visible.filter((vote) => !lost.includes(vote));
@@ -97,9 +97,7 @@ function onlineOn({ servers }: GroupView): string | undefined {
   return servers.find(({ status }) => status === "online")?.name;
 }
 
-// Says why no drill may begin.
-
-/** Returns the reason as a clause, with what to do about it. */
+/** Describes a refusal, with what to do about it. */
 export function hindranceText(hindrance: DrillHindrance): string {
   switch (hindrance.kind) {
     case "no-group":

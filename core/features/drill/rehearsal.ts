@@ -1,6 +1,6 @@
 /**
- * Carries out a drill from the command line: begins it, waits until the group is back, and gets what was measured and
- * what the servers recorded.
+ * Runs a drill (a rehearsed failover) from the command line: starts it, waits until the group serves clients again, and
+ * collects the probe's measurement and the servers' history records.
  *
  * @module
  */
@@ -20,26 +20,26 @@ import type { DrillBegun, DrillRequest } from "./drills.ts";
 import { type MeasuredOutage, measuredOutage } from "./measured_outage.ts";
 import type { Probe } from "./probe.ts";
 
-/** The drill that somebody wants. */
+/** The parameters of a drill. */
 export interface DrillWish {
   group: string;
   how: DrillHow;
   consentPower: boolean;
-  /** The drill ends early when clients are without the group for so long, in milliseconds; null: it does not. */
+  /** The drill ends early once the outage has lasted this long; null for no limit. */
   maxOutageMs: number | null;
-  /** The outage that `baton check` promises, in milliseconds. */
+  /** The worst-case outage that `baton check` calculates. */
   promisedMs: number;
-  /** The longest outage that the group's recent times make normal, in milliseconds. Absent: the promised one. */
+  /** The longest outage that is normal, given the group's recent start and stop times. Default: `promisedMs`. */
   expectedMs?: number;
 }
 
 /** The result of a drill. */
 export interface Rehearsed {
-  /** The server that lost the group. */
+  /** The active server before the drill. */
   carrier: string;
   /** The measurement of the probe; null without one. */
   probe: MeasuredOutage | null;
-  /** The story that the servers recorded; null if it is not known here. */
+  /** The outage report from the servers' histories; null if it is not available here. */
   told: Omit<Told, "earlier"> | null;
   missing: JoinedHistory["missing"];
   /** True if the group was moved back, because the outage was too long. */
@@ -50,22 +50,21 @@ export interface Rehearsed {
   fencing?: { confirmed: boolean; message: string };
 }
 
-/** The time between two looks, in milliseconds. */
 const LOOK_MS = 100;
-/** A group may need so much longer than promised before the drill is given up, in milliseconds. */
+/** The command gives up when the outage exceeds the worst case by this much. */
 const PATIENCE_MS = 15_000;
-/** An agent that was killed on this server is started again within this time, in milliseconds. */
+/** An agent that was killed on this server is restarted within this time. */
 const BACK_MS = 15_000;
-/** The histories have the end of the drill within this time, in milliseconds. */
+/** The histories show the end of the drill within this time. */
 const TELL_MS = 10_000;
-/** The time from the end of an isolation until all servers can ask each other, in milliseconds. */
+/** The time from the end of an isolation until RPCs between all servers work again. */
 const AFTER_MS = 1_000;
-/** The most records of each server that are read. */
+/** The maximum number of records to read from each server. */
 const RECORDS = 1_000;
 
 /** How far a drill has come. */
 interface Progress {
-  /** True once the agent has got the request. */
+  /** True once the request has been sent to the agent. */
   asked: boolean;
   begun: DrillBegun | null;
   /** True once the group moves back, because the outage was too long. */
@@ -73,7 +72,7 @@ interface Progress {
 }
 
 /**
- * Carries out a drill. Throws a {@linkcode WorkError} if it is refused. If `signal` aborts, the error says what goes on
+ * Runs a drill. Throws a {@linkcode WorkError} if it is refused. If `signal` aborts, the error says what continues
  * without this command.
  */
 export async function rehearse(
@@ -101,7 +100,7 @@ export async function rehearse(
     }, according to \`baton check --verbose\`)`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
-    // An isolated server tells its part afterwards.
+    // An isolated server can send its records only after the isolation.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
     await client.waiting.for(`the isolation of ${carrier} to end`, () => pause(silentMs, signal));
     const { told, missing, records } = await client.waiting.for(
@@ -118,7 +117,7 @@ export async function rehearse(
   }
 }
 
-/** Says what goes on, and what does not happen any more, after somebody has ended the command. */
+/** Describes what continues, and what no longer happens, after the command was interrupted. */
 function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, movedBack }: Progress): string {
   if (!asked) return `interrupted before the drill of ${group} began: nothing was done`;
   if (begun === null) {
@@ -140,13 +139,13 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
     `To see how long the outage lasted, run \`baton why ${group}\` later`;
 }
 
-/** A group as the asked agent sees it. */
+/** The state of a group, as the local agent sees it. */
 interface Seen {
   epoch: number;
   online: boolean;
 }
 
-/** Returns undefined if the agent does not answer: the drill may have killed it. */
+/** Returns undefined if the agent does not respond: the drill may have killed it. */
 async function stateOf(client: DrillClient, name: string): Promise<Seen | undefined> {
   const status = await client.status().catch(() => undefined);
   const group = status?.view.groups.find((each) => each.name === name);
@@ -168,13 +167,13 @@ async function untilBack(
   const startedMs = performance.now();
   let answeredMs = startedMs;
   let servedMs = startedMs;
-  /** Since when another server carries the group, or the same one again. */
+  /** Since when the group is online under a new epoch, on another server or the same one. */
   let backMs: number | undefined;
   for (let nowMs = startedMs; nowMs - startedMs < promisedMs + PATIENCE_MS; nowMs = performance.now()) {
     const seen = await until(stateOf(client, group), signal);
     if (seen !== undefined) answeredMs = nowMs;
     backMs = seen?.online && seen.epoch > epoch ? backMs ?? nowMs : undefined;
-    // An agent that was killed on this server may stay away, and then only the probe knows more.
+    // An agent that was killed on this server may not return, and then only the probe can show the recovery.
     if (nowMs - answeredMs > BACK_MS) backMs = answeredMs;
     if (backMs !== undefined && (probe === undefined || probe.servedSince(backMs))) return;
     if (probe === undefined ? seen?.online : probe.servedSince(0)) servedMs = nowMs;
@@ -189,7 +188,7 @@ async function untilBack(
   }
 }
 
-/** Returns the story of the drill, once the servers have written down its end. */
+/** Returns the outage report of the drill, once the servers have recorded its end. */
 async function historyOf(
   client: DrillClient,
   group: string,
@@ -226,14 +225,14 @@ function fencingOf(records: readonly HistoryRecord[], { carrier, to }: DrillBegu
   return failed;
 }
 
-// The agent as a drill asks it. Each request throws a `WorkError` when it is refused.
+// The agent's API, as a drill uses it. Each request throws a `WorkError` when it is refused.
 
 interface DrillClient extends Pick<AgentClient, "status" | "operate" | "waiting"> {
   drill(asked: Omit<DrillRequest, "by">): Promise<DrillBegun>;
   history(query: JoinedQuery): Promise<JoinedHistory>;
 }
 
-/** Returns that for an agent. */
+/** Wraps an agent client for a drill. */
 export function drillClient(client: AgentClient): DrillClient {
   return {
     waiting: client.waiting,

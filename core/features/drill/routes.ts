@@ -1,3 +1,8 @@
+/**
+ * The HTTP routes that start a drill (a rehearsed failover) and record its result.
+ *
+ * @module
+ */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { hindranceText } from "./refusals.ts";
@@ -5,7 +10,7 @@ import { Refused } from "../../http/refusal.ts";
 import { json, reply, type Route, route } from "../../http/route.ts";
 import { ms, text } from "../../http/fields.ts";
 
-/** The longest outage that somebody may name, in milliseconds. */
+/** The largest `maxMs` that a request may specify. */
 const MAX_OUTAGE_MS = 3_600_000;
 
 const BEGUN = z.object({
@@ -20,15 +25,15 @@ const BEGUN = z.object({
   ),
 }).check(z.meta({ id: "Drill", description: "The drill has started or, in a dry run, could start." }));
 
-/** The longest time that a result may name, in milliseconds. */
+/** The largest duration that a result may contain. */
 const MAX_RESULT_MS = 86_400_000;
 
 const GROUP = z.string().check(z.minLength(1), z.maxLength(256), z.describe("the name of the group"));
 
-/** The effect of a drill on the carrier. */
+/** The schema of the type of drill. */
 const how = (about: string) => z.enum(["move", "agent", "isolation", "power"]).check(z.describe(about));
 
-/** A time of a result. */
+/** The schema of a duration in a result. */
 const time = (about: string) => z.number().check(z.minimum(0), z.maximum(MAX_RESULT_MS), z.describe(about));
 
 const drill = route({

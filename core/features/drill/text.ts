@@ -1,5 +1,6 @@
 /**
- * The result of a drill: the outage that counts, whether it is within the promise, and its text.
+ * Judges whether the outage of a drill (a rehearsed failover) was within the limit, and formats the report of `baton
+ * drill`.
  *
  * @module
  */
@@ -13,12 +14,9 @@ import type { DrillWish, Rehearsed } from "./rehearsal.ts";
 
 /** The verdict of a drill. */
 export interface DrillVerdict {
-  /**
-   * The outage for clients: as the probe has measured it, or else as the servers recorded it. In milliseconds; null:
-   * unknown.
-   */
+  /** The outage for clients, as measured by the probe or else from the servers' histories; null if unknown. */
   outageMs: number | null;
-  /** The longest outage with which the drill counts as passed, in milliseconds. */
+  /** The longest outage with which the drill passes. */
   limitMs: number;
   passed: boolean;
 }
@@ -51,7 +49,7 @@ export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
 }
 
-/** Returns the report. */
+/** Formats the report of a drill. */
 export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): string {
   const { group, how, promisedMs, maxOutageMs } = wish;
   const { probe, told, missing, movedBack, shortened, carrier } = rehearsed;

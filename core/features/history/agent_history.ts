@@ -1,5 +1,6 @@
 /**
- * The history of one agent: it writes its own part, and joins the parts of all servers when somebody asks.
+ * The history (the database of past events) of one agent. It records this server's events, and merges the records of
+ * all servers to answer a query.
  *
  * @module
  */
@@ -26,7 +27,7 @@ import type { HistoryQuery } from "./store.ts";
 import type { HistoryRecord } from "./story/record.ts";
 import type { Change } from "./story/story.ts";
 
-/** The parts of a history. */
+/** What the history needs from the agent. */
 interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
   stateDir: string;
   /** The other servers. */
@@ -36,16 +37,16 @@ interface AgentHistoryParts extends Omit<RecorderParts, "add"> {
   view: LatestChangesParts["view"];
 }
 
-/** The time that another server has to answer, in milliseconds. */
+/** The timeout for a query to another server or to the history thread. */
 const ANSWER_MS = 3_000;
-/** The most records of all servers together that a story is looked for in. */
+/** The maximum number of records, over all servers, from which an outage report is built. */
 const MOST_TOLD = 8_000;
-/** The pause between two signs of life, in milliseconds. */
+/** The interval between two `alive` records. */
 const ALIVE_MS = 30_000;
-/** The most characters that the records have together that one server gives at once. */
+/** The maximum total size of the records in one server's response, in characters. */
 const MOST_LENGTH = 1_500_000;
 
-/** Returns the history of a new agent. From now on it also gets what the journal gets. */
+/** Creates the history of a new agent, and subscribes it to the journal. */
 export function historyOf(
   agent: Pick<AgentParts, "config" | "server">,
   engine: Pick<Engine, "state" | "view" | "timingInUse" | "queries">,
@@ -89,7 +90,7 @@ export class AgentHistory {
   /** Aborts when the agent stops. */
   #signal = new AbortController().signal;
   #ask: Ask = () => Promise.reject(new Error("the interconnect is not open"));
-  /** Answer the questions of other servers. */
+  /** The handlers for other servers' RPCs. */
   readonly handlers: readonly Handler[] = [
     handler(historyQuestion, (query, { signal }) => this.#own(inTimeOf(Date.now(), query), signal)),
     handler(stayQuestion, stay),
@@ -129,7 +130,10 @@ export class AgentHistory {
     return this.#file.problem;
   }
 
-  /** Notices the ends of the other agents, and from now on asks them over `interconnect`. */
+  /**
+   * Runs the background work until `signal` aborts, including the detection of other agents' exits. From now on,
+   * queries to other servers use `interconnect`.
+   */
   async watch(interconnect: Pick<Interconnect, "ask" | "hold">, signal: AbortSignal, calm?: Calm): Promise<void> {
     this.#ask = interconnect.ask;
     this.#signal = signal;
@@ -140,7 +144,7 @@ export class AgentHistory {
     ]);
   }
 
-  /** Watches the agents of the servers that are not watched yet, until `signal` aborts. */
+  /** Watches for the exit of each peer's agent that is not watched yet, until `signal` aborts. */
   async watchEnds(interconnect: Pick<Interconnect, "hold">, signal: AbortSignal): Promise<void> {
     await Promise.all(
       this.parts.others.filter((server) => !this.#watched.has(server)).map((server) => {
@@ -155,7 +159,7 @@ export class AgentHistory {
     );
   }
 
-  /** Joins the records of several servers. Servers that don't answer, or don't exist, are named. */
+  /** Merges the records of several servers. Servers that don't respond, or don't exist, are listed in `missing`. */
   async read({ servers, ...query }: JoinedQuery): Promise<JoinedHistory> {
     const known = [this.parts.server, ...this.parts.others];
     const unknown = servers?.filter((name) => !known.includes(name)) ?? [];
@@ -182,9 +186,9 @@ export class AgentHistory {
     return { server: this.parts.server, nowMs: Date.now(), records: parts.flat(), missing };
   }
 
-  /** Finds the story that somebody wants in the records of all servers. */
+  /** Builds the requested outage report from the records of all servers. */
   async why(wanted: WantedStory): Promise<FoundStory> {
-    // The more servers there are, the less each of them tells, because all of it has to pass this thread.
+    // The more servers there are, the fewer records each may send, because all of them pass through this thread.
     const limit = Math.ceil(MOST_TOLD / (this.parts.others.length + 1));
     const ask = (query: HistoryQuery) => this.read({ ...query, limit: Math.min(query.limit, limit) });
     return await findStory(
@@ -195,17 +199,17 @@ export class AgentHistory {
     );
   }
 
-  /** Writes the last records, if the disk takes them at once. */
+  /** Writes the remaining records if the disk accepts them promptly, and closes the database. */
   close(): Promise<void> {
     return this.#file.close();
   }
 
-  /** Ends at once. */
+  /** Stops immediately, without writing the remaining records. */
   end(): void {
     this.#file.end();
   }
 
-  /** Writes down from time to time that the agent is alive, in case that nobody survives who could tell its end. */
+  /** Periodically records that the agent is alive, in case no other server survives to record when it died. */
   async #live(signal: AbortSignal): Promise<void> {
     do this.#file.add(this.recorder.alive()); while (await elapsed(ALIVE_MS, signal));
   }
@@ -227,12 +231,12 @@ export class AgentHistory {
   }
 }
 
-/** So many records are checked at a time, which takes a few milliseconds. */
+/** The number of records that are validated at a time, which takes a few milliseconds. */
 const SLICE = 100;
 
 /**
- * Checks the records of other servers in slices, one at a time for all callers. The thread that renews the
- * leases has to do it, and thousands at once would make it late.
+ * Validates other servers' records in slices, one slice at a time across all callers. This runs on the thread that
+ * renews the leases, and thousands of records at once would delay it.
  */
 export class Checking {
   #latest: Promise<unknown> = Promise.resolve();
@@ -254,30 +258,28 @@ export class Checking {
   }
 }
 
-// Notices at once when the agent of another server has ended. Heartbeats show that only after the detection time, and
-// then nobody knows when it happened. But the kernel closes the connections of a process that has died.
+// The code below detects immediately when another server's agent exits. Heartbeats show that only after the detection
+// time, and without the exact moment; but the kernel closes the connections of a dead process at once.
 //
-// Each agent keeps one connection to each other agent, on which it waits for an answer. Nothing is decided by this: it
-// only lets the history say when an outage began, and whether an agent or a whole machine was lost.
+// Each agent therefore keeps a long-poll request open to each other agent. No cluster decision depends on this: it only
+// lets the history show when an outage began, and whether an agent or a whole machine was lost.
 
-/** The answer comes after this time, because nobody answers a question for ever. In milliseconds. */
+/** The long poll is answered after this time, because no RPC may stay open for ever. */
 const STAY_MS = 45_000;
-/** The longest wait for that answer, in case a network swallows the end of a connection. In milliseconds. */
+/** The timeout of the long poll, in case the network drops the close of a connection. */
 const PATIENCE_MS = 55_000;
-/** The pause before the next connection when one did not last. In milliseconds. */
+/** The delay before reconnecting after a connection that did not last. */
 const AGAIN_MS = 3_000;
-/**
- * The same when there was none. It is short, because an agent may carry a group soon after its start. In milliseconds.
- */
+/** The delay after a failure to connect. It is short, because an agent may run a group soon after it starts. */
 const UNREACHED_MS = 500;
 
-/** Answers the question of another agent after a while, or when this agent stops. */
+/** Responds to another agent's long poll after a while, or when this agent stops. */
 export async function stay(_asked: null, { signal }: Asker): Promise<null> {
   await elapsed(STAY_MS, signal);
   return null;
 }
 
-/** Keeps a connection to `server` until `signal` aborts. Calls `closed` each time when the other end has closed one. */
+/** Keeps a long poll open to a peer until `signal` aborts. Calls `closed` whenever the peer closes the connection. */
 export async function watchEnd(
   hold: (signal: AbortSignal) => Promise<HeldConnection>,
   closed: () => void,
@@ -285,7 +287,7 @@ export async function watchEnd(
   isHeard = (): boolean => true,
 ): Promise<void> {
   while (!signal.aborted) {
-    // Attempts cost processor time on both servers, and overload is one reason for silence.
+    // Connection attempts cost CPU time on both servers, and overload may be why the peer is unreachable.
     while (!isHeard()) if (!await elapsed(UNREACHED_MS, signal)) return;
     const startedMs = performance.now();
     const result = await hold(AbortSignal.any([signal, AbortSignal.timeout(PATIENCE_MS)]));

@@ -1,6 +1,7 @@
 /**
- * Notes when a check that matters to clients begins to fail, and when it passes again. The journal does not say when a
- * check last passed, or that it recovered within its retries. `story/interruptions.ts` needs both to date an outage.
+ * Records in the history when a check that matters to clients begins to fail, and when it passes again. The journal
+ * does not say when a check last passed, or that it recovered within its retries. `story/interruptions.ts` needs both
+ * to date an outage.
  *
  * @module
  */
@@ -36,19 +37,19 @@ export function subjectOf(
   return isPath ? { group, epoch, of: "path" } : undefined;
 }
 
-/** With these symptoms the service has answered, and only the check's own credentials or trust are wrong. */
+/** These symptoms mean that the service responded, and only the check's own credentials or trust settings are wrong. */
 const OWN_FAULTS: readonly string[] = ["login-refused", "certificate-invalid", "role-unknown"];
 
-/** The evidence of one agent's checks. */
+/** Turns the results of one agent's checks into `check-failed` and `check-passed` records. */
 export class CheckEvidence {
   /** Monitor -> when its latest passing check began. */
   readonly #passedMs = new Map<string, number>();
-  /** Monitor -> its recorded failure. `restarted`: the monitor has started anew since then. */
+  /** Monitor -> its recorded failure. `restarted`: the monitor has restarted since then. */
   readonly #failing = new Map<string, { group: string; restarted: boolean }>();
 
   constructor(private readonly add: (event: CheckEvent) => void) {}
 
-  /** Takes every verdict. */
+  /** Call it with every check result. */
   checked(monitor: string, verdict: EngineVerdict, nowMs: number): void {
     if (!isPass(verdict)) return;
     this.#passedMs.set(monitor, nowMs - (verdict.took?.ms ?? 0));
@@ -57,7 +58,7 @@ export class CheckEvidence {
     if (group !== undefined) this.add({ type: "check-passed", group, monitor });
   }
 
-  /** Takes a verdict that the engine has counted as a failure. */
+  /** Call it with a check result that the engine has counted as a failure. */
   failed(monitor: string, subject: CheckSubject, verdict: EngineVerdict, nowMs: number): void {
     // A path check that times out has only waited for the cloud's API.
     const isEvidence = verdict.status === "unknown" ? verdict.timedOut && subject.of === "service" : !isPass(verdict);

@@ -1,6 +1,6 @@
 /**
- * Gets the history for a command: from the agent, which asks the other servers too, or without an agent from the file
- * on this server.
+ * Fetches history records for a CLI command: from the local agent, which also queries the other servers, or directly
+ * from this server's database if the agent does not respond.
  *
  * @module
  */
@@ -20,10 +20,10 @@ import type { WhyAnswer } from "./why_route.ts";
 /** More records than a server keeps. */
 export const ALL_RECORDS = 1_000_000;
 
-/** The other servers have to be asked too. */
+/** A long timeout, because the agent has to query the other servers. */
 const PATIENCE = { timeoutMs: 15_000, what: "the servers to send their history" } as const;
 
-/** Returns one answer of the agent, unchecked. Throws a {@linkcode WorkError}. */
+/** Sends one history request to the agent, and returns the unvalidated response. Throws a {@linkcode WorkError}. */
 export async function askHistory(
   client: AgentClient,
   { fromMs, toMs, limit, servers = [] }: JoinedQuery,
@@ -41,22 +41,25 @@ export async function askWhy(client: AgentClient, { group, atMs }: WantedStory):
   return await client.read(`/api/v1/why?${query}`, PATIENCE) as WhyAnswer;
 }
 
-/** Returns the records that the agent has. Throws a {@linkcode WorkError} if it does not answer. */
+/**
+ * Returns the validated records, in several requests if necessary. Throws a {@linkcode WorkError} if the agent does not
+ * respond.
+ */
 export async function askedHistory(client: AgentClient, wish: JoinedQuery): Promise<JoinedHistory> {
   const joined = await pageOf(client, wish);
   if (wish.limit <= MOST_RECORDS) return joined;
   const records = new Map(joined.records.map((record) => [recordKey(record), record]));
   const missing = [...joined.missing];
-  // A server gives only its latest records at once, so each is asked again for what was before.
+  // A response has only the latest records of each server, so page backwards for each one.
   for (const server of new Set(joined.records.map(({ server }) => server))) {
     let page = joined;
     let reachedMs = Infinity;
     for (let count = MOST_RECORDS; count < wish.limit; count += MOST_RECORDS) {
       const times = page.records.filter((one) => one.server === server).map(({ wallMs }) => wallMs);
       times.sort((a, b) => b - a);
-      // The latest record was made for this answer, so it tells how far the clock of the server is ahead.
+      // The latest record was created for this response, so it shows how far the server's clock is ahead.
       const aheadMs = times[0]! - page.nowMs;
-      // Older ones than these are only some, for the others to be understood.
+      // Records beyond the limit are only the sparse older ones that are added as context.
       const firstMs = times[Math.min(times.length, MOST_RECORDS) - 1]!;
       if (firstMs >= reachedMs || firstMs - aheadMs < (wish.fromMs ?? 0)) break;
       reachedMs = firstMs;
@@ -76,8 +79,8 @@ async function pageOf(client: AgentClient, wish: JoinedQuery): Promise<JoinedHis
 }
 
 /**
- * Returns the records that `ask` gets from the agent, or else those in the file on this server. Throws a
- * {@linkcode WorkError} if there are none to be had.
+ * Returns the records that `ask` gets from the agent, or else those in this server's database. Throws a {@linkcode
+ * WorkError} if neither is available.
  */
 export async function historyOf(
   client: AgentClient,
@@ -92,8 +95,8 @@ export async function historyOf(
 }
 
 /**
- * Returns a function that reads what this server has written itself, after its agent did not answer because of
- * `thrown`. The function says so once. It throws `thrown` if there is nothing to read.
+ * Returns a function that reads this server's database directly, after the request to its agent failed with `thrown`.
+ * The function prints a notice once, and throws `thrown` if there is nothing to read.
  */
 export function ownRecords(client: AgentClient, thrown: unknown): (wish: HistoryQuery) => JoinedHistory {
   let said = false;

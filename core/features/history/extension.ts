@@ -1,7 +1,7 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import { historyOf } from "./agent_history.ts";
 
-/** Lets an agent write its history, and answer for it. */
+/** Creates the agent extension that writes the history and answers queries about it. */
 export function extend(host: ExtensionHost): Extension {
   const { parts, engine, journal, clock, background, interconnect, signal, calm } = host;
   const history = historyOf(parts, engine, journal, clock);

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Keeps what each server saw, decided and did, and tells from it why a group moved. */
+/** The feature that records what each server saw, decided and did, and explains from that why a group moved. */
 export default {
   commands: [
     {

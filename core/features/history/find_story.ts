@@ -1,6 +1,6 @@
 /**
- * Finds the story that `baton why` is asked for: first among the latest records, and if much has happened since, among
- * those of its time.
+ * Fetches the history records for `baton why`, and builds the requested outage report from them. It first uses the
+ * latest records; if many were written since the outage, it fetches those from the time of the outage.
  *
  * @module
  */
@@ -10,30 +10,35 @@ import type { Told, Wanted } from "./story/story.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import type { HistoryQuery } from "./store.ts";
 
-/** The story that somebody wants. */
+/** Selects the outage to report. */
 export type WantedStory = Omit<Wanted, "nowMs">;
 
-/** A story, and the servers whose records are missing. */
+/** An outage report, and the servers whose records are missing. */
 export interface FoundStory {
   told: Told;
   missing: JoinedHistory["missing"];
-  /** The reasons for the latest power actions, the latest first. Left out: there are none. */
+  /** The journal entries of the latest shutdowns and reboots by Baton, the latest first. Absent if there are none. */
   powerActions?: Reason[];
 }
 
-/** Makes a story of records: `core/features/history/story/story.ts`, or a thread that has it. */
+/**
+ * Builds an outage report from records: `core/features/history/story/story.ts`, called directly or on another thread.
+ */
 export type Teller = (records: HistoryRecord[], reference: string, wanted: Wanted) => Told | Promise<Told>;
 
-/** The number of records of each server that a story is looked for in. */
+/** The number of records to fetch from each server. */
 const RECORDS = 1_000;
-/** Records up to this time after a story may belong to it, in milliseconds. */
+/** Records up to this long after an outage may belong to it. */
 const AFTER_MS = 60_000;
-/** The same time, computed from other records, differs by less than this. In milliseconds. */
+/** The same moment, computed from different records, differs by less than this. */
 const SAME_MS = 10;
-/** So many power actions are told with a story. */
+/** The number of shutdowns and reboots that are listed with a report. */
 const POWER_ACTIONS = 3;
 
-/** Returns the latest power actions, each once: an agent that stops soon after the boot leaves its report to be repeated. */
+/**
+ * Returns the latest power actions without duplicates: if an agent stops soon after the boot, the next one reports the
+ * action again.
+ */
 function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundStory, "powerActions"> {
   const found = new Map<string, Reason>();
   for (const { event } of records) {
@@ -45,7 +50,7 @@ function powerActionsIn(records: readonly HistoryRecord[]): Pick<FoundStory, "po
   return latest.length === 0 ? {} : { powerActions: latest.map((key) => found.get(key)!) };
 }
 
-/** Finds the story in the records that `ask` gets. */
+/** Builds the outage report from the records that `ask` fetches. */
 export async function findStory(
   ask: (query: HistoryQuery) => Promise<JoinedHistory>,
   wanted: WantedStory,
@@ -56,14 +61,14 @@ export async function findStory(
     await tellStory(records, server, { ...wanted, ...(atMs === undefined ? {} : { atMs }), nowMs });
   const history = await ask({ limit: RECORDS, ...(atMs === undefined ? {} : { toMs: atMs + AFTER_MS }) });
   const first = await about(history, atMs);
-  // A file does not say what is the case now.
+  // Records that were read without an agent don't show the current state.
   const told = history.fromFile ? { ...first, now: [] } : first;
   const actions = powerActionsIn(history.records);
   const endMs = told.story?.servedMs;
   const until = history.records.filter(({ wallMs }) => wallMs <= (endMs ?? Infinity) + AFTER_MS);
   if (!endMs || until.length >= history.records.length / 2) return { told, missing: history.missing, ...actions };
-  // Much has happened since, so the records of that time may not be among the latest ones. Those do not say how it went
-  // on.
+  // Much has happened since, so the records of the outage may not be among the latest ones. The older records don't
+  // show the current state, so `now` is kept from the first query.
   const then = await ask({ limit: RECORDS, toMs: Math.round(endMs + AFTER_MS) });
   return { told: { ...await about(then, endMs + SAME_MS), now: told.now }, missing: then.missing, ...actions };
 }

@@ -1,6 +1,7 @@
 /**
- * Writes and reads the history of this server without ever waiting for the disk in the thread that renews leases.
- * Records wait in a bounded queue. What does not fit is dropped and counted, and the count becomes a record.
+ * Writes and reads this server's history database through a worker thread, so that the thread that renews leases never
+ * waits for the disk. Records wait in a bounded queue. What does not fit is dropped and counted, and the count becomes
+ * a record.
  *
  * @module
  */
@@ -17,28 +18,28 @@ import type { ChangesQuery, FromStore, StoreStart, StoryQuery, ToStore } from ".
 const MAX_WAITING = 5_000;
 /** The number of records that are written together. */
 const BATCH = 500;
-/** The first records wait so long, because an agent that starts needs its processor and its disk. In milliseconds. */
+/** The first write is delayed this long, because a starting agent needs the CPU and the disk. */
 const FIRST_MS = 5_000;
-/** The pause after a failed write, and the time after which a write counts as slow. In milliseconds. */
+/** The delay after a failed write, and the time after which a write counts as slow. */
 const AGAIN_MS = 5_000;
 const SLOW_MS = 5_000;
-/** The first write may take so many times as long. */
+/** The first write may take this many times as long. */
 const STARTS = 6;
-/** The last records get this time at the end of the agent, in milliseconds. */
+/** The time allowed for writing the remaining records when the agent stops. */
 const CLOSE_MS = 500;
 
-/** The parts of a history file. */
+/** The options of a {@linkcode HistoryFile}. */
 export interface HistoryFileParts {
-  /** The state folder. */
+  /** The state directory. */
   dir: string;
   limits?: StoreLimits;
-  /** Makes the record that says how many were lost. */
+  /** Creates the record that says how many records were dropped. */
   lost(count: number): HistoryRecord;
   /** Called when a problem begins, and with null when it is over. */
   onProblem(problem: HistoryTrouble | null): void;
   /** Called when a damaged file was set aside; `path` is its new path. */
   onSetAside(path: string): void;
-  /** The times above, for tests. */
+  /** Override `FIRST_WRITE_DELAY_MS`, `RETRY_DELAY_MS` and `SLOW_WRITE_MS`, for tests. */
   firstMs?: number;
   againMs?: number;
   slowMs?: number;
@@ -48,7 +49,7 @@ type Asked = ToStore extends infer One ? One extends unknown ? Omit<One, "id"> :
 
 type Answer = FromStore | { ok: false; fault: HistoryTrouble };
 
-/** The file of one agent. */
+/** The history database of one agent. */
 export class HistoryFile {
   #thread: Worker | undefined;
   readonly #open = new Map<number, (answer: Answer) => void>();
@@ -59,10 +60,13 @@ export class HistoryFile {
   #again: ReturnType<typeof setTimeout> | undefined;
   #slow: ReturnType<typeof setTimeout> | undefined;
   #closed = false;
-  /** True once the agent ends. Its last words are about something else. */
+  /**
+   * True once the agent is stopping. Problems are then no longer reported, so that its last log lines show why it
+   * stopped.
+   */
   #ending = false;
   readonly #ended = Promise.withResolvers<void>();
-  /** True once the thread has answered. */
+  /** True once the thread has responded. */
   #answered = false;
   #problem: HistoryTrouble | null = null;
 
@@ -72,7 +76,7 @@ export class HistoryFile {
     return this.#problem;
   }
 
-  /** Writes a record soon. */
+  /** Queues a record for writing. */
   add(record: HistoryRecord): void {
     if (this.#closed || this.#waiting.length >= MAX_WAITING) this.#lost += 1;
     else this.#waiting.push(record);
@@ -102,14 +106,14 @@ export class HistoryFile {
     return answer.changes ?? [];
   }
 
-  /** Makes a story of records. The thread does the work. Rejects like {@linkcode select}. */
+  /** Builds an outage report from records, on the worker thread. Rejects like {@linkcode select}. */
   async findStory(asked: StoryQuery, signal: AbortSignal): Promise<Told> {
     const answer = await this.#ask({ do: "find-story", ...asked }, signal);
     if (!answer.ok) throw new Error(answer.fault.message);
     return answer.told!;
   }
 
-  /** Writes what is left if the disk takes it at once, and ends the thread. */
+  /** Writes the remaining records if the disk accepts them promptly, and terminates the thread. */
   async close(): Promise<void> {
     this.#ending = true;
     clearTimeout(this.#again);
@@ -123,7 +127,7 @@ export class HistoryFile {
     this.end();
   }
 
-  /** Ends the thread at once, whatever is left to write. */
+  /** Terminates the thread immediately, without writing the remaining records. */
   end(): void {
     this.#ending = this.#closed = true;
     clearTimeout(this.#again);
@@ -152,7 +156,7 @@ export class HistoryFile {
       raised.preventDefault();
       thread.terminate();
       if (this.#thread !== thread) return;
-      // The next question starts another thread. Records that this one has written already are only replaced.
+      // The next request starts another thread. Records that this one has already written are simply overwritten.
       this.#thread = undefined;
       this.#answered = false;
       for (const answer of this.#open.values()) {
@@ -165,7 +169,7 @@ export class HistoryFile {
   }
 
   async #write(): Promise<void> {
-    // Records of the same step go into the file together.
+    // Lets the records of the same engine step be written in one batch.
     await Promise.resolve();
     while (this.#waiting.length > 0 && !this.#closed) {
       const lost = this.#lost;
@@ -186,7 +190,7 @@ export class HistoryFile {
       this.#lost -= lost;
       this.#reportTrouble(null);
     }
-    // This happens in the same step as the last look at the queue, so that a later record starts the next writing.
+    // No `await` since the last check of the queue, so a later record starts the next write.
     this.#writing = undefined;
   }
 
@@ -199,7 +203,7 @@ export class HistoryFile {
     try {
       thread = this.#thread ??= this.#start();
     } catch (thrown) {
-      // The system gives no further thread, for instance because of a limit on processes. It may later.
+      // The system refuses another thread, for example because of a process limit. It may allow one later.
       return failed("no-thread", (thrown as Error).message);
     }
     return new Promise((resolve, reject) => {
@@ -219,7 +223,7 @@ export class HistoryFile {
   #reportTrouble(problem: HistoryTrouble | null): void {
     if (this.#ending || problem?.kind === this.#problem?.kind) return;
     this.#problem = problem;
-    // The report makes a record, which must not change the queue that is being written.
+    // Deferred, because the report creates a record, which must not change the queue that is being written.
     soon("a report about the history", () => this.parts.onProblem(problem));
   }
 }

@@ -1,3 +1,8 @@
+/**
+ * The HTTP route that returns the raw history records of all servers.
+ *
+ * @module
+ */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { json, reply, route } from "../../http/route.ts";
@@ -5,7 +10,7 @@ import { ms, text } from "../../http/fields.ts";
 import { shape } from "../../http/shapes.ts";
 import type { HistoryRecord } from "./story/record.ts";
 
-/** The number of records of each server if the request does not say it. */
+/** The default number of records per server. */
 const LIMIT = 1_000;
 
 const number = (description: string) =>
@@ -15,7 +20,7 @@ export const history = route({
   id: "getHistory",
   method: "GET",
   path: "/api/v1/history",
-  // It makes other servers work.
+  // More than `view`, because it causes work on the other servers.
   right: "operate",
   summary: "the history records of all servers",
   description: "The raw records on which `baton why` and `baton journal` are based.",

@@ -15,7 +15,7 @@ export interface JoinedHistory {
     /** Why the records are missing. */
     why: string;
   }[];
-  /** Present if no agent was asked, and the records come from the file of `server`. */
+  /** Present if the records were read directly from the database of `server`, without an agent. */
   fromFile?: true;
 }
 

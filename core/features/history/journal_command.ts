@@ -1,12 +1,12 @@
 /**
- * `baton journal`: the lines of the journals of this server or of all, in the order in which things happened.
+ * `baton journal`: prints the journal (Baton's event log) of this server or of all servers, in chronological order.
  *
  * @module
  */
 import { type Command, UsageError } from "../../cli/command.ts";
 import { CONFIG_HELP, readOptions, URL_HELP } from "../../cli/options.ts";
 
-/** The command. */
+/** `baton journal`. */
 export const journal: Command = {
   help: `baton journal [--since TIME] [--group GROUP] [--server NAME | --all]
               [--follow] [--json] [-c FILE [--url URL]]
@@ -37,7 +37,7 @@ Exit status: 0 success, 1 the journal does not exist or can't be retrieved.`,
     if (options.boolean("all") && options.list("server").length > 0) {
       throw new UsageError("--all and --server can't be used together (see baton help journal)");
     }
-    // An agent does not need this.
+    // Imported late, because an agent does not need it.
     const { printJournal } = await import("./journal_lines.ts");
     await printJournal(options);
     return 0;

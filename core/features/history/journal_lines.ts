@@ -1,5 +1,6 @@
 /**
- * Gets and prints what `baton journal` is asked for.
+ * Implements `baton journal`: fetches the journal entries from the history and prints them. Also parses time options
+ * such as `--since`.
  *
  * @module
  */
@@ -18,15 +19,15 @@ import type { JoinedHistory } from "./joined_history.ts";
 import { groupOf, recordKey } from "./story/record.ts";
 import { type Placed, timelineOf } from "./story/timeline.ts";
 
-/** The number of records that are asked for if no time is given. */
+/** The number of records to fetch if no time is given. */
 const RECORDS = 2_000;
 /** The number of lines that are shown if no time is given. */
 const LINES = 50;
-/** The pause between two questions with `--follow`, and the time that is asked for again. In milliseconds. */
+/** The polling interval of `--follow`, and how far back each poll overlaps with the previous one. */
 const FOLLOW_MS = 1_000;
 const AGAIN_MS = 60_000;
 
-/** Prints the lines; with `--follow`, until the process ends or nobody reads them. */
+/** Prints the lines; with `--follow`, until the process exits or its output is closed. */
 export async function printJournal(options: Options): Promise<void> {
   const since = options.string("since");
   const fromMs = since === undefined ? undefined : timeOption("since", since);
@@ -34,7 +35,7 @@ export async function printJournal(options: Options): Promise<void> {
   let servers = options.boolean("all") ? undefined : options.list("server");
   const limitOf = (fromMs?: number) => fromMs === undefined ? RECORDS : ALL_RECORDS;
   const ask = async (fromMs?: number) => {
-    // Without a name, it is the journal of the server that answers.
+    // Without `--server`, show the journal of the server that responds.
     if (servers?.length === 0) servers = [(await client.status()).server];
     return await askedHistory(client, { limit: limitOf(fromMs), ...defined({ servers, fromMs }) });
   };
@@ -48,7 +49,7 @@ export async function printJournal(options: Options): Promise<void> {
     const write = options.boolean("follow") ? printNews : print;
     for (const line of latest) {
       if (options.boolean("json")) write(JSON.stringify(line.record));
-      // Programs that read the journal get one line for each.
+      // Lines are wrapped only on a terminal, so that programs get one line per entry.
       else write(terminal ? folded(lineText(line, style)) : lineText(line, style));
     }
   };
@@ -68,12 +69,12 @@ async function follow(ask: (fromMs: number) => Promise<JoinedHistory>, show: (hi
   let gone = false;
   while (await elapsed(FOLLOW_MS, stop.signal)) {
     try {
-      // After a pause, what the others wrote meanwhile is new too.
+      // Starts from the last successful poll, so that entries written during failed polls are shown too.
       const askedMs = Date.now();
       show(await ask(answeredMs - AGAIN_MS));
       [answeredMs, gone] = [askedMs, false];
     } catch (thrown) {
-      // An agent that starts again is back in a moment.
+      // The agent may be restarting, so keep polling.
       if (!gone) printMessage((thrown as Error).message);
       gone = true;
     }
@@ -105,8 +106,8 @@ function lineText({ record, ms }: Placed, style: Style): string {
   return `${style.dim(time)} ${record.server}: ${said}`;
 }
 
-// Reads the times that people give to a command: how long ago (`2h`, `30min`), a time of the day (`14:12`), or a date
-// with or without a time.
+// The functions below parse the times in command options: a duration ago (`2h`, `30min`), a time of day (`14:12`), or a
+// date with or without a time.
 
 /**
  * Returns the time in milliseconds since 1970. A time of the day is the latest one that has passed. Throws a

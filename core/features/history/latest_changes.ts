@@ -1,10 +1,10 @@
 /**
- * Knows the latest change of each group, and how long clients were without it, for the status and the metrics. It is
- * what `baton why` tells, so it is also known of the time before the agent started.
+ * Tracks the latest change (start, move or outage) of each group, and the length of its outage, for the status and the
+ * metrics. It is computed from the history, like `baton why`, so it also covers the time before the agent started.
  *
- * After something has happened to a group, it looks twice: soon, and again when the servers have written down and
- * measured everything. It asks only the two servers between which the group went. The thread of the history does the
- * work.
+ * After an event of a group, its summary is refreshed twice: soon, and again once the servers have recorded and
+ * measured everything. Only the old and the new active server are queried. The history's worker thread does the
+ * computation.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { groupOf, type HistoryRecord } from "./story/record.ts";
 import type { Change } from "./story/story.ts";
 import type { HistoryQuery } from "./store.ts";
 
-/** The surroundings. */
+/** What {@linkcode LatestChanges} needs from the agent. */
 export interface LatestChangesParts {
   server: string;
   /** Returns the time on a monotonic clock, in milliseconds. */
@@ -28,26 +28,26 @@ export interface LatestChangesParts {
   changes(group: string, query: HistoryQuery, others: readonly string[]): Promise<Change[]>;
 }
 
-/** The pause between two looks, and that after a look that has failed. In milliseconds. */
+/** The interval between two refreshes, and the delay after a failed one. */
 const PAUSE_MS = 2_000;
 const AGAIN_MS = 30_000;
-/** A look begins no further group after this time, so that a busy cluster gets few questions. In milliseconds. */
+/** A refresh starts no further group after this time, so that a busy cluster gets few queries. */
 const LOOK_MS = 100;
-/** An agent that starts needs its processor and its disk for other things. In milliseconds. */
+/** The delay before the first refresh, because a starting agent needs the CPU and the disk. */
 const FIRST_MS = 6_000;
-/** By then the servers have written down and measured what they know of something. In milliseconds. */
+/** Within this time after an event, the servers have recorded and measured everything about it. */
 const SETTLED_MS = 10_000;
-/** The number of records of each server in which a change is looked for. */
+/** The number of records of each server that are searched for a change. */
 const RECORDS = 500;
-/** Records belong to a change so long before its beginning and after its end, in milliseconds. */
+/** Records up to this long before the beginning and after the end of a change belong to it. */
 const AROUND_MS = 10_000;
-/** Outages that end within this time are one, told twice. In milliseconds. */
+/** Outages that end within this time of each other are the same one, computed twice. */
 const SAME_MS = 1_000;
 
 type Timed = Omit<LatestChange, "agoMs"> & { ms: number };
 
 interface Known {
-  /** When something last happened to the group, and when it was last looked at. */
+  /** The time of the group's latest event, and of its latest refresh. */
   changedMs: number;
   lookedMs: number;
   latest: Timed | null;
@@ -55,15 +55,15 @@ interface Known {
   failovers: Tally;
 }
 
-/** Counts what is told again at every look. Times are in milliseconds, on the monotonic clock. */
+/** Counts events that every refresh reports again, each only once. Times are on the monotonic clock. */
 class Tally {
   count = 0;
   sumMs = 0;
 
-  /** `latestMs`: the time of the latest one that counts, or of what came before all that count. */
+  /** `latestMs`: the time of the latest counted event; initially, a time before all that should count. */
   constructor(private latestMs: number) {}
 
-  /** Counts one of the time `atMs`, which lasted `forMs`, unless it has been counted. */
+  /** Counts an event at `atMs` that lasted `forMs`, unless it was counted before. */
   add(atMs: number, forMs = 0): void {
     if (atMs < this.latestMs + SAME_MS) return;
     this.latestMs = atMs;
@@ -77,20 +77,20 @@ export class LatestChanges {
   readonly #groups = new Map<string, Known>();
   readonly #startedMs: number;
   #hasLooked = false;
-  /** True if the latest look has run out of time. */
+  /** True if the latest refresh ran out of time. */
   #isBehind = false;
 
   constructor(private readonly parts: LatestChangesParts) {
     this.#startedMs = parts.nowMs();
   }
 
-  /** Takes notice of a record of this server. */
+  /** Marks the groups that a record of this server affects for a refresh. */
   addRecord(record: HistoryRecord): void {
     const { event } = record;
     const group = groupOf(record);
     const nowMs = this.parts.nowMs();
     if (group !== undefined) this.#of(group).changedMs = nowMs;
-    // A server that is back can tell what it did meanwhile.
+    // A server that has returned can supply the records of its absence.
     else if (event.type === "reason" && /^peer-(heard|silent|left)$/.test(event.reason.kind)) {
       for (const known of this.#groups.values()) known.changedMs = nowMs;
     }
@@ -114,20 +114,22 @@ export class LatestChanges {
     );
   }
 
-  /** Looks again and again until `signal` aborts. */
+  /** Refreshes periodically until `signal` aborts. */
   async watch(signal: AbortSignal, calm?: Calm): Promise<void> {
     for (let pauseMs = FIRST_MS; await elapsed(pauseMs, signal);) {
-      // Otherwise a server that stays overloaded would summarize only a few groups in each minute.
+      // Wait for low load, unless the refresh is behind: a server that stays overloaded would otherwise summarize only
+      // a few groups per minute.
       await calm?.(signal, this.#isBehind ? 0 : undefined);
       if (signal.aborted) return;
-      // Without its file the history knows nothing; the list of problems says so.
+      // A refresh fails if the database is unusable, which the problem list already reports.
       pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;
     }
   }
 
-  /** Looks at each group to which something has happened. Returns false if the history can't be read. */
+  /** Refreshes each group that has had an event. Returns false if the history can't be read. */
   async look(): Promise<boolean> {
-    // The view of a large cluster is dear. A group that is new to the file brings records.
+    // The view of a large cluster is expensive to build. A group that is added to the configuration produces records,
+    // so it is not missed.
     const isComplete = this.#hasLooked && !this.#isBehind;
     if (isComplete && ![...this.#groups.values()].some((known) => this.#isDue(known))) return true;
     const { groups, servers } = this.parts.view();
@@ -140,7 +142,7 @@ export class LatestChanges {
     for (const { name, known } of groups.toSorted((a, b) => lookedMs(a) - lookedMs(b) || 0)) {
       this.#isBehind = this.parts.nowMs() >= untilMs;
       if (this.#isBehind) break;
-      // A server that can't know where the group is has nothing new to tell.
+      // Skip a group whose location this server can't know (`known`): there is nothing new to report.
       if (known && this.#isDue(this.#of(name)) && !await this.#lookAt(name, online)) return false;
     }
     return true;
@@ -157,7 +159,7 @@ export class LatestChanges {
     const changes = await this.#changes(group, online).catch(() => null);
     if (changes === null) return false;
     known.lookedMs = atMs;
-    // From the wall clock, which may be set, to the other one.
+    // The offset for converting from the wall clock, which may be adjusted, to the monotonic clock.
     const aheadMs = this.parts.wallMs() - this.parts.nowMs();
     for (const { from, to, servedMs, outageMs } of changes) {
       if (servedMs === null) continue;
@@ -182,8 +184,8 @@ export class LatestChanges {
   }
 
   /**
-   * Returns the changes, the latest last. The own records say when the latest one was and between which servers; those
-   * of these servers say the rest.
+   * Returns the changes, the latest last. This server's records show when the latest one happened and between which
+   * servers; the records of those servers supply the rest.
    */
   async #changes(group: string, online: readonly string[]): Promise<Change[]> {
     const own = await this.parts.changes(group, { limit: RECORDS }, []);
@@ -200,7 +202,7 @@ export class LatestChanges {
     return same ? [...changes.slice(0, -1), same] : changes;
   }
 
-  /** Returns the servers of a change that can be asked. */
+  /** Returns the reachable peers that are involved in a change. */
   #others(change: Change | undefined, online: readonly string[]): string[] {
     const servers = [change?.from?.server, change?.to?.server];
     return online.filter((server) => server !== this.parts.server && servers.includes(server));

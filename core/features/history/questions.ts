@@ -1,5 +1,5 @@
 /**
- * Declares what agents ask each other about the history.
+ * The RPCs between agents for the history.
  *
  * @module
  */
@@ -8,13 +8,13 @@ import { type AnyQuestion, done } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import type { HistoryQuery } from "./store.ts";
 
-/** The most records that one server gives at once. */
+/** The maximum number of records in one server's response. */
 export const MOST_RECORDS = 2_000;
 
-/** A query with the time that the wall clock of the asker shows, because that of the other server may differ. */
+/** A query with the sender's wall-clock time, so that the receiver can correct for its clock offset. */
 export type AskedQuery = z.output<typeof historyQuestion.asked>;
 
-/** Asks a server for its own records. The answer is checked record by record (`record_schema.ts`). */
+/** Fetches a server's own records. The response is validated record by record (`record_schema.ts`). */
 export const historyQuestion = {
   name: "history",
   asked: z.object({
@@ -26,10 +26,13 @@ export const historyQuestion = {
   answered: z.array(z.unknown()),
 } satisfies AnyQuestion;
 
-/** Asks a server to keep the connection open without an answer, so that the asker notices the end of its agent. */
+/**
+ * A long poll: the receiver delays its response, so that the sender sees the connection close if the receiver's agent
+ * exits.
+ */
 export const stayQuestion = { name: "stay", asked: z.null(), answered: done } satisfies AnyQuestion;
 
-/** Returns the query in the time of a wall clock that shows `nowMs`. */
+/** Converts the times of a query to the local wall clock, which shows `nowMs`. */
 export function inTimeOf(nowMs: number, { nowMs: askedMs, fromMs, toMs, limit }: AskedQuery): HistoryQuery {
   const aheadMs = nowMs - askedMs;
   return {

@@ -1,6 +1,6 @@
 /**
- * Checks records that come from another server or from a file. Another version may write records that this one does not
- * know; these are left out.
+ * Validates history records that come from another server or from the database. Another version of Baton may write
+ * records that this one does not know; these are skipped.
  *
  * @module
  */

@@ -1,6 +1,7 @@
 /**
- * Makes the records of this agent: the lines of its journal, its orders to resources with their outcome, and what it
- * measures of the other servers. It knows which event led to a step of the engine, and so what led to each record.
+ * Creates the history records of this agent: its journal entries, the engine's *orders* (commands to start or stop a
+ * resource) with their outcomes, and its observations of the other servers. It follows each step of the engine, so it
+ * can link each record to its cause.
  *
  * @module
  */
@@ -13,11 +14,11 @@ import { CheckEvidence, type CheckSubject } from "./check_evidence.ts";
 import { Causes } from "./story/causes.ts";
 import type { HistoryEvent, HistoryRecord } from "./story/record.ts";
 
-/** The surroundings of a recorder. */
+/** What a recorder needs from the agent. */
 export interface RecorderParts {
   server: string;
   incarnation: string;
-  /** Returns the time on the clock that heartbeats carry, in milliseconds. */
+  /** Returns the time on the monotonic clock that heartbeats use. */
   nowMs(): number;
   /** Returns the time on the wall clock, in milliseconds since 1970. */
   wallMs(): number;
@@ -30,7 +31,7 @@ export interface RecorderParts {
   /** Returns the latest heartbeat of another server that the engine has admitted; null if there is none. */
   heartbeat(server: string): Heartbeat | null;
   add(record: HistoryRecord): void;
-  /** Is told when a group has ceased or begun to serve on another server, which has the records of that. */
+  /** Called when a group has stopped or begun to serve on another server, which has the records of that. */
   servingChanged?(group: string): void;
 }
 
@@ -47,19 +48,19 @@ interface OpenOrder {
   number: number;
   startedMs: number;
   group: string;
-  /** Absent for an emergency stop. */
+  /** Absent for self-fencing. */
   resource?: string;
   starts: boolean;
-  /** When it changed what clients notice, for each change. */
+  /** The times at which the order made changes that clients notice. */
   changes: { ms: number }[];
 }
 
-/** The record of a group in the witness, as it was last read. Times in milliseconds. */
+/** A group's record in the witness, as it was last read. */
 interface Page {
   version: string;
   /** The incarnation that wrote this version. */
   writer: string;
-  /** The writer certainly lived then; -Infinity if this is not known. */
+  /** A time at which the writer was certainly alive; -Infinity if unknown. */
   livedMs: number;
   seenMs: number;
 }
@@ -72,7 +73,7 @@ export class Recorder {
   readonly #causes = new Causes();
   readonly #evidence = new CheckEvidence((event) => void this.#add(event));
   readonly #clocks: PeerClocks;
-  /** The latest order of each group that has not ended. */
+  /** The pending order of each group. */
   readonly #orders = new Map<string, OpenOrder>();
   readonly #heard = new Map<string, Heartbeat>();
   /** The servers whose last heartbeat is recorded. */
@@ -101,7 +102,7 @@ export class Recorder {
     if (cause !== undefined) this.#step.cause = cause;
   }
 
-  /** Returns the number of the outcome, if the event ends an order. */
+  /** If the event completes an order, records the outcome and returns its record number. */
   #answered(event: Event): number | undefined {
     if (event.type === "witness") this.#witnessed(event.group, event.outcome);
     const ends = event.type === "activated" || event.type === "deactivated" || event.type === "emergency-stopped";
@@ -157,8 +158,8 @@ export class Recorder {
   }
 
   /**
-   * Notes that a resource is about to change what clients may notice. Returns how to take that back, if the change was
-   * not made.
+   * Notes that a resource is about to make a change that clients may notice. Returns a function that retracts the note
+   * if the change was not made.
    */
   readonly changing = (group: string, resource: string): () => void => {
     const order = this.#orders.get(group);
@@ -179,7 +180,7 @@ export class Recorder {
     return this.#record({ type: "alive" }, undefined, 0);
   }
 
-  /** Returns a record that says how many could not be written. */
+  /** Returns a record that says how many records could not be written. */
   lost(count: number): HistoryRecord {
     return this.#record({ type: "lost", count });
   }
@@ -190,8 +191,8 @@ export class Recorder {
     this.#orders.delete(event.group);
     const { number: of, startedMs, starts } = order;
     const endedMs = this.parts.nowMs();
-    // A stop that has changed nothing has left clients what they had.
-    // The last change of a start brings clients here, and the first one of a stop sends them away.
+    // A stop that has changed nothing has not affected clients before its end. The last change of a start brings
+    // clients here, and the first one of a stop cuts them off.
     const changedMs = order.changes.at(starts ? -1 : 0)?.ms ?? (starts ? undefined : endedMs);
     return this.#add({
       type: "outcome",
@@ -204,9 +205,9 @@ export class Recorder {
 
   #heartbeat(heartbeat: Heartbeat): void {
     const known = this.#heard.get(heartbeat.from);
-    // The engine has refused what came.
+    // The engine has rejected the new heartbeat.
     if (known?.incarnation === heartbeat.incarnation && known.sequence === heartbeat.sequence) return;
-    // An agent that is back within the detection time was never silent.
+    // An agent that restarts within the detection time is never reported as unreachable.
     if (known !== undefined && known.incarnation !== heartbeat.incarnation) this.#lastHeartbeat(heartbeat.from);
     this.#heard.set(heartbeat.from, heartbeat);
     this.#groupsOf(heartbeat, known);
@@ -227,7 +228,8 @@ export class Recorder {
   }
 
   /**
-   * Notes who wrote the record of the witness. Its author was alive at the look before, which found another version.
+   * Notes who wrote the witness's record. The writer of a new version was alive at the previous read, which found
+   * another version.
    */
   #witnessed(group: string, outcome: WitnessOutcome): void {
     if (outcome.kind !== "record") return;
@@ -238,7 +240,7 @@ export class Recorder {
     this.#pages.set(group, { version, writer, livedMs, seenMs: nowMs });
   }
 
-  /** Records the last sign of life of a server that only the witness still heard. */
+  /** Records the last sign of life of an unreachable server that could still write to the witness. */
   #lastWrite(group: string): void {
     const page = this.#pages.get(group);
     const heartbeat = [...this.#heard.values()].find(({ incarnation }) => incarnation === page?.writer);
@@ -247,15 +249,17 @@ export class Recorder {
     this.#add({ type: "last-write", peer: heartbeat.from, incarnation: page.writer, agoMs });
   }
 
-  /** Records which groups have changed their status on another server, in case it can't be asked later. */
+  /** Records status changes of groups on another server, in case its own records are unavailable later. */
   #groupsOf({ from: peer, incarnation, sentMs, groups }: Heartbeat, known: Heartbeat | undefined): void {
     const before = known?.incarnation === incarnation ? known.groups : {};
-    // After a silence they are told again, because others may take the server for down.
+    // After the peer was unreachable, its statuses are recorded again, because the records so far suggest that it is
+    // down.
     const anew = this.#silent.delete(peer);
     if (groups === before && !anew) return;
     for (const [group, news] of Object.entries(groups)) {
       const { status, why } = news;
-      // The engine has written this after a release by the dead man's switch. The server never reported it.
+      // The engine has set this status itself, after the peer's dead man's switch released the group. The peer never
+      // reported it.
       if (why?.kind === "died") continue;
       if (status === (before[group]?.status ?? "offline") && (!anew || status === "offline")) continue;
       this.#add({ type: "peer-group", peer, incarnation, sentMs, group, epoch: decided(news).epoch, status });
@@ -286,11 +290,11 @@ function unservedIn(heartbeat: Heartbeat | undefined): Set<string> {
   return new Set(heartbeat?.troubles?.filter(({ unserved }) => unserved).map(({ group }) => group));
 }
 
-// Measures how far the clocks of other servers are ahead of this one. A heartbeat carries the time at which it was
-// sent, and the time of the latest heartbeat of this server that its sender had then. So the sender's clock showed its
-// time at some moment between that heartbeat and the arrival of this one. The narrowest limits count.
+// The code below measures the clock offsets of other servers. A heartbeat has the time at which it was sent, and
+// acknowledges the latest heartbeat of this server that its sender had then. So it was sent between the sending of that
+// heartbeat and its own arrival, which bounds the offset. The tightest bounds are kept.
 
-/** The difference of another clock from ours. */
+/** The offset of a peer's clock from ours. */
 interface PeerClock {
   incarnation: string;
   /** How far it is ahead, in milliseconds. */
@@ -299,23 +303,23 @@ interface PeerClock {
   errorMs: number;
 }
 
-/** The limits of a difference, and when they were last brought up to date. */
+/** The bounds of an offset, and when they were last updated. */
 interface Range {
   incarnation: string;
   sinceMs: number;
   atMs: number;
   lowMs: number;
   highMs: number;
-  /** The difference that was told last, and when. */
+  /** The offset that was last recorded, and when. */
   told?: { aheadMs: number; ms: number };
 }
 
-/** By so much per millisecond two clocks may drift apart, so old limits get wider. Quartzes do less. */
+/** The assumed maximum drift between two clocks, by which old bounds are widened. Quartz clocks drift less. */
 const DRIFT = 0.000_1;
-/** The first difference of an incarnation is told after this time, and others after this pause. In milliseconds. */
+/** The delay before an incarnation's first offset is recorded, and the minimum interval between later ones. */
 const FIRST_MS = 2_000;
 const PAUSE_MS = 10_000;
-/** A difference is told again when it has changed by this much, in milliseconds. */
+/** An offset is recorded again when it has changed by this much. */
 const CHANGE_MS = 5;
 
 /** Measures the clocks of all other servers. */
@@ -324,7 +328,7 @@ export class PeerClocks {
 
   constructor(private readonly onClock: (peer: string, clock: PeerClock) => void) {}
 
-  /** Takes a heartbeat that arrived at `nowMs`. `me` is this server. */
+  /** Updates the bounds with a heartbeat that arrived at `nowMs`. `me` is this server. */
   heard(
     { from, incarnation, sentMs, acks }: Pick<Heartbeat, "from" | "incarnation" | "sentMs" | "acks">,
     me: { server: string; incarnation: string },
@@ -348,7 +352,8 @@ export class PeerClocks {
       : nowMs - told.ms >= PAUSE_MS && Math.abs(told.aheadMs - aheadMs) >= CHANGE_MS;
     if (!due) return;
     range.told = { aheadMs, ms: nowMs };
-    // The lower limit is near the truth: a packet needs less time than the answer to it, which waits for a heartbeat.
+    // The lower bound is close to the truth: its error is the one-way latency, while the upper bound includes the wait
+    // for the peer's next heartbeat.
     this.onClock(from, { incarnation, aheadMs, errorMs: Math.max(0, highMs - aheadMs) });
   }
 }

@@ -1,5 +1,5 @@
 /**
- * Searches the journals of all servers, a part at a time from the present backwards.
+ * The console's search in the journals of all servers, one page at a time from the present backwards.
  *
  * @module
  */
@@ -14,10 +14,10 @@ const MAX_LINES = 200;
 /** Further words are ignored, because the thread that searches also renews the leases. */
 const MAX_WORDS = 12;
 
-/** The number of records that one part of a search reads of all servers together. */
+/** The number of records, over all servers, that one page of a search reads. */
 const SEARCHED = 1_000;
 
-/** Answers the panel. */
+/** Handles the query of the console's search panel. */
 export const searchQuery: ConsoleQuery = async ({ agent, caller, looks }, { to = "", q = "" }) => {
   if (!may(caller, "operate") && !looks.take(performance.now())) {
     throw new Refused(429, "too many searches at once; try again in 5 s", { headers: { "Retry-After": "5" } });
@@ -27,19 +27,22 @@ export const searchQuery: ConsoleQuery = async ({ agent, caller, looks }, { to =
   return search(await agent.history.read({ limit, ...(to === "" ? {} : { toMs }) }), q, toMs, limit);
 };
 
-/** A part of the result. Times are in milliseconds since 1970, each by the clock of its server. */
+/** One page of the result. Times are in milliseconds since 1970, each by the clock of its server. */
 export interface Found {
   /** The latest first. */
   lines: { ms: number; server: string; level: "info" | "warning" | "error"; text: string }[];
-  /** The latest time of the next part; null if there is none. */
+  /** The upper time limit for the next page; null if there is none. */
   nextMs: number | null;
   missing: JoinedHistory["missing"];
 }
 
-/** Returns the lines up to `toMs` that have all words of `query`, in any case. `sure`: each server has given at least so many of its latest records, if it has them. */
+/**
+ * Returns the lines up to `toMs` that contain all words of `query`, ignoring case. `perServerLimit`: each server has
+ * sent at least this many of its latest records, if it has them.
+ */
 export function search({ records, missing }: JoinedHistory, query: string, toMs: number, sure: number): Found {
   const words = query.toLowerCase().split(/\s+/, MAX_WORDS);
-  // Before the oldest record of a server that had more, the part would lack lines of it.
+  // The page ends at the oldest record of any server that has more; before that, its lines would be missing.
   const oldest = [...Map.groupBy(records, ({ server }) => server).values()].map((own) =>
     own.map(({ wallMs }) => wallMs).sort((a, b) => b - a)[sure - 1] ?? 0
   );

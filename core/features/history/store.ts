@@ -1,10 +1,12 @@
 /**
- * The file of the history: a SQLite database in the state folder. Every call here waits for the disk, so an agent uses
- * it only in a thread of its own (`store_thread.ts`).
+ * The history database: a SQLite file in the state directory. Every call here blocks on the disk, so an agent uses it
+ * only in a worker thread (`store_thread.ts`).
  *
- * A record is in the file when `append` returns, so it outlives the process. It is synced a little later, together with
- * others, because the disk may have a vote to write just then. After a power failure the latest seconds may be missing;
- * the file itself is always whole.
+ * A record is in the file when `append` returns, so it outlives the process. It is synced a little later, in a batch,
+ * because a vote may need the disk just then. After a power failure the last seconds may be missing, but the file is
+ * never corrupt.
+ *
+ * The table `life` has one row for each incarnation (run) of the agent.
  *
  * @module
  */
@@ -12,16 +14,16 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { type HistoryRecord, isLasting } from "./story/record.ts";
 
-/** The name of the file in the state folder. */
+/** The name of the file in the state directory. */
 export const HISTORY_FILE = "history.db";
-/** The name that a file gets when it can't be used any more. There is at most one. */
+/** The name to which a damaged database is renamed. Only one is kept. */
 const DAMAGED_FILE = "history.damaged.db";
-/** The version of the tables. */
+/** The schema version. */
 const VERSION = 1;
-/** The place of this number in a file of SQLite, in bytes. */
+/** The offset of the schema version in the header of a SQLite file, in bytes. */
 const VERSION_AT = 60;
 
-/** The limits of a file. */
+/** The retention limits of the database. */
 export interface StoreLimits {
   /** When the records need more than this, the oldest tenth is deleted. In bytes. */
   maxBytes: number;
@@ -31,7 +33,7 @@ export interface StoreLimits {
   fullBytes: number;
 }
 
-/** The limits if nothing else is asked for. */
+/** The default limits. */
 export const STORE_LIMITS: StoreLimits = {
   maxBytes: 64 * 1024 * 1024,
   maxAgeMs: 400 * 24 * 3_600_000,
@@ -39,32 +41,32 @@ export const STORE_LIMITS: StoreLimits = {
 };
 
 /**
- * Selects records. The answer also has the latest {@linkcode LASTING} older ones without which the others can't be
- * understood.
+ * Selects records. The result also has up to {@linkcode MAX_LASTING_RECORDS} older ones that are needed to interpret
+ * the others (see `isLasting`).
  */
 export interface HistoryQuery {
   /** Wall clock times of the server that has the records, in milliseconds since 1970. */
   fromMs?: number;
   toMs?: number;
-  /** At most so many, the latest ones. */
+  /** The maximum number of records; the latest ones are returned. */
   limit: number;
 }
 
-/** Why the file can't be used, or not as usual. */
+/** Why the database can't be used normally. */
 export interface StoreFault {
   /**
-   * `full`: the disk has no room. `damaged`: the content makes no sense. `other-version`: another version of Baton has
-   * written it, and it stays as it is. `failed`: any other error of the system.
+   * `full`: the disk is full. `damaged`: the content is corrupt. `other-version`: another version of Baton wrote it,
+   * and it is left untouched. `failed`: any other system error.
    */
   kind: "full" | "damaged" | "other-version" | "failed";
   message: string;
 }
 
-/** The number of lasting records (`core/features/history/story/record.ts`) in an answer. */
+/** The maximum number of older context records (`isLasting` in `core/features/history/story/record.ts`) in a result. */
 const LASTING = 200;
 /** The number of appended records after which the limits are checked. */
 const CHECK_EVERY = 500;
-/** The messages of SQLite and of the system. Not all errors have a number. */
+/** Classifies errors of SQLite and of the system by their messages, because not all of them have a code. */
 const MESSAGES: readonly (readonly [RegExp, StoreFault["kind"]])[] = [
   [/another version of Baton/, "other-version"],
   [/not a database|malformed/, "damaged"],
@@ -82,23 +84,23 @@ CREATE INDEX IF NOT EXISTS wall ON record (wall_ms);
 CREATE INDEX IF NOT EXISTS lasting ON record (life, number) WHERE lasting = 1;
 PRAGMA user_version = ${VERSION};`;
 
-/** One open file. */
+/** An open history database. */
 export class Store {
   #appended = 0;
 
   private constructor(private readonly db: DatabaseSync, private readonly limits: StoreLimits) {}
 
-  /** Opens or creates the file for writing. Throws what SQLite says; see {@linkcode faultOf}. */
+  /** Opens or creates the database for writing. Throws SQLite's errors; see {@linkcode faultOf}. */
   static open(dir: string, limits: StoreLimits = STORE_LIMITS): Store {
     const path = join(dir, HISTORY_FILE);
     refuseOtherVersion(dir);
-    // SQLite would create a file that everybody can read. Its other files get the rights of this one.
+    // SQLite would create a world-readable file. Its other files inherit the permissions of this one.
     Deno.openSync(path, { create: true, append: true, mode: 0o600 }).close();
     const db = new DatabaseSync(path);
     try {
-      // Shared memory in a file would end the process when its disk fails, so nobody else may open the database.
+      // Exclusive locking avoids the memory-mapped WAL index, which would crash the process if the disk fails.
       db.exec("PRAGMA busy_timeout = 2000; PRAGMA locking_mode = EXCLUSIVE;");
-      // The version may still be in the log beside the file.
+      // The version may still be in the write-ahead log.
       checkVersion(db, path);
       db.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL;");
       db.exec("PRAGMA wal_autocheckpoint = 0; PRAGMA journal_size_limit = 4194304;");
@@ -243,8 +245,8 @@ interface Row {
 }
 
 /**
- * Returns why this version can't use the history in `dir`, as a sentence without its full stop; undefined if it can, or
- * if there is none. Only reads the head of the file, so an agent may have it open.
+ * Returns a message if another version of Baton wrote the history in `dir`; undefined if it is usable, or if there is
+ * none. Reads only the header of the file, so an agent may have it open.
  */
 export function strangeVersionIn(dir: string): string | undefined {
   const path = join(dir, HISTORY_FILE);
@@ -260,7 +262,7 @@ export function strangeVersionIn(dir: string): string | undefined {
   return strangeVersion(new DataView(head.buffer).getUint32(VERSION_AT), path);
 }
 
-/** Looks before SQLite does, which would already write beside the file. */
+/** Checks the version before SQLite opens the database, which would already create files next to it. */
 function refuseOtherVersion(dir: string): void {
   const strange = strangeVersionIn(dir);
   if (strange !== undefined) throw new Error(strange);
@@ -273,7 +275,7 @@ function checkVersion(db: DatabaseSync, path: string): void {
 }
 
 function strangeVersion(version: number, path: string): string | undefined {
-  // A new file has none yet.
+  // A new database has version 0.
   if (version === 0 || version === VERSION) return undefined;
   return `another version of Baton wrote ${path} (it has schema version ${version}, but this release ` +
     `supports only ${VERSION})`;

@@ -1,6 +1,7 @@
 /// <reference lib="deno.worker" />
 /**
- * The thread that waits for the disk of the history, so that the agent does not.
+ * The worker thread that does the blocking work of the history, so that the agent's main thread does not: it accesses
+ * the database and builds outage reports. `history_file.ts` is its client.
  *
  * @module
  */
@@ -10,17 +11,17 @@ import { changesOf, tellStory } from "./story/story.ts";
 import { faultOf, Store } from "./store.ts";
 import type { FromStore, StoreStart, ToStore } from "./thread_messages.ts";
 
-/** Records are synced when none has come for this time, so that no sync competes with the votes of a failover. */
+/** Records are synced when none has arrived for this long, so that no sync competes with the votes of a failover. */
 const QUIET_MS = 2_000;
-/** They are synced after this time in any case. Both in milliseconds. */
+/** Records are synced after this time at the latest. */
 const LATEST_MS = 10_000;
 
 let start: StoreStart | undefined;
 let store: Store | undefined;
-/** The records in which changes were looked for last. After a failover they are the same for many groups. */
+/** Caches the records of the latest `changes` request. After a failover they are the same for many groups. */
 let selected: { key: string; records: HistoryRecord[] } | undefined;
 let timer: ReturnType<typeof setTimeout> | undefined;
-/** When the first record came that is not synced. */
+/** When the oldest unsynced record arrived. */
 let unsyncedMs: number | undefined;
 
 self.onmessage = ({ data }: MessageEvent<StoreStart | ToStore>) =>
@@ -80,7 +81,7 @@ function syncSoon(): void {
     try {
       store?.sync();
     } catch {
-      // The next append has the same trouble, and reports it.
+      // The next append hits the same error, and reports it.
     }
   });
 }
@@ -90,7 +91,7 @@ function close(): void {
   try {
     store?.close();
   } catch {
-    // It can't be used any more in any case.
+    // The database is unusable anyway.
   }
   store = selected = undefined;
 }

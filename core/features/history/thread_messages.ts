@@ -1,8 +1,13 @@
+/**
+ * The messages between the agent (`history_file.ts`) and the worker thread of the history (`store_thread.ts`).
+ *
+ * @module
+ */
 import type { HistoryRecord } from "./story/record.ts";
 import type { Change, Told, Wanted } from "./story/story.ts";
 import type { HistoryQuery, StoreFault, StoreLimits } from "./store.ts";
 
-/** Asks for the changes of a group that the selected records of this server, and `others`, show. */
+/** Requests the changes of a group that this server's selected records and `others` show. */
 export interface ChangesQuery {
   group: string;
   /** The server whose wall clock the times are given in. */
@@ -11,7 +16,7 @@ export interface ChangesQuery {
   others: HistoryRecord[];
 }
 
-/** Asks for the story that records of several servers show. */
+/** Requests an outage report from the records of several servers. */
 export interface StoryQuery {
   records: HistoryRecord[];
   /** The server whose wall clock the times are given in. */
@@ -19,7 +24,7 @@ export interface StoryQuery {
   wanted: Wanted;
 }
 
-/** A request to the thread that has the file. It answers them one after the other. */
+/** A request to the worker thread that owns the history database. It handles them one at a time. */
 export type ToStore =
   & { id: number }
   & (
@@ -30,13 +35,13 @@ export type ToStore =
     | { do: "close" }
   );
 
-/** The first message to the thread: where the file is. */
+/** The first message to the thread: where the database is. */
 export interface StoreStart {
   dir: string;
   limits?: StoreLimits;
 }
 
-/** The answer. `setAside`: the new path of a file that was damaged; a new one was begun. */
+/** The thread's response. `setAside`: the new path of a damaged database, which was replaced by an empty one. */
 export type FromStore =
   & { id: number; setAside?: string }
   & ({ ok: true; records?: HistoryRecord[]; changes?: Change[]; told?: Told } | { ok: false; fault: StoreFault });

@@ -1,12 +1,12 @@
 /**
- * `baton why`: tells how a group changed hands, or why it was down, with the length of each part.
+ * `baton why`: explains how a group moved or why it was down, with the length of each phase.
  *
  * @module
  */
 import type { Command } from "../../cli/command.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "../../cli/options.ts";
 
-/** The command. */
+/** `baton why`. */
 export const why: Command = {
   help: `baton why [GROUP] [--last | --at TIME] [-c FILE [--url URL]] [--json]
 
@@ -32,7 +32,7 @@ Exit status: 0 success, 1 nothing was found in the history.`,
 
   async run(argv) {
     const options = readOptions("why", argv, why.options);
-    // An agent does not need this.
+    // Imported late, because an agent does not need it.
     const { printStory } = await import("./why_text.ts");
     await printStory(options);
     return 0;

@@ -1,3 +1,8 @@
+/**
+ * The HTTP route behind `baton why`, which returns the report of an outage.
+ *
+ * @module
+ */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
@@ -38,7 +43,7 @@ export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
   present: Present | null;
 };
 
-/** Adds the sentences to a story. `status`: what the agent knows now; absent if none was asked. */
+/** Builds the API response from an outage report. `status`: the agent's current view; absent if there is no agent. */
 export function whyAnswer(
   { told, missing, powerActions: actions = [] }: FoundStory,
   group: string | undefined,
@@ -79,7 +84,7 @@ export const why = route({
   },
   answers: { 200: json("The cause and timeline of the change.", shape<WhyAnswer>("Why")) },
   async handle({ agent, caller, looks, query: { group, at } }) {
-    // All servers have to read their histories for it.
+    // Rate-limited for viewers, because all servers have to read their histories for it.
     if (!may(caller, "operate") && !looks.take(performance.now())) {
       throw new Refused(429, "too many history queries at once; try again in 5 s", { headers: { "Retry-After": "5" } });
     }

@@ -1,5 +1,5 @@
 /**
- * Finds the story that `baton why` is asked for, and writes it as text.
+ * Implements `baton why`: fetches the requested outage report, and formats it as text.
  *
  * @module
  */
@@ -23,14 +23,14 @@ import { problemLines } from "../../status/text.ts";
 import { askWhy, ownRecords } from "./client.ts";
 import { wholeTimeOption } from "./journal_lines.ts";
 
-/** Clocks that differ by more than this are mentioned, in milliseconds. */
+/** Smaller clock offsets are not mentioned. */
 const CLOCKS_MS = 100;
-/** Lengths are shown to a hundredth of a second. In milliseconds. */
+/** Durations are shown to a hundredth of a second. */
 const SHOWN_MS = 10;
-/** Baton confirms what it has done a little later. A shorter time is not mentioned. In milliseconds. */
+/** Baton confirms a group as online a little after clients are served. A shorter delay is not mentioned. */
 const CONFIRMED_MS = 50;
 
-/** Prints the story. Throws a {@linkcode WorkError} if there is none. */
+/** Prints the outage report. Throws a {@linkcode WorkError} if there is none. */
 export async function printStory(options: Options): Promise<void> {
   const [group] = options.args;
   const at = options.string("at");
@@ -50,7 +50,7 @@ export async function printStory(options: Options): Promise<void> {
   });
 }
 
-/** Returns the changes before the story, each with the time that `--at` takes. */
+/** Formats the earlier changes, each with the time to pass to `--at`. */
 export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
   if (earlier.length === 0) return [];
   return [
@@ -60,9 +60,7 @@ export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
   ];
 }
 
-/**
- * Returns the story that the agent tells, or else the one in the file on this server. Throws a {@linkcode WorkError}.
- */
+/** Returns the outage report from the agent, or else from this server's database. Throws a {@linkcode WorkError}. */
 export async function storyOf(client: AgentClient, wanted: WantedStory): Promise<WhyAnswer> {
   try {
     return await askWhy(client, wanted);
@@ -73,8 +71,8 @@ export async function storyOf(client: AgentClient, wanted: WantedStory): Promise
 }
 
 /**
- * Returns the story as text. `present`: what an agent says about a group that is online nowhere. Throws a
- * {@linkcode WorkError} if there is no story.
+ * Formats an outage report. `present`: the current problems of a group that is online nowhere. Throws a {@linkcode
+ * WorkError} if there is no outage to report.
  */
 export function renderTold(
   { story, now: online, reference, clocks }: Omit<Told, "earlier">,
@@ -123,7 +121,7 @@ function clockText({ server, aheadMs, measured }: Told["clocks"][number], refere
     `${reference}. The times above are corrected for this.`;
 }
 
-/** Returns one line for each part, with its length; the lengths add up to the last line. */
+/** Returns one line for each phase, with its duration; the durations add up to the last line. */
 function timesOf(story: Story, style: Style): string[] {
   const { phases, servedMs, onlineMs, began } = story;
   const line = (left: string, text: string) => {
@@ -140,7 +138,7 @@ function timesOf(story: Story, style: Style): string[] {
       lines.push(...line(index === timed ? bareClock(beganMs) : "", text));
     }
   }
-  // Their ends are rounded, and not their lengths. So the lengths add up to the last line.
+  // The ends of the phases are rounded, not their durations, so that the durations add up to the last line.
   const sinceMs = (ms: number) => SHOWN_MS * Math.round((ms - (beganMs ?? 0)) / SHOWN_MS);
   for (const phase of phases) {
     lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, phaseText(phase, story)));

@@ -1,6 +1,7 @@
 /**
- * Links records of one server with what led to them. The reasons of the engine name their causes (a silent server, a
- * monitor in error, an operator's request), and this module finds the record about each.
+ * Links the history records of one server to their causes. The engine's reasons (the data of journal entries) name
+ * their causes, such as an unreachable server, a failed monitor or an operator's request. This module finds the record
+ * about each.
  *
  * @module
  */
@@ -19,7 +20,7 @@ export class Causes {
     return numbers.length === 0 ? undefined : Math.max(...numbers);
   }
 
-  /** Remembers the record with this number, if others may follow from it, and forgets what is over. */
+  /** Remembers the record with this number if it may cause others, and forgets causes that have ended. */
   addReason(reason: Reason, number: number): void {
     const subject = subjectOf(reason);
     if (subject !== undefined) this.#latest.set(subject, number);
@@ -28,7 +29,7 @@ export class Causes {
   }
 }
 
-/** Returns the subject of which nothing follows any more. */
+/** Returns the subject that can no longer cause anything after this entry. */
 function endedBy(reason: Reason): Subject | undefined {
   switch (reason.kind) {
     case "peer-heard":

@@ -1,4 +1,4 @@
-/** Finds the drill to which an outage belongs, and its result. */
+/** Finds the drill (a failover rehearsal by `baton drill`) that caused an outage, and its result. */
 import type { Reason } from "../../../cluster/reasons.ts";
 import type { DrillHow } from "../../../cluster/reasons/drill.ts";
 import { reasonIn, type Served } from "./serving.ts";
@@ -20,15 +20,15 @@ export interface Drill {
 
 /** An outage that begins later than this after a drill has another cause. In milliseconds. */
 const SOON_MS = 60_000;
-/** The error of a comparison between the clocks of two servers is smaller. In milliseconds. */
+/** The maximum error of a comparison between the clocks of two servers. */
 const CLOCKS_MS = 500;
 
-/** Returns the drill that ended the time for which `served` lasted; null if none did. `endMs`: when it ended. */
+/** Returns the drill that ended the period of service `served` at `endMs`; null if none did. */
 export function drillOf({ placed }: Timeline, group: string, served: Served, endMs: number): Drill | null {
   const line = placed.findLast(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "drill" || reason.carrier !== served.server) return false;
-    // Whatever ends an agent ends all its groups.
+    // A drill that takes an agent down affects all its groups.
     const concerns = reason.group === group || reason.how !== "move";
     const withinMs = Math.max(SOON_MS, reason.forMs ?? 0);
     return concerns && ms > served.onlineMs && ms < endMs + CLOCKS_MS && ms > endMs - withinMs;

@@ -1,9 +1,10 @@
 /**
- * Finds the times in which a group was online but did not serve, each from its first evidence.
+ * Finds in the history the periods in which a group was online but did not serve clients, each dated by its first
+ * evidence.
  *
- * One failed check is only a suspicion, and a pass within its retries clears it. An interruption begins when the service
- * or the clients' path is found broken, when an administrator has taken the service down, or when the group is stopped
- * under suspicion. It dates back to the oldest open suspicion, and lasts until all of its causes are over.
+ * One failed check is only a suspicion, and a pass within its retries clears it. An interruption begins when the
+ * service or the clients' path is found broken, when an administrator has taken the service down, or when the group is
+ * stopped under suspicion. It dates back to the oldest open suspicion, and lasts until all of its causes are over.
  *
  * @module
  */
@@ -31,10 +32,13 @@ export interface Interruption extends Evidence {
   over?: Placed & { servedMs: number };
 }
 
-/** `unfinished`: an administrator's work has not brought the service back. Only a start ends `stop`. */
+/**
+ * Why an interruption lasts. `unfinished`: an administrator's maintenance has not brought the service back. Only a
+ * start ends `stop`.
+ */
 type Cause = "service" | "stop" | "unfinished" | `path ${string}` | `work ${string}`;
 
-/** A story asks once for each start of the group. */
+/** An outage report needs the interruptions once for each start of the group. */
 const CACHE = new WeakMap<Timeline, Map<string, Interruption[]>>();
 
 /** Returns the interruptions of a group, the earliest first. */
@@ -110,7 +114,7 @@ class Tracker {
         return this.#begin("stop", placed);
       case "lease-lost":
         return this.#open && void this.#causes.add("stop");
-      // The next agent's checks begin anew.
+      // The next agent's checks start from scratch.
       case "inherited":
       case "adopted":
         this.#suspicions.clear();

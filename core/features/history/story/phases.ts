@@ -1,6 +1,7 @@
 /**
- * Divides an outage into phases, and books each to its cause. Every phase ends with a record. A wait has a phase of its
- * own, so that it is not booked to the stop or the start that happens to follow it.
+ * Divides an outage into the phases that `baton why` prints, and attributes each to its cause. Every phase ends with a
+ * history record. A wait has a phase of its own, so that it is not attributed to the stop or the start that happens to
+ * follow it.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import { interruptionsOf } from "./interruptions.ts";
 import { outcomeOf, reasonIn, type Served } from "./serving.ts";
 import type { Timeline } from "./timeline.ts";
 
-/** The causes that time is booked to. docs/history.md explains them. */
+/** The causes to which time is attributed. docs/history.md explains them. */
 export type PhaseCause =
   | "restart"
   | "check"
@@ -56,20 +57,20 @@ export interface Phase {
   reason?: Reason;
 }
 
-/** The end of a phase. */
+/** A phase of which only the end is known; it begins where the previous one ends. */
 export type Step = Omit<Phase, "fromMs">;
 type Booking = Pick<Phase, "kind" | "cause" | "reason">;
 
 /** A shorter wait is part of the action that follows it. */
 const MIN_WAIT_MS = 1_000;
 
-/** The steps between two times of service, in order, and the wait that goes on after the last one. */
+/** The steps of an outage, in order, and the wait that continues after the last one. */
 export interface Steps {
   steps: Step[];
   waiting: Pick<Phase, "cause" | "reason" | "server"> | undefined;
 }
 
-/** Returns the steps between two times of service. */
+/** Returns the steps of the outage between the periods of service `before` and `next`. */
 export function stepsOf(
   timeline: Timeline,
   group: string,
@@ -82,7 +83,7 @@ export function stepsOf(
   const untilMs = next === undefined ? Infinity : Math.max(next.onlineMs, next.ms);
   const steps: Step[] = [];
   let detected = false;
-  /** The thing that the group waits for while nothing is done, and when the latest action ended. */
+  /** What the group is waiting for between actions, and when the latest action ended. */
   let wait: Omit<Step, "toMs"> | undefined;
   let idleMs = -Infinity;
   const add = (step: Step, endMs = step.toMs): void => {
@@ -130,24 +131,24 @@ export function stepsOf(
     if (reason === undefined || (reason.group ?? group) !== group) continue;
     if (reason.kind === "claim" && wait?.cause === "no-server") endWait(toMs);
     if (reason.kind === "recovery" && wait?.server === server && wait.cause === "unrecovered") endWait(toMs);
-    // A standby also releases, after a claim that it has lost.
+    // A standby also releases the group, after a failed attempt to acquire it.
     if (reason.kind === "released" && steps.at(-1)?.server !== server) continue;
     const booking = bookingOf(reason, before?.server, wait?.cause);
     wait = waitAfter(reason, server, wait);
     if (booking === undefined) continue;
     if (booking.cause === undefined && booking.kind !== "votes") {
-      // Every other server notices the silence. Only the one that takes over has to wait for it.
+      // Every other server detects the failure, but only the one that takes over has to wait for that.
       if (next === undefined ? detected : server !== next.server) continue;
       detected ||= booking.kind === "detection";
     }
     add({ ...booking, server, reason, toMs: toMs - (reason.kind === "service-answers" ? reason.agoMs : 0) });
   }
-  // The list of problems says why a group is down now. It may have been stopped on purpose.
+  // The problem list explains why a group is down now; it may have been stopped on purpose.
   const waiting = wait?.cause === "no-server" ? undefined : wait;
   return { steps: steps.filter(({ toMs }) => toMs <= untilMs).sort((a, b) => a.toMs - b.toMs), waiting };
 }
 
-/** Returns the thing that the group waits for after a line that `server` wrote. */
+/** Returns what the group waits for after a journal entry of `server`. */
 function waitAfter(reason: Reason, server: string, wait: Omit<Step, "toMs"> | undefined): typeof wait {
   switch (reason.kind) {
     case "monitor-not-yet":
@@ -171,7 +172,7 @@ function waitAfter(reason: Reason, server: string, wait: Omit<Step, "toMs"> | un
   }
 }
 
-/** Returns how the time before a line of the journal is booked; undefined if the line ends no phase. */
+/** Returns the phase to which the time before a journal entry is attributed; undefined if the entry ends no phase. */
 function bookingOf(reason: Reason, former: string | undefined, waiting: PhaseCause | undefined): Booking | undefined {
   switch (reason.kind) {
     case "service-answers":

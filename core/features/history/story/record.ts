@@ -1,6 +1,6 @@
 /**
  * The records of the history: what one server saw, decided and did. Each server writes its own records, and they are
- * joined when somebody reads them (`timeline.ts`).
+ * merged when they are read (`timeline.ts`).
  *
  * @module
  */
@@ -34,18 +34,18 @@ export interface HistoryRecord {
   event: HistoryEvent;
 }
 
-/** An order to a resource or a group. */
+/** A command of the engine to start or stop a resource, or to self-fence a group (`emergency-stop`). */
 export interface Order {
   do: "activate" | "deactivate" | "emergency-stop";
   group: string;
   epoch: number;
-  /** Absent for an emergency stop, which is about the whole group. */
+  /** Absent for self-fencing, which applies to the whole group. */
   resource?: string;
   cause?: Cause;
   attempt?: number;
 }
 
-/** A heartbeat of another server, which may be all that is left of it. */
+/** Identifies a heartbeat of another server, which may be the only evidence if that server is lost. */
 interface Heard {
   peer: string;
   incarnation: string;
@@ -70,29 +70,28 @@ export type CheckEvent =
 /** The content of a record. */
 export type HistoryEvent =
   | CheckEvent
-  /** An observation, a verdict, a vote or a decision: the line of the journal. */
+  /** A journal entry: an observation, a check result, a vote or a decision. */
   | { type: "reason"; reason: Reason }
-  /** An order was given. */
+  /** The engine has issued an order. */
   | { type: "order"; order: Order }
   /**
-   * The order with the number `of` has ended. `changedMs`, in milliseconds after the order: when a start sent its last
-   * change to a cloud (absent if it sent none, or if clients do not depend on it); when a stop first took something
-   * from clients (its end if it took nothing; absent: at once).
+   * The order with the record number `of` has completed. `changedMs` is in milliseconds after the order:
+   *
+   * - for a start, when it sent its last change to a cloud API (absent if it sent none, or if clients do not depend on
+   *   it);
+   * - for a stop, when it first affected clients (its end if it never did; absent means immediately).
    */
   | { type: "outcome"; of: number; tookMs: number; changedMs?: number; failure?: Failure }
-  /** Another server has told that a group has another status there. */
+  /** Another server has reported a new status of a group in its heartbeat. */
   | { type: "peer-group" } & Heard & { group: string; epoch: number; status: GroupStatus }
   /**
-   * The last heartbeat of a server that has become silent, or whose agent was started again. `intervalMs`: the time
-   * between two heartbeats.
+   * The last heartbeat of a server that has become unreachable, or whose agent has restarted. `intervalMs`: the
+   * heartbeat interval.
    */
   | { type: "last-heartbeat" } & Heard & { intervalMs: number }
-  /**
-   * Another server wrote to the witness, although it was not heard any more. It did so at most `agoMs` before this
-   * record, in milliseconds.
-   */
+  /** An unreachable server still wrote to the witness, at most `agoMs` before this record. */
   | { type: "last-write"; peer: string; incarnation: string; agoMs: number }
-  /** The connection that the agent of `peer` kept open was closed at its end. */
+  /** The connection to the agent of `peer` was closed from its side. */
   | { type: "connection-closed"; peer: string }
   /**
    * The clock of another incarnation is `aheadMs` ahead of the clock of this one. The error is at most `errorMs`. Both
@@ -101,10 +100,10 @@ export type HistoryEvent =
   | { type: "clock"; peer: string; incarnation: string; aheadMs: number; errorMs: number }
   /** The agent was alive. Each of these replaces the one before, so there is at most one for each incarnation. */
   | { type: "alive" }
-  /** So many records could not be written. */
+  /** This many records could not be written. */
   | { type: "lost"; count: number };
 
-/** Returns a key for a record that no other one has. An order and its outcome name each other by it. */
+/** Returns a unique key for a record. It also links an outcome to its order. */
 export function recordKey({ incarnation, number }: Pick<HistoryRecord, "incarnation" | "number">): string {
   return `${incarnation} ${number}`;
 }
@@ -116,7 +115,7 @@ export function groupOf({ event }: Pick<HistoryRecord, "event">): string | undef
   return event.type === "order" ? event.order.group : undefined;
 }
 
-/** Where a group was online, and when it needed no agent there. */
+/** The journal entries that show where a group was online, and when it ran without an agent (frozen). */
 const LASTING: readonly string[] = [
   "online",
   "online-without",
@@ -129,8 +128,8 @@ const LASTING: readonly string[] = [
 ];
 
 /**
- * Returns whether later records need this one to be understood, however old it is: where a group was online, and how
- * clocks differ.
+ * Returns whether a record is needed to interpret later ones, however old it is: it shows where a group was online, or
+ * a clock offset.
  */
 export function isLasting({ event }: Pick<HistoryRecord, "event">): boolean {
   if (event.type === "clock" || event.type === "peer-group") return true;

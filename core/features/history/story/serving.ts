@@ -1,5 +1,6 @@
 /**
- * Finds out from the records when a group served clients, and how each of these times ended.
+ * Derives from the history records the periods in which a group served clients, and how each of them ended. The gaps
+ * between these periods are the outages that `baton why` reports.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import { interruptionsOf } from "./interruptions.ts";
 import { type HistoryRecord, recordKey } from "./record.ts";
 import type { Placed, Timeline } from "./timeline.ts";
 
-/** A server that carried a group, and under which epoch. */
+/** A server that ran a group, and under which epoch. */
 export interface Carriage {
   /** The server. */
   server: string;
@@ -18,21 +19,21 @@ export interface Carriage {
   epoch: number;
 }
 
-/** A server began to serve a group. */
+/** The start of a period in which a server served a group. */
 export interface Served extends Carriage {
   /** When Baton knew that everything was up. */
   onlineMs: number;
-  /** When clients were served, as far as Baton can know: see {@linkcode effectMs}. */
+  /** When clients were first served, as far as Baton can know: see {@linkcode Outcome.effectMs}. */
   ms: number;
-  /** The life of the agent that started it. */
+  /** The run of the agent that started the group. */
   incarnation: string;
   /** Resources that could not be started. */
   without: readonly string[];
-  /** True if it went on after a pause, without a start. */
+  /** True if the group resumed after a pause, without a start. */
   resumed?: true;
 }
 
-/** The end of a time for which a server served. */
+/** The end of a period in which a server served a group. */
 export interface End {
   /** When the outage began, since 1970 by the clock of `reference`, in milliseconds. */
   ms: number;
@@ -57,9 +58,9 @@ export interface End {
   cutOffMs: number;
   /** The record that shows it. */
   record: HistoryRecord;
-  /** The line of the journal with the first evidence of a failure, or of a failed restart of the agent. */
+  /** The journal entry with the first evidence of a failure, or of a failed restart of the agent. */
   evidence?: Reason;
-  /** The record of the stop that has followed a failure. Absent: there is none. */
+  /** The record of the stop that followed the failure, if any. */
   stop?: HistoryRecord;
   /** True if the checks have failed from the start, so that the server has not served at all. */
   never?: true;
@@ -69,8 +70,8 @@ export interface End {
 const AT_ONCE_MS = 2_000;
 
 /**
- * Returns when the group came online, the earliest first. A server that can't be asked has told others in its
- * heartbeats.
+ * Returns each time that the group came online, the earliest first. For a server whose own records are missing, it uses
+ * what the others recorded from its heartbeats.
  */
 export function servedTimes(timeline: Timeline, group: string): Served[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
@@ -84,7 +85,7 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   });
   const raised = timeline.placed.flatMap(({ record }) => {
     const reason = reasonIn(record);
-    // A carrier that goes on under a later epoch has served all the time.
+    // An active server that continues under a later epoch has served without interruption.
     return reason?.kind === "epoch-raised" ? [{ server: record.server, epoch: reason.epoch ?? 0 }] : [];
   });
   const known = new Set([...own, ...raised].map(keyOf));
@@ -102,7 +103,7 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   );
 }
 
-/** Returns when an agent was first known to continue a group that the agent before it had left running. */
+/** Returns when each agent was first known to have inherited the group, which its predecessor had left running. */
 function heirsOf(timeline: Timeline, group: string): (Carriage & Life & { ms: number })[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
@@ -135,7 +136,7 @@ function servedAgain(timeline: Timeline, group: string): Served[] {
   });
 }
 
-/** Returns when the last check began to pass that had to wait for the start of `onlineMs`; -Infinity if none had to. */
+/** Returns when the last check passed that the start at `onlineMs` had to wait for; -Infinity if there was none. */
 function answeredMs({ placed }: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
   let latestMs = -Infinity;
   for (const { record, ms } of placed) {
@@ -152,7 +153,7 @@ function keyOf({ server, epoch }: Carriage): string {
   return `${server} ${epoch}`;
 }
 
-/** Returns what servers have told others about their status of the group, in the order in which they said it. */
+/** Returns the statuses of the group that servers reported in their heartbeats, in the order of sending. */
 function toldOf({ placed, at }: Timeline, group: string) {
   return placed.flatMap(({ record, ms }) => {
     const { event } = record;
@@ -168,7 +169,7 @@ function lastEffectMs(timeline: Timeline, group: string, carriage: Carriage, onl
   for (const { record, ms } of timeline.placed) {
     if (ms > onlineMs) break;
     if (!isOf(record, group, carriage)) continue;
-    // What was active before the group went down counts for nothing.
+    // Activations from before the group went down don't count.
     if (reasonIn(record)?.kind === "deactivating") latestMs = -Infinity;
     const outcome = record.event.type === "order" && record.event.order.do === "activate"
       ? outcomeOf(timeline, record)
@@ -180,19 +181,19 @@ function lastEffectMs(timeline: Timeline, group: string, carriage: Carriage, onl
   return latestMs === -Infinity ? onlineMs : latestMs;
 }
 
-/** The end of an order, with its times on the timeline. */
+/** The result of an order (a start or stop of a resource), with its times on the timeline. */
 export interface Outcome {
   ms: number;
   /**
-   * When clients noticed it. A start counts from its end; but a resource that sends clients to a server changes a
-   * cloud, and then reads whether the change is there, so it counts from when the change was sent. A stop counts from
-   * when it first took something from clients.
+   * When clients noticed it. A start takes effect at its end, except for a resource that redirects clients: that one
+   * calls a cloud API and then verifies the change, so it takes effect when the change was sent. A stop takes effect
+   * when it first affects clients.
    */
   effectMs: number;
   failure: { code: number; message: string } | undefined;
 }
 
-/** Returns how the order of `record` has ended; undefined if nobody knows. */
+/** Returns the outcome of the order in `record`; undefined if none was recorded. */
 export function outcomeOf({ outcomes }: Timeline, { incarnation, number, event }: HistoryRecord): Outcome | undefined {
   const ended = outcomes.get(recordKey({ incarnation, number }));
   if (ended?.record.event.type !== "outcome") return undefined;
@@ -204,8 +205,8 @@ export function outcomeOf({ outcomes }: Timeline, { incarnation, number, event }
 const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
 
 /**
- * Returns how the time that began with `served` has ended; undefined if it has not, or if nobody knows. `next`: the
- * next time for which a server served the group.
+ * Returns how the period of service `served` ended; undefined if it has not, or if that is unknown. `next`: the group's
+ * next period of service.
  */
 export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
   const carried = carriedUntil(timeline, group, served, next);
@@ -223,9 +224,9 @@ export function endOf(timeline: Timeline, group: string, served: Served, next: S
   return carried;
 }
 
-/** Returns how the server has ceased to carry the group, whatever its checks say. */
+/** Returns how the server stopped running the group, regardless of its checks. */
 function carriedUntil(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
-  // Two servers may have served at once, but one server serves once at a time.
+  // Periods on two servers may overlap, but those of one agent don't.
   const untilMs = next?.incarnation === served.incarnation ? next.onlineMs : Infinity;
   const { placed } = timeline;
   const stopped = placed.find(({ record, ms }) =>
@@ -245,7 +246,7 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
       }
       return { ms: Math.max(served.ms, ms - switchAgoMs), how: "switch", laterMs: null, cutOffMs: 0, record };
     }
-    // A suspended machine serves nobody.
+    // A machine that slept served no clients during that time.
     const suspension = placed.find(({ record: { incarnation, number } }) =>
       incarnation === record.incarnation && number === record.cause
     );
@@ -257,10 +258,12 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
     server === served.server && incarnation !== served.incarnation && ms > served.onlineMs &&
     ms < (next?.onlineMs ?? Infinity)
   );
-  // A resource that had failed may be started while the others are up. Only the server itself can tell that.
+  // A status other than `online` may only mean that a failed resource is being started while the others are up. Only
+  // the server's own records show that.
   const silent = !placed.some(({ record }) => record.incarnation === served.incarnation);
   const replacedMs = next !== undefined && next.server !== served.server ? next.onlineMs : Infinity;
-  // Once another server had the group, this one was silent. What it says later tells nothing about the time before.
+  // Once another server had the group, this one was unreachable. Its later heartbeats say nothing about the time
+  // before.
   const told = toldOf(timeline, group).find(({ incarnation, status, ms }) =>
     incarnation === served.incarnation && ms > served.onlineMs && ms < Math.min(untilMs, replacedMs) &&
     (silent ? status !== "online" : status.startsWith("offline"))
@@ -274,15 +277,15 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
   const death = deathOf(timeline, life, replacedMs);
   if (death === undefined) return undefined;
   const ended = death.how === "silent" && toldItsEnd(timeline, life, death.ms);
-  // A frozen group had run on without this agent.
+  // If the group was frozen, it kept running without this agent.
   const laterMs = lifeOf(timeline, group, served, death.ms) === undefined ? null : death.laterMs;
   return { ...death, ...(ended ? { how: "ended" } : {}), laterMs, cutOffMs: 0 };
 }
 
-/** Returns how the group has ended if its agent left it running for a restart, and no agent continued it. */
+/** Returns how the service ended if the agent left the group running for its own restart, and no agent inherited it. */
 function failedRestart({ placed }: Timeline, group: string, life: Served, next: Served | undefined): End | undefined {
   const after = placed.filter(({ ms }) => ms > life.onlineMs && ms <= (next?.onlineMs ?? Infinity));
-  // An agent that can't continue the group stops it, without waiting for the switch.
+  // An agent that can't inherit the group stops it, without waiting for the dead man's switch.
   const returnedMs = after.find(({ record }) =>
     record.server === life.server && record.incarnation !== life.incarnation
   )?.ms;
@@ -302,8 +305,8 @@ function failedRestart({ placed }: Timeline, group: string, life: Served, next: 
 }
 
 /**
- * Returns whether the server has told all that it did after `ms`. A fence takes its power, and with it the last
- * records, which may have been about a stop.
+ * Returns whether the server's own records are complete after `ms`. Fencing cuts its power and loses the last records,
+ * which may have shown a stop.
  */
 function toldItsEnd({ placed }: Timeline, { server, incarnation }: Served, ms: number): boolean {
   const fenced = placed.some((one) => {
@@ -316,29 +319,32 @@ function toldItsEnd({ placed }: Timeline, { server, incarnation }: Served, ms: n
 }
 
 /**
- * Returns when a stop that was decided at `decidedMs` first took something from clients. `untilMs`: when the server
- * served the group again.
+ * Returns when a stop that was decided at `decidedMs` first affected clients. `untilMs`: when the server served the
+ * group again.
  */
 function firstTakenMs(timeline: Timeline, group: string, of: Carriage, decidedMs: number, untilMs: number): number {
   const taken = timeline.placed.flatMap(({ record, ms }) => {
     const { event } = record;
     if (ms < decidedMs || ms >= untilMs || !isOf(record, group, of)) return [];
-    // A pause takes the service away at once, however late the kill follows.
+    // A pause interrupts the service immediately, however late the kill follows.
     if (reasonIn(record)?.kind === "paused") return [{ ms, effectMs: decidedMs }];
     if (event.type !== "order" || event.order.do === "activate") return [];
     return [{ ms, effectMs: outcomeOf(timeline, record)?.effectMs }];
   });
-  // An order without an outcome has been overtaken by an emergency stop. What it has taken until then, nobody knows.
+  // An order without an outcome was superseded by self-fencing. Its effect until then is unknown.
   const known = taken.flatMap(({ effectMs }) => effectMs ?? []);
   const times = known.length > 0 ? known : taken.map(({ ms }) => ms);
   return times.length === 0 ? decidedMs : Math.max(decidedMs, Math.min(...times));
 }
 
-/** Returns how long before `endMs` a majority last heard the server whose lease has ended; 0 if none ever did. */
+/**
+ * For a server whose lease has expired, returns how long before `endMs` a majority last heard from it; 0 if none ever
+ * did.
+ */
 function cutOffMs({ placed, at }: Timeline, { incarnation }: HistoryRecord, endMs: number, why: Why): number {
   const reason = why.kind === "lease-ended" ? why.why : why;
   if (reason.kind !== "last-confirmed") return 0;
-  // Others may have heard it after that, and could not answer any more.
+  // Others may have received later heartbeats, whose acknowledgements were lost.
   const heard = placed.flatMap(({ record: { event } }) =>
     event.type === "last-heartbeat" && event.incarnation === incarnation ? at(incarnation, event.sentMs) ?? [] : []
   );
@@ -346,8 +352,8 @@ function cutOffMs({ placed, at }: Timeline, { incarnation }: HistoryRecord, endM
 }
 
 /**
- * Returns the life of the agent on which the group depends: a later one may have gone on with a frozen group. Undefined
- * if the group is frozen at `untilMs`, because then it serves without an agent.
+ * Returns the run of the agent on which the group depends: a later one may have adopted a frozen group. Undefined if
+ * the group is frozen at `untilMs`, because then it serves without an agent.
  */
 function lifeOf({ placed }: Timeline, group: string, served: Served, untilMs = Infinity): Served | undefined {
   let life = served;
@@ -364,7 +370,7 @@ function lifeOf({ placed }: Timeline, group: string, served: Served, untilMs = I
   return frozen ? undefined : life;
 }
 
-/** Returns whether the record is one of `carriage`, written by its server. */
+/** Returns whether the given server wrote the record about `group` under the given epoch. */
 export function isOf(record: HistoryRecord, group: string, { server, epoch }: Carriage): boolean {
   const about = record.event.type === "order" ? record.event.order : reasonIn(record);
   return record.server === server && about?.group === group && about.epoch === epoch;
@@ -375,39 +381,39 @@ export function reasonIn({ event }: HistoryRecord): Reason | undefined {
   return event.type === "reason" ? event.reason : undefined;
 }
 
-// Finds out when an agent has ended that could not write it down: from the last signs of its life, and from what others
-// have noticed.
+// The code below finds when an agent died without recording it: from its last signs of life, and from what the other
+// servers observed.
 
 /**
- * Connections that close within so many intervals of the last heartbeat have closed because the agent ended. If they
- * close later, a network may have done it, and the agent may have served on.
+ * A connection that closes within this many heartbeat intervals of the last heartbeat has closed because the agent
+ * died. If it closes later, the network may be the cause, and the agent may have kept serving.
  */
 const SOON = 5;
 
-/** The end of an agent. */
+/** The death of an agent. */
 interface Death {
   /** On the timeline, in milliseconds. */
   ms: number;
   /**
-   * How much later it may have ended, in milliseconds, if it was heard until its end: until its next heartbeat, which
-   * did not come. Null if nobody knows.
+   * How much later it may have died, if it was reachable until then: at most until its next heartbeat was due. Null if
+   * unknown.
    */
   laterMs: number | null;
-  /** The evidence. `agent-ended`: its connections were closed at `ms`. `silent`: this was the last sign of its life. */
+  /** The evidence. `agent-ended`: its connections were closed at `ms`. `silent`: this was its last sign of life. */
   how: "agent-ended" | "silent";
   /** The record that shows it. */
   record: HistoryRecord;
 }
 
-/** A life of an agent. */
+/** One run of an agent. */
 interface Life {
   server: string;
   incarnation: string;
 }
 
 /**
- * Returns the end of an agent; undefined if it lives, or if nobody knows. `replacedMs`: when another server had taken
- * its work, in milliseconds on the timeline; Infinity if none has.
+ * Returns the death of an agent; undefined if it is alive, or if that is unknown. `replacedMs`: when another server
+ * took over, on the timeline; Infinity if none has.
  */
 function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | undefined {
   const signs = timeline.placed.flatMap((placed) => signOf(timeline, placed) ?? []);
@@ -433,7 +439,8 @@ function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | un
     });
     return { ms: Math.min(closed.ms, released?.ms ?? Infinity), laterMs: 0, how: "agent-ended", record: closed.record };
   }
-  // A sign after the time of the next heartbeat means that heartbeats did not arrive any more, and so does this reason.
+  // The upper bound is unknown if heartbeats were being lost: there is a sign of life after the next one was due, or
+  // the peer's packets were unusable (`peer-unclear`).
   const nextMs = silence === undefined ? -Infinity : silence.ms + intervalMs;
   const unclear = timeline.placed.some(({ record: { event }, ms }) =>
     event.type === "reason" && event.reason.kind === "peer-unclear" && event.reason.peer === life.server && ms > last.ms
@@ -444,7 +451,10 @@ function deathOf(timeline: Timeline, life: Life, replacedMs: number): Death | un
 
 interface Sign extends Life, Placed {}
 
-/** Returns whose life a record shows, and when: its writer's, or that of a server whose heartbeat it tells of. */
+/**
+ * Returns which agent a record proves to be alive, and when: its writer, or the peer whose heartbeat or witness write
+ * it describes.
+ */
 function signOf({ at }: Timeline, { record, ms }: Placed): Sign | undefined {
   const { event, server, incarnation } = record;
   if (event.type === "last-write") {

@@ -1,6 +1,7 @@
 /**
- * Tells how a group changed hands, or was down: why it began, and what each part of the time was needed for. The story
- * is data, for the command line as well as for a picture. `core/features/history/story/text.ts` has the words.
+ * Builds the outage report of `baton why` from history records: how a group moved or why it was down, and what each
+ * part of the time was spent on. The report is data, for the command line and for the console's chart.
+ * `core/features/history/story/text.ts` adds the text.
  *
  * The phases follow each other without a gap, so their lengths add up to the outage.
  *
@@ -13,7 +14,7 @@ import type { HistoryRecord } from "./record.ts";
 import { type Carriage, type End, endOf, reasonIn, type Served, servedTimes } from "./serving.ts";
 import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
 
-/** A time in which a group served nobody. */
+/** The report of a period in which a group served no clients. */
 export interface Story {
   /** The group. */
   group: string;
@@ -25,7 +26,7 @@ export interface Story {
   drill: Drill | null;
   /** The start of the outage; null if the history does not show it. */
   began: Pick<End, "ms" | "how" | "laterMs" | "cutOffMs"> | null;
-  /** Resources that could not be started on the server that carried it afterwards. */
+  /** Resources that could not be started on the new active server. */
   without: readonly string[];
   /** True: the group was only paused, and its processes resumed. */
   resumed?: true;
@@ -40,17 +41,17 @@ export interface Story {
   because: Reason[];
 }
 
-/** Where a group went, and how long clients were without it: a story without its parts. */
+/** Where a group moved, and how long the outage lasted: an outage report without its phases and causes. */
 export type Change = Pick<
   Story,
   "group" | "from" | "to" | "drill" | "without" | "resumed" | "began" | "servedMs" | "outageMs"
 >;
 
-/** The answer to `baton why`. */
+/** The result of `baton why`. */
 export interface Told {
   /** The responding server; all times are by its clock. */
   reference: string;
-  /** The latest story; null if there is none in the records. */
+  /** The report of the selected outage; null if the records show none. */
   story: Story | null;
   /** Where each group has been online since then. */
   now: (Carriage & {
@@ -59,34 +60,36 @@ export interface Told {
     /** When the group came online there, since 1970 by the clock of `reference`, in milliseconds. */
     sinceMs: number;
   })[];
-  /** The changes before it that the records show, the latest first; at most five. Without the first start of a group. */
+  /** The earlier changes that the records show, the latest first; at most five. A group's first start is not listed. */
   earlier: Change[];
   clocks: ClockDifference[];
 }
 
-/** So many changes before a story are told with it. */
+/** The number of earlier changes that are listed with a report. */
 const EARLIER = 5;
 
-/** Selects a story. */
+/** Selects the outage to report. */
 export interface Wanted {
   group?: string;
-  /** The story of this time, or else the latest one before it. In milliseconds since 1970, as on the timeline. */
+  /**
+   * Selects the outage at this time, or else the latest one before it. In milliseconds since 1970, as on the timeline.
+   */
   atMs?: number;
-  /** The present time, for an outage that goes on. */
+  /** The current time, for an ongoing outage. */
   nowMs: number;
 }
 
-/** The time between two carriers of a group. */
+/** The time between two periods in which a group served clients. */
 interface Gap {
   group: string;
   before?: Served;
   end?: End;
   next?: Served;
-  /** The beginning, or else the latest time that it can't be later than. */
+  /** The beginning of the gap or, if that is unknown, an upper bound for it. */
   beganMs: number;
 }
 
-/** Returns the story that is asked for; without a group, the latest one of all. */
+/** Builds the report of the selected outage; without a group, of the latest one of any group. */
 export function tellStory(records: readonly HistoryRecord[], reference: string, { group, atMs, nowMs }: Wanted): Told {
   const timeline = timelineOf(records, reference);
   const known = new Set(timeline.placed.flatMap(({ record }) => reasonIn(record)?.group ?? []));
@@ -109,7 +112,9 @@ export function tellStory(records: readonly HistoryRecord[], reference: string, 
   };
 }
 
-/** Returns every change of a group that the records show, the latest last: the one that {@linkcode tellStory} tells. */
+/**
+ * Returns every change of a group that the records show, the latest last. {@linkcode buildWhyReport} reports that one.
+ */
 export function changesOf(records: readonly HistoryRecord[], reference: string, group: string): Change[] {
   const timeline = timelineOf(records, reference);
   return gapsOf(timeline, group).sort((a, b) => a.beganMs - b.beganMs).map((gap) => changeIn(timeline, gap));
@@ -119,12 +124,12 @@ function gapsOf(timeline: Timeline, group: string): Gap[] {
   const gaps: Gap[] = [];
   let before: Served | undefined;
   let end: End | undefined;
-  /** The time before the latest one. Two servers may have served at once. */
+  /** The period of service before the latest one. Two servers may have served at once. */
   let other: { served: Served; end: End | undefined } | undefined;
   const times = servedTimes(timeline, group);
   for (const [index, next] of times.entries()) {
     const ended = endOf(timeline, group, next, times[index + 1]);
-    // A start that has served nobody ends no outage.
+    // A start that never served clients ends no outage.
     if (ended?.never && end !== undefined) continue;
     // A resource that had failed may come up without an outage of the others.
     const same = end === undefined && before?.incarnation === next.incarnation && before.epoch === next.epoch;
@@ -148,7 +153,7 @@ function given(before: Served | undefined, end: End | undefined): Pick<Gap, "bef
 }
 
 function changeIn(timeline: Timeline, { group, before, end, next }: Gap): Change {
-  // Two servers may have carried the group for a while; then clients were always served.
+  // Two servers may have run the group at once for a while; then there was no outage.
   const servedMs = next === undefined ? null : Math.max(next.ms, end?.ms ?? -Infinity);
   return {
     group,
@@ -189,7 +194,7 @@ function storyOf(timeline: Timeline, gap: Gap, nowMs: number): Story {
   };
 }
 
-/** Returns the line that says so if an outage has ended only because Baton stopped believing the check. */
+/** Returns the journal entry that says so if an outage ended only because Baton stopped trusting the check. */
 function keptIn({ placed }: Timeline, end: End, next: Served | undefined): Reason[] {
   return placed.flatMap(({ record, ms }) => {
     const reason = record.server === next?.server && ms > end.ms && ms <= next.onlineMs ? reasonIn(record) : undefined;
@@ -214,6 +219,6 @@ function chainOf(placed: readonly Placed[], record: HistoryRecord, sinceMs: numb
       record.incarnation === incarnation && record.number === cause && record.number < at!.number && ms > sinceMs
     )?.record;
   }
-  // The failure that makes an error adds nothing to it.
+  // A `monitor-failed` that directly precedes its `monitor-error` is redundant.
   return reasons.filter(({ kind }, index) => kind !== "monitor-failed" || reasons[index + 1]?.kind !== "monitor-error");
 }

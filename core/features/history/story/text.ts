@@ -1,6 +1,6 @@
 /**
- * Makes sentences of a story: how a group changed hands, or was down. It gives no times of the day, because those need
- * the clock and the time zone of the reader.
+ * Adds the text to an outage report: how a group moved, or why it was down. It prints no times of day, because those
+ * depend on the reader's clock and time zone.
  *
  * @module
  */
@@ -42,7 +42,7 @@ export interface ToldPhase extends Phase {
   text: string;
 }
 
-/** Adds the sentences to a story. For `certain` see {@linkcode storyTitle}. */
+/** Adds the messages to an outage report. For `certain` see `storyTitle`. */
 export function toldStory(story: Story, certain = false): ToldStory {
   const result = story.drill?.result ?? null;
   return {
@@ -56,7 +56,10 @@ export function toldStory(story: Story, certain = false): ToldStory {
   };
 }
 
-/** Returns how it began: the lines of the journal that led to it, or what is known of a server that wrote nothing. */
+/**
+ * Describes how the outage began: the journal entries that led to it, or what is known about a server that recorded
+ * nothing.
+ */
 export function beginningText({ group, began, from, because }: Story): string[] {
   const server = from?.server ?? "the server";
   switch (began?.how) {
@@ -78,7 +81,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
       return [`The agent on ${server} hung, so its dead man's switch (a helper process) stopped ${group}.`];
     case "failed":
     case "stopped":
-      // Without its history, only the fact is known.
+      // Without that server's history, the cause is unknown.
       if (because.length === 0) return [`${server} stopped ${group}.`];
       return because.map((reason) =>
         reason.kind === "suspended"
@@ -93,12 +96,12 @@ export function beginningText({ group, began, from, because }: Story): string[] 
   }
 }
 
-/** Returns what a part of the time was needed for. */
+/** Describes what the time of a phase was spent on. */
 export function phaseText(phase: Phase, story: Story): string {
   return waitText(phase, story) ?? actionText(phase, story);
 }
 
-/** Returns the sentence for a phase in which Baton neither started nor stopped anything. */
+/** Returns the message for a phase in which Baton neither started nor stopped anything. */
 function waitText({ kind, cause, server, reason }: Phase, { group }: Story): string | undefined {
   const goesOn = kind === "waiting";
   const waited = `${server} ${goesOn ? "is waiting" : "waited"} for`;

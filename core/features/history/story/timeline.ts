@@ -1,7 +1,7 @@
 /**
- * Puts the records of several servers on one timeline. Wall clocks of servers differ, so no order follows from them.
- * Heartbeats carry the time of their sender, and each server measures how far the clocks of the others are ahead of its
- * own (`clock` records). The timeline follows these measurements from one incarnation to the next.
+ * Puts the history records of several servers on one timeline. The servers' wall clocks differ, so they can't order the
+ * records. Instead, each agent measures the offsets of the other agents' monotonic clocks from their heartbeats
+ * (`clock` records). The timeline chains these measurements from one incarnation (run of an agent) to the next.
  *
  * @module
  */
@@ -28,14 +28,14 @@ export interface Timeline {
   /** The server whose wall clock the times are given in. */
   reference: string;
   placed: Placed[];
-  /** The end of each order, by {@linkcode recordKey}. */
+  /** The outcome record of each order (a start or stop), by the order's {@linkcode recordKey}. */
   outcomes: ReadonlyMap<string, Placed>;
   clocks: ClockDifference[];
   /** Returns the time at which the clock of an incarnation showed `atMs`; undefined for an unknown incarnation. */
   at(incarnation: string, atMs: number): number | undefined;
 }
 
-/** A measurement: when the clock of an incarnation has run for `ranMs`, the timeline is `originMs` further. */
+/** Ties an incarnation's clock to the timeline: around the clock value `ranMs`, timeline time = clock + `originMs`. */
 interface Fix {
   ranMs: number;
   originMs: number;
@@ -45,11 +45,11 @@ interface Life {
   server: string;
   records: HistoryRecord[];
   fixes: Fix[];
-  /** When the machine was suspended, and for how long. Its clock stood still meanwhile. */
+  /** When the machine slept, and for how long. Its monotonic clock stood still meanwhile. */
   stops: { atMs: number; forMs: number }[];
 }
 
-/** Joins the records. `reference` is the server whose wall clock people look at. */
+/** Merges the records. Times are given by the wall clock of the server `reference`. */
 export function timelineOf(records: readonly HistoryRecord[], reference: string): Timeline {
   const lives = new Map<string, Life>();
   const lifeOf = (incarnation: string, server: string) => {
@@ -63,12 +63,12 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
     if (record.event.type === "reason" && record.event.reason.kind === "suspended") {
       stops.push({ atMs: record.atMs, forMs: record.event.reason.forMs });
     }
-    // Nothing may have come from a server that was measured: it may be out of reach.
+    // A server whose clock was measured may be unreachable, and have no records here.
     if (record.event.type === "clock") lifeOf(record.event.incarnation, record.event.peer);
   }
   const fixed = [...lives.values()].filter(({ server, records }) => server === reference && records.length > 0);
   for (const life of fixed) life.fixes = ownFixes(life);
-  // An incarnation that was measured by a fixed one becomes fixed itself, and may have measured others.
+  // An incarnation that an anchored one has measured becomes anchored itself, and may have measured others.
   for (const life of fixed) {
     for (const [incarnation, fixes] of measuredBy(life, lives)) {
       const other = lives.get(incarnation);
@@ -80,7 +80,7 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
   const measured = new Set(fixed);
   for (const life of lives.values()) {
     if (measured.has(life) || life.records.length === 0) continue;
-    // The wall clock of a server goes on from one life of its agent to the next.
+    // A server's wall clock is continuous across restarts of its agent.
     const known = fixed.findLast(({ server, records }) => server === life.server && records.length > 0);
     const [{ ranMs, originMs }] = ownFixes(life);
     life.fixes = [{ ranMs, originMs: originMs - (known ? aheadOf(known) : 0) }];
@@ -91,7 +91,8 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
     const life = lives.get(incarnation);
     return life === undefined || life.fixes.length === 0 ? undefined : placeOf(life, atMs);
   };
-  // An agent may die before it was measured, and never tell its part. News of a group is recorded when it arrives.
+  // An agent may die before its clock was measured, and never supply its records. A peer's group status is recorded on
+  // arrival, so that record can serve as the anchor.
   for (const { event, incarnation, atMs } of records) {
     if (event.type !== "peer-group" || at(event.incarnation, 0) !== undefined) continue;
     lifeOf(event.incarnation, event.peer).fixes = [{
@@ -122,14 +123,14 @@ export function timelineOf(records: readonly HistoryRecord[], reference: string)
   return { reference, placed, outcomes, clocks: [...clocks.values()], at };
 }
 
-/** The wall clock may be set while an agent runs. Its latest value is the one that people see. */
+/** The wall clock may be adjusted while an agent runs. Its latest value is the one that users see. */
 function ownFixes(life: Life): [Fix] {
   const { atMs, wallMs } = latestOf(life.records);
   const ranMs = ranFor(life, atMs);
   return [{ ranMs, originMs: wallMs - ranMs }];
 }
 
-/** Returns how far the wall clock was ahead of the timeline at the end of a life that was measured, in milliseconds. */
+/** Returns how far the wall clock was ahead of the timeline at the end of an anchored run. */
 function aheadOf(life: Life): number {
   const { atMs, wallMs } = latestOf(life.records);
   return wallMs - placeOf(life, atMs);
@@ -139,10 +140,10 @@ function latestOf(records: readonly HistoryRecord[]): HistoryRecord {
   return records.reduce((last, record) => record.atMs >= last.atMs ? record : last);
 }
 
-/** Returns the fixes of the incarnations that `life` has measured, or that have measured it. */
+/** Returns anchors for the incarnations that `run` has measured, or that have measured it. */
 function measuredBy(life: Life, lives: ReadonlyMap<string, Life>): Map<string, Fix[]> {
   const found = new Map<string, Fix[]>();
-  /** The clock of `incarnation` showed `atMs` when that of `life` showed `ownMs`. */
+  /** The clock of `incarnation` showed `atMs` when that of `run` showed `ownMs`. */
   const add = (incarnation: string, atMs: number, ownMs: number) => {
     const ranMs = ranFor(lives.get(incarnation)!, atMs);
     const fix = { ranMs, originMs: placeOf(life, ownMs) - ranMs };
@@ -160,15 +161,12 @@ function measuredBy(life: Life, lives: ReadonlyMap<string, Life>): Map<string, F
   return found;
 }
 
-/** Returns for how long the clock of `life` would have run if it had never stood still, in milliseconds. */
+/** Returns the clock value `atMs` plus the time for which the machine had slept until then. */
 function ranFor({ stops }: Life, atMs: number): number {
   return stops.reduce((sumMs, stop) => stop.atMs <= atMs ? sumMs + stop.forMs : sumMs, atMs);
 }
 
-/**
- * Returns the place on the timeline of the time at which the clock of `life` showed `atMs`. It goes by the nearest
- * measurement, because clocks drift.
- */
+/** Converts the clock value `atMs` of `run` to timeline time. It uses the nearest anchor, because clocks drift. */
 function placeOf(life: Life, atMs: number): number {
   const ranMs = ranFor(life, atMs);
   const distance = (fix: Fix) => Math.abs(fix.ranMs - ranMs);
