@@ -1,6 +1,6 @@
 /**
- * The declaration of a feature. It is small, because every command loads all of them: whatever is large is loaded when
- * it is used.
+ * The interface through which a feature declares its commands, routes and agent extension. Declarations must be small,
+ * because every command loads all of them; anything large is imported on first use.
  *
  * @module
  */
@@ -14,19 +14,22 @@ import type { HttpFeature } from "../http/feature.ts";
 
 /** A feature: the default export of `NAME/feature.ts`, with one line in `mod.ts`. */
 export interface Feature extends HttpFeature {
-  /** `before`: the command that follows it in `baton help`; left out, it comes last in its task. */
+  /** `before`: the command that follows it in `baton help`. By default it comes last in its section (`task`). */
   commands?: readonly (ListedCommand & { task: TaskName; before?: string })[];
-  /** Flags with which a command of the frame becomes this feature's, such as `check --here`. */
+  /** Flags that hand a core CLI command over to this feature, such as `check --here`. */
   flags?: Readonly<Record<string, (options: Options) => Promise<number>>>;
-  /** Commands that only programs type, by their names. Each returns its exit status. */
+  /** Internal commands that only programs call, by name. Each returns its exit status. */
   hidden?: Readonly<Record<string, (args: string[]) => Promise<number>>>;
-  /** Its part of a running agent. */
+  /** Creates the feature's extension of a running agent. */
   agent?: Extend;
-  /** Returns its part in `baton run`, for all agents of one process. Only one feature can have it. */
+  /** Returns the function that starts each agent of a `baton run` process. Only one feature may provide it. */
   launcher?(): Promise<Launch>;
 }
 
-/** Lets `run` run an agent for the file at `path`, perhaps at a later attempt. `stop` aborts with a signal. */
+/**
+ * Starts an agent for the `cluster.yaml` at `path` by calling `run`, possibly several times. `stop` aborts when the
+ * process gets a stop signal.
+ */
 export type Launch = <Result>(
   path: string,
   run: (attempt: Attempt) => Promise<Result>,
@@ -35,23 +38,23 @@ export type Launch = <Result>(
   server?: string,
 ) => Promise<Result>;
 
-/** The circumstances of one start. */
+/** The options of one attempt to start an agent. */
 export interface Attempt {
-  /** Absent: the agent reads the file itself. */
+  /** The configuration to load. If absent, the agent reads `cluster.yaml` itself. */
   source?: ConfigSource;
   /** Returns the configuration to run. */
   adjust?(config: ClusterConfig): ClusterConfig;
-  /** More parts for the agent. */
+  /** Additional dependencies for the agent. */
   parts?: Partial<AgentParts>;
   /**
-   * Runs before the agent, with the addresses of this machine. Calls `waits` if that may take long. Returns true if it
-   * has brought another file.
+   * Called before the agent starts, with the addresses of this machine. Calls `waits` if it may take long. Returns true
+   * if it has fetched a different configuration.
    */
   fetchesFile?(
     parts: Pick<AgentParts, "config" | "server" | "keys">,
     addresses: readonly string[],
     waits: () => void,
   ): Promise<boolean>;
-  /** The agent runs. */
+  /** Called once the agent runs. */
   started?(ended: Promise<Ended>): Promise<void>;
 }

@@ -1,4 +1,4 @@
-// The features of this program, a line each. No other file outside of a feature imports one.
+// The list of features, one per line. No other file outside the features imports one.
 export { default as apply } from "./apply/feature.ts";
 export { default as cloudformation } from "./cloudformation/feature.ts";
 export { default as demo } from "./demo/feature.ts";

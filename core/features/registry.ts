@@ -2,8 +2,8 @@ import type { Extend } from "../agent/extension.ts";
 import type { Feature } from "./feature.ts";
 import * as registered from "./mod.ts";
 
-/** All features, for the frames that list what they bring. */
+/** All features, for the front ends that list their commands and routes. */
 export const FEATURES: readonly Feature[] = Object.values(registered);
 
-/** Their parts of an agent. */
+/** The agent extensions of all features. */
 export const EXTENSIONS: readonly Extend[] = FEATURES.flatMap(({ agent }) => agent ?? []);

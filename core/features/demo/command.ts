@@ -28,7 +28,7 @@ Exit status: 0 all steps passed in time, 1 a step failed, 2 usage error.`,
     if (only !== undefined && !CLUSTERS.includes(only)) {
       throw new UsageError(`--only ${only}: specify one of ${CLUSTERS.join(", ")}`);
     }
-    // Only now, because these reserve ports when they are loaded, and the help loads every command.
+    // Imported late, because these modules reserve ports when they are loaded, and the help loads every command.
     const { runMachinesWith } = await import("../../../sandbox/demo/machine.ts");
     const { demo: runDemo } = await import("../../../sandbox/demo/main.ts");
     runMachinesWith((args) => ownCommand(args));

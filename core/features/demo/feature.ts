@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Runs the demo of the sandbox with this very program. */
+/** The feature `baton demo`, which runs the demo in `sandbox/` with this executable as the agents. */
 export default {
   commands: [
     {

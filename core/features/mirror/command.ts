@@ -1,3 +1,8 @@
+/**
+ * `baton mirror`: shows, creates and repairs the replica of a mirror disk (DRBD) on this server.
+ *
+ * @module
+ */
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { eachVolume } from "../../../plugins/mirror-disk/system.ts";
 import { systemOf } from "../../../plugins/mirror-disk/system_of.ts";
@@ -21,9 +26,9 @@ import type { PluginContext } from "../../plugin/contract.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
 import { showProgress, showStatus, type Side, sidesOf, sideText } from "./status.ts";
 
-/** The longest time for a task, in milliseconds. */
+/** The timeout for a task. */
 const TASK_MS = 600_000;
-/** The longest time for following a copy, in milliseconds: a week is enough for 5 TiB at the slowest rate. */
+/** The timeout for following a synchronization: a week is enough for 5 TiB at the slowest rate. */
 const FOLLOW_MS = 7 * 86_400_000;
 
 /** `baton mirror`. */
@@ -118,10 +123,10 @@ interface Found {
   sides(): Promise<Side[]>;
 }
 
-/** Ends a dry run. The message says what would be done. */
+/** Thrown to end a dry run. The message says what would be done. */
 class Announced extends Error {}
 
-/** Says what will be done. Throws a {@linkcode UsageError} with these words without `--yes`. */
+/** Prints what will be done. Without `--yes`, throws a {@linkcode UsageError} with that text. */
 function announce(will: string, options: Options): void {
   if (options.boolean("dry-run")) throw new Announced(will);
   if (!options.boolean("yes")) {
@@ -138,7 +143,7 @@ async function carryOut(task: MirrorTask, context: Found["context"], options: Op
   const consent = {
     keepData: options.boolean("keep-data"),
     overwrite: options.boolean("overwrite"),
-    // Without an agent nobody knows it.
+    // Without an agent, this is unknown.
     otherHasAll: () =>
       AgentClient.find(options).then((agent) => hasAllData(agent, context.group!, other)).catch(() => false),
   };
@@ -147,14 +152,17 @@ async function carryOut(task: MirrorTask, context: Found["context"], options: Op
   return await waiting.for(`the disks of ${context.name}`, () => task.run(context, consent));
 }
 
-/** Returns whether the copy of a server has every confirmed write, because it carries the group or could. */
+/**
+ * Returns whether a server's replica has every acknowledged write, because the server runs the group or is an eligible
+ * standby.
+ */
 async function hasAllData(agent: Pick<AgentClient, "status">, group: string, server: string): Promise<boolean> {
   const { view: { groups } } = await agent.status();
   const { carrier, servers } = groups.find(({ name }) => name === group)!;
   return carrier === server || servers.some(({ name, ready }) => name === server && ready);
 }
 
-/** Does this server's part of giving up the writes of `victim`. Returns what was done. */
+/** Does this server's part of discarding the writes of `victim`. Returns what was done. */
 async function giveUp(victim: string, { context, ec2, sides }: Found, options: Options): Promise<string[]> {
   const servers = context.mirror!.servers.map((server) => server.name);
   if (!servers.includes(victim)) {
@@ -188,8 +196,8 @@ async function giveUp(victim: string, { context, ec2, sides }: Found, options: O
 }
 
 /**
- * Asks whether `keeper` may carry the group without the writes that only `victim` has. Throws a {@linkcode WorkError}
- * if not, for example because the votes know that `victim` has the latest data.
+ * Gets the cluster's approval for `keeper` to run the group without the writes that only `victim` has. Throws a
+ * {@linkcode WorkError} if it is refused, for example because the voters know that `victim` has the latest data.
  */
 export async function agree(
   agent: Pick<AgentClient, "status" | "operate">,
@@ -236,7 +244,7 @@ async function withMirror(
   try {
     contexts.mirrors.set(resource.name, mirrorHome(config, () => key!, group, resource));
     const subject = { name: resource.name, options: resource.options, group: group.name, servers: group.servers };
-    // An operator has no lease, and what belongs to a group needs one.
+    // An EC2 client for a group requires the group's lease, which this command does not have.
     const { ec2 } = contexts.of({ name: resource.name, options: resource.options }, signal);
     const monitor = config.monitors.find(({ type, options }) =>
       type === "mirror-disk" && options.get(server)?.mirror === resource.name
@@ -251,19 +259,22 @@ async function withMirror(
   }
 }
 
-// Snapshots of the EBS volume whose writes an operator is about to give up. Without one, nobody can look at them later.
+// The code below takes snapshots of the EBS volumes whose writes are about to be discarded, so that they can be
+// inspected later.
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-/** A volume of the copy that loses its writes. */
+/** A volume of the replica whose writes are discarded. */
 export interface Victim {
   server: string;
   partition: string;
-  /** The id of its EBS volume. Absent: it is none, or only its own server knows. */
+  /** The id of its EBS volume. Absent if it is not on EBS, or if only its own server can find the id. */
   volume?: string;
 }
 
-/** Returns the volumes of the copy of `server`. Its own server asks the disks; others know only what the file says. */
+/**
+ * Returns the volumes of the replica on `server`. That server queries its disks; others have only the configuration.
+ */
 export async function victimsOf(context: Context, server: string): Promise<Victim[]> {
   const options = context.mirror!.servers.find(({ name }) => name === server)!.options as unknown as MirrorDiskOptions;
   const victims: Victim[] = [];
@@ -276,15 +287,15 @@ export async function victimsOf(context: Context, server: string): Promise<Victi
   return victims;
 }
 
-/** Returns how to keep the writes of a copy, as a sentence. */
+/** Returns advice on how to preserve the writes of a replica. */
 export function snapshotAdvice({ server, partition, volume }: Victim): string {
   return `To inspect these writes later, first take a snapshot of the volume behind ${partition} on ${server} ` +
     `(on EC2: aws ec2 create-snapshot --volume-id ${volume ?? "VOLUME"}).`;
 }
 
 /**
- * Takes the snapshot and returns what was done. Throws a {@linkcode WorkError} if there is none: then nothing may be
- * given up.
+ * Takes the snapshot and returns what was done. Throws a {@linkcode WorkError} if that fails: then nothing may be
+ * discarded.
  */
 export async function takeSnapshot(
   { server, volume }: Required<Victim>,

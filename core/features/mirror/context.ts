@@ -1,5 +1,5 @@
 /**
- * The values that a mirror needs besides its options, from the configuration and the key of the cluster.
+ * Derives what a mirror disk's plugin needs besides its options, from the configuration and the cluster key.
  *
  * @module
  */
@@ -8,12 +8,15 @@ import { join } from "node:path";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { MirrorHome } from "../../plugin/mirrored.ts";
 
-/** Returns the resource of a group whose data is mirrored; `check` allows one. */
+/** Returns the mirrored resource of a group; validation allows at most one. */
 export function mirroredIn({ resources }: GroupConfig): ResourceConfig | undefined {
   return resources.find(({ plugin }) => plugin.mirrored !== undefined);
 }
 
-/** Returns the surroundings of a mirror. `key` returns the first key of the cluster, which may change. */
+/**
+ * Returns a mirror's directory, shared secret, timing and servers. `key` returns the current cluster key, which may be
+ * rotated.
+ */
 export function mirrorHome(
   { cluster, servers, stateDir, timing }: Pick<ClusterConfig, "cluster" | "servers" | "stateDir" | "timing">,
   key: () => Uint8Array,

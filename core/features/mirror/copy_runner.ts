@@ -1,10 +1,10 @@
 /**
- * Tells the engine what the mirror of one group knows of the copy on this server, and carries out what the engine
+ * Polls the local replica of one group's mirror disk, reports its state to the engine, and executes the engine's
  * orders.
  *
- * The engine decides by the order of these reports which server may use the data. So the looks run one after the other.
- * A look during which the mirror has begun to hold back writes is thrown away: it may have seen the other copy before
- * its loss.
+ * The engine decides from the order of these reports which server may use the data, so the polls run one at a time. If
+ * the mirror begins to hold back writes during a poll, the result is discarded: it may have seen the other replica
+ * before its loss.
  *
  * @module
  */
@@ -19,39 +19,38 @@ import { saidOf } from "../../agent/fault_text.ts";
 import type { Questions } from "./questions.ts";
 import { localTime } from "../../base/local_time.ts";
 
-/** The interval of looks when nothing changes in the folder of the mirror, in milliseconds. A look starts programs. */
+/** The polling interval while nothing changes in the mirror's directory. Each poll spawns processes. */
 const LOOK_MS = 5_000;
-/** The interval at which what is missing of the mirror is brought up, in milliseconds. */
+/** The interval at which missing parts of the mirror are brought up. */
 const KEEP_UP_MS = 15_000;
-/** The pause before an order is tried again, in milliseconds. */
+/** The delay before an order is retried. */
 const AGAIN_MS = 1_000;
-/** The time for a look or an order, in milliseconds. */
+/** The timeout for a poll or an order. */
 const CALL_MS = 15_000;
-/** The time for bringing the mirror up, in milliseconds. */
 const BRING_UP_MS = 120_000;
-/** The time in which an answered program has to end, in milliseconds. */
+/** The time within which a handler must exit after its request was granted. */
 const ENDED_MS = 5_000;
 
 type Mirror = MirroredData<PluginContext>;
 
-/** The surroundings of a runner. */
+/** What a runner needs from the agent. */
 export interface CopyRunnerParts {
   resource: ResourceConfig;
   questions: Questions;
   /** Returns the context of a call of the resource. */
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
   handle(event: Event): void;
-  /** Resolves when no former mirror is left that could have the same partition or device. */
+  /** Resolves when no removed mirror is left that could use the same partition or device. */
   cleared: Promise<void>;
-  /** Reports what the mirror fails to do. */
+  /** Reports a failed call of the mirror. */
   reportFailure(failure: Said): void;
 }
 
-/** The mirror holds back writes, because it has lost the other copy. */
+/** A period in which the mirror holds back writes, because it has lost the other replica. */
 interface Hold {
   number: number;
   lostAt: string;
-  /** The programs that have asked. */
+  /** The ids of the handlers that have requested to resume writes (`questions.ts`). */
   asked: readonly string[];
 }
 
@@ -59,10 +58,10 @@ interface Hold {
 export class CopyRunner {
   #resource: ResourceConfig;
   #hold: Hold | undefined;
-  /** The holds so far. */
+  /** The number of holds so far. */
   #holds = 0;
   #volume = "";
-  /** The latest report, as text. Empty: the next look is reported, whatever it sees. */
+  /** The latest report, as JSON. If empty, the result of the next poll is always reported. */
   #reported = "";
   /** A call -> its latest failure, which is reported once. */
   readonly #failures = new Map<unknown, string>();
@@ -74,12 +73,12 @@ export class CopyRunner {
     this.#resource = parts.resource;
   }
 
-  /** Goes on with other options. */
+  /** Switches to new options of the resource. */
   change(resource: ResourceConfig): void {
     this.#resource = resource;
   }
 
-  /** Brings the mirror up and looks at it until `signal` aborts. The mirror itself goes on after that. */
+  /** Brings the mirror up and polls it until `signal` aborts. The mirror itself keeps running after that. */
   async run(signal: AbortSignal): Promise<void> {
     const { questions } = this.parts;
     await questions.open();
@@ -99,7 +98,7 @@ export class CopyRunner {
     this.#bringUpSoon.abort();
   }
 
-  /** Lets the writes go on that the mirror holds back since hold number `held`. A later hold needs its own order. */
+  /** Resumes the writes that the mirror holds back in hold number `held`. A later hold needs its own order. */
   async resumeWrites(held: number, signal: AbortSignal): Promise<void> {
     while (this.#hold?.number === held && !signal.aborted) {
       await this.parts.questions.allow(this.#hold.asked, ENDED_MS, signal);
@@ -109,7 +108,8 @@ export class CopyRunner {
   }
 
   /**
-   * Tells the mirror to go on, right after a look that has seen no later loss: the mirror can't tell one from another.
+   * Resumes writes right after a poll that has seen no later loss, because the mirror can't distinguish one loss from
+   * another.
    */
   async #release(held: number, signal: AbortSignal): Promise<void> {
     await this.#lookNow(signal);
@@ -118,12 +118,13 @@ export class CopyRunner {
     await this.#lookNow(signal);
   }
 
-  /** Marks the copy of this server as old. If that changes nothing, the next look lets the engine decide again. */
+  /** Marks the local replica as outdated. If that changes nothing, the next poll lets the engine decide again. */
   async outdate(signal: AbortSignal): Promise<void> {
     const before = this.#reported;
     await this.#call(outdate, CALL_MS, signal);
     await this.#look(signal);
-    // The mirror may not have noticed yet that the other copy is lost. The engine gives an order once for each report.
+    // The mirror may not have noticed yet that the other replica is lost. The engine issues an order only once per
+    // report.
     if (this.#reported === before) this.#reported = "";
   }
 
@@ -148,7 +149,7 @@ export class CopyRunner {
     return this.#next(() => this.#lookNow(signal));
   }
 
-  /** Runs `work` after all earlier looks, and before all later ones. */
+  /** Runs `work` after all earlier polls, and before all later ones. */
   #next(work: () => Promise<void>): Promise<unknown> {
     return this.#looks = this.#looks.then(work);
   }
@@ -170,7 +171,8 @@ export class CopyRunner {
       this.#hold = { number: ++this.#holds, lostAt: localTime(Date.now()), asked };
     } else if (look && !look.frozen && asked.length === 0) this.#hold = undefined;
     this.#volume = look?.volume ?? this.#volume;
-    // No look has worked yet. Others refuse a heartbeat without a name, and would take a made-up one for a new volume.
+    // No poll has succeeded yet. Peers reject a heartbeat without a volume name, and would take a made-up one for a new
+    // volume.
     if (this.#volume === "") return;
     const copy: Copy = {
       volume: this.#volume,

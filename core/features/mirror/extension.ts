@@ -3,12 +3,12 @@ import { Mirrors } from "./mirrors.ts";
 import type { MirrorRecovery } from "./recover_apart.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
-    /** Recovers the copy of this server. Returns what was done, or would be. */
+    /** Recovers this server's replica. Returns what was done, or would be. */
     recoverMirror(recovery: MirrorRecovery): Promise<string>;
   }
 }
 
-/** Lets an agent keep its copies. */
+/** Creates the agent extension that runs this server's replicas of mirror disks. */
 export function extend({ parts, groups, contexts, background, handle, journal, signal }: ExtensionHost): Extension {
   const { server, keys } = parts;
   groups.mirrorWith(

@@ -1,7 +1,9 @@
 import { WINDRBD_COMMAND } from "../../base/own_command.ts";
 import type { Feature } from "../feature.ts";
 
-/** Keeps the copies of mirror disks, and creates and repairs them. The type itself is `plugins/mirror-disk`. */
+/**
+ * The feature that runs, creates and repairs the replicas of mirror disks. The resource type is `plugins/mirror-disk`.
+ */
 export default {
   commands: [
     {

@@ -1,5 +1,6 @@
 /**
- * The mirrors of one agent: one for each group with mirrored data that this server may carry.
+ * Manages the mirror disks of one agent: one runner for each mirrored group that this server may run. Also tears down
+ * the mirrors that were removed from the configuration.
  *
  * @module
  */
@@ -20,7 +21,7 @@ import { mirroredIn, mirrorHome } from "./context.ts";
 import { CopyRunner } from "./copy_runner.ts";
 import { Questions } from "./questions.ts";
 
-/** The agent's side of its mirrors. */
+/** What the mirrors need from the agent. */
 export interface MirrorsParts {
   config: Pick<ClusterConfig, "cluster" | "servers" | "stateDir" | "timing">;
   server: string;
@@ -61,7 +62,9 @@ export class Mirrors implements Copies {
     this.#runners.set(group.name, runner);
   }
 
-  /** Runs the mirror of a group, if it has one, until the agent stops. The first call removes former mirrors. */
+  /**
+   * Runs the mirror of a group, if it has one, until the agent stops. The first call also tears down removed mirrors.
+   */
   run(group: string): void {
     const { background, signal } = this.parts;
     if (!this.#clears) background.spawn(this.#clear());
@@ -82,7 +85,7 @@ export class Mirrors implements Copies {
     this.#cleared.resolve();
   }
 
-  /** Goes on with other options of a group. */
+  /** Switches to new options of a group. */
   change(group: GroupConfig): void {
     const resource = mirroredIn(group);
     if (resource === undefined) return;
@@ -95,7 +98,7 @@ export class Mirrors implements Copies {
     this.#runners.get(group)?.selfFenced();
   }
 
-  /** Carries out an order of the engine. */
+  /** Executes an order of the engine. */
   async carryOut(order: CopyOrder): Promise<void> {
     const runner = this.#runners.get(order.group);
     const { signal } = this.parts;
@@ -104,28 +107,31 @@ export class Mirrors implements Copies {
   }
 }
 
-// Removes the mirrors that an earlier `cluster.yaml` named on this server, and the present one does not. Each mirror
-// has left a program for that in its folder, so nothing is touched that this agent's mirrors have not made.
+// The code below tears down the mirrors that an earlier configuration had on this server, and the current one does not.
+// Each mirror has left a removal script in its directory, so nothing is touched that Baton's mirrors did not create.
 
 const REMOVAL = Deno.build.os === "windows" ? REMOVAL_BATCH : REMOVAL_FILE;
 
-/** The pause before a mirror is tried again that could not be removed, in milliseconds. */
+/** The delay before a failed removal is retried. */
 const AGAIN_MS = 15_000;
-/** The time for one of them, in milliseconds. */
+/** The timeout for one removal. */
 const REMOVE_MS = 60_000;
 
-/** The mirrors of a server, with those of earlier files. */
+/** What {@linkcode clearRemoved} needs. */
 export interface RemovedMirrors {
-  /** The folder in which each mirror has a folder of its own. */
+  /** The directory that has a subdirectory for each mirror. */
   folder: string;
-  /** Returns whether the present file has a mirror of this name on this server. */
+  /** Returns whether the current configuration has a mirror of this name on this server. */
   isNamed(name: string): boolean;
   exec(command: [string, ...string[]], signal: AbortSignal): Promise<ExecResult>;
   record(reasons: readonly Reason[]): void;
   signal: AbortSignal;
 }
 
-/** Resolves when no former mirror is left, or when the signal aborts. A mirror in use stays until it is not. */
+/**
+ * Resolves when no removed mirror is left, or when the signal aborts. A mirror that is in use is retried until it is
+ * free.
+ */
 export async function clearRemoved(parts: RemovedMirrors): Promise<void> {
   const { record, signal } = parts;
   const failures = new Map<string, string>();
@@ -171,7 +177,8 @@ async function formerIn({ folder, isNamed }: RemovedMirrors): Promise<string[]> 
       if (left?.isFile) names.push(name);
     }
   } catch {
-    // This server has never had a mirror. If the folder can't be read, the state folder's own watch reports it.
+    // This server has never had a mirror. If the directory can't be read, the check of the state directory reports
+    // that.
   }
   return names.sort();
 }

@@ -1,6 +1,6 @@
 /**
- * `baton mirror recover` for the API. The agent types the command, so that a mirror has one way to be recovered, and
- * the agent's own thread none of its work.
+ * Implements the API's mirror recovery by running `baton mirror recover` as a child process. That keeps a single code
+ * path for recovery, and keeps its work off the agent's thread.
  *
  * @module
  */
@@ -12,20 +12,20 @@ import { ownProgram } from "../../os/own_program.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
 
-/** Longer than the command allows itself, in milliseconds. */
+/** Longer than the command's own timeout. */
 const COMMAND_MS = 11 * 60_000;
 
-/** The groups for which the command runs. */
+/** The groups whose recovery is in progress. */
 const recovering = new Set<string>();
 
-/** The agent that types the command. `url`: its endpoint. */
+/** The agent that runs the command. `url`: its API endpoint. */
 export interface Typist {
   config: ClusterConfig;
   server: string;
   url: string;
 }
 
-/** Returns what the command has done, or would do. Throws a {@linkcode Refused} with its words if it fails. */
+/** Returns what the command has done, or would do. Throws a {@linkcode Refused} with its error message if it fails. */
 export async function recoverApart({ config, server, url }: Typist, asked: MirrorRecovery): Promise<string> {
   const group = config.groups.find(({ name }) => name === asked.group);
   if (group === undefined || mirroredIn(group) === undefined) {
@@ -44,7 +44,7 @@ export async function recoverApart({ config, server, url }: Typist, asked: Mirro
   }
   recovering.add(group.name);
   const signal = AbortSignal.timeout(COMMAND_MS);
-  // It needs the agent's own ways to AWS, and names this user in its requests.
+  // The command needs the agent's environment to reach AWS, and names this user as the operator in its requests.
   const env = { ...Deno.env.toObject(), SUDO_USER: asked.by };
   const { status, stdout } = await exec(ownCommand(args, ownProgram()), { env, signal, spared: true }).catch(
     (error) => {
@@ -54,7 +54,7 @@ export async function recoverApart({ config, server, url }: Typist, asked: Mirro
     },
   ).finally(() => recovering.delete(group.name));
   const { will, results, error = `baton mirror exited with status ${status}` } = JSON.parse(stdout || "{}");
-  // The endpoint adds a number of its own.
+  // Strip the error code, because the endpoint adds its own.
   if (status !== 0) throw new Refused(409, error.replace(/ \(explain \S+\)$/, ""));
   return will ?? results[0].text;
 }
@@ -65,6 +65,6 @@ export interface MirrorRecovery {
   discard: string | undefined;
   snapshot: boolean;
   dryRun: boolean;
-  /** Who asks for it. */
+  /** The operator who requests it. */
   by: string;
 }

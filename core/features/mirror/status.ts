@@ -1,5 +1,5 @@
 /**
- * Shows a mirror: its state, and the progress of a copy.
+ * The output of `baton mirror`: the state of a mirror disk, and the progress of a synchronization.
  *
  * @module
  */
@@ -22,10 +22,13 @@ import { reasonIn } from "../history/story/serving.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-/** The shortest time between two lines of progress, in milliseconds. */
+/** The minimum interval between two lines of progress. */
 const LINE_MS = 5_000;
 
-/** Says how a copy or a verification goes on, until it has ended. Returns the state after that, in one clause. */
+/**
+ * Prints the progress of a synchronization or verification until it ends. Returns a short description of the final
+ * state.
+ */
 export async function showProgress(context: Context, say: (line: string) => void): Promise<string> {
   let saidMs = -Infinity;
   await follow(context, (state) => {
@@ -42,7 +45,7 @@ export async function showProgress(context: Context, say: (line: string) => void
   return judge(state, await areApart(context, state)).message;
 }
 
-/** Prints the state. `askSides` is called only if the copies are not connected. */
+/** Prints the state. `fetchSides` is called only if the replicas are not connected. */
 export async function showStatus(context: Context, options: Options, askSides: () => Promise<Side[]>): Promise<void> {
   const state = await readState(context);
   const judgement = judge(state, await areApart(context, state));
@@ -61,21 +64,22 @@ export async function showStatus(context: Context, options: Options, askSides: (
     ].join("\n"));
 }
 
-// The two sides of a mirror whose copies are apart: what an operator needs to know before giving one of them up.
+// The code below describes the two sides of a disconnected mirror: what an operator needs to know before discarding
+// one.
 
-/** One copy. */
+/** One replica. */
 export interface Side {
   server: string;
-  /** How much it has changed since the copies were the same; null if its server does not say. */
+  /** How much it has changed since the replicas were last in sync; null if its server does not report that. */
   changedKiB: number | null;
   /**
-   * Since when the votes let it go on alone, in milliseconds since 1970, and under which epoch. Null if the latest
-   * records of its history don't show that.
+   * Since when the voters have let it write without replication, in milliseconds since 1970, and under which epoch.
+   * Null if the latest records of its history don't show that.
    */
   alone: { sinceMs: number; epoch: number } | null;
 }
 
-/** Asks the agents for both sides of the mirror of `group`. `monitor` is its monitor. Empty if no agent answers. */
+/** Queries the agents for both sides of the mirror of `group`. `monitor` is its monitor. Empty if no agent responds. */
 export async function sidesOf(
   agent: AgentClient,
   { group, monitor, servers }: { group: string; monitor: string | undefined; servers: readonly string[] },
@@ -102,7 +106,7 @@ export async function sidesOf(
   }
 }
 
-/** Returns the sentences about one side. */
+/** Describes one side. */
 export function sideText({ server, changedKiB, alone }: Side): string {
   const changed = changedKiB === null
     ? `${server} did not report how much data it has changed.`

@@ -1,5 +1,6 @@
 /**
- * The hidden command `baton __windrbd FOLDER EVENT [ARGUMENT]`.
+ * The internal command `baton __windrbd FOLDER EVENT [ARGUMENT]`, which handles the events of WinDRBD (DRBD for
+ * Windows) and the agent's tasks for a mirror disk. The work is done in `plugins/mirror-disk/windows/helper.ts`.
  *
  * @module
  */
@@ -12,10 +13,10 @@ import { spawn } from "../../os/windows/spawn.ts";
 import { filesOf } from "../../plugin/files.ts";
 import { printToStderr } from "../../cli/command.ts";
 
-/** Longer than any of its own waits, in milliseconds. */
+/** Longer than any of the command's own timeouts. */
 const LIMIT_MS = 600_000;
 
-/** Runs it. Returns the exit status. */
+/** Runs the command. Returns the exit status. */
 export async function main([folder = "", event = "", argument]: readonly string[]): Promise<number> {
   const signal = AbortSignal.timeout(LIMIT_MS);
   const parts: HelperParts = {

@@ -1,5 +1,6 @@
 /**
- * The content of notifications. docs/history.md has it as JSON, so fields keep their meaning.
+ * The content of notifications, and their plain-text form. The JSON form is a public format (docs/history.md), so
+ * fields must keep their meaning.
  *
  * @module
  */
@@ -18,7 +19,7 @@ export interface Alert {
   kind: string;
   severity: Severity;
   subject: Subject;
-  /** One line without a full stop. */
+  /** The summary: one line without a full stop. `why` is the cause, and `todo` the next steps. */
   what: string;
   why: string;
   todo: string[];
@@ -40,7 +41,7 @@ export interface Notification {
   alerts: Alert[];
 }
 
-/** An event that could not be delivered for so long is dropped, in milliseconds. */
+/** An event that could not be delivered for this long is dropped. */
 export const EVENT_MS = 3_600_000;
 
 /** A higher number is more urgent. */
@@ -92,14 +93,14 @@ export function notificationOf(
   };
 }
 
-// Notifications for people: in a mail, a chat, a text message.
+// Plain text for people: in an email, a chat or a text message.
 
-/** Returns the one line of a notification. */
+/** Returns the subject line of a notification. */
 export function subjectOf({ cluster, alerts: [first, ...others] }: Notification): string {
   return `[${cluster}] ${headline(first!)}${others.length === 0 ? "" : ` (and ${others.length} more)`}`;
 }
 
-/** Returns the whole notification. */
+/** Returns the full text of a notification. */
 export function textOf({ cluster, server, link, alerts }: Notification): string {
   const paragraphs = alerts.map((alert) => {
     if (alert.status === "resolved") return headline(alert);

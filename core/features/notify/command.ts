@@ -18,7 +18,7 @@ import { printResult, type Result } from "../../cli/result.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { folded } from "../../base/style.ts";
 
-/** The command. */
+/** `baton notify`. */
 export const notify: Command = {
   help: `baton notify test [RECEIVER] [-c FILE] [--json]
 
@@ -38,7 +38,7 @@ Exit status: 0 all receivers accepted the test, 1 any failed, 2 usage error.`,
     const [task, name] = options.args;
     if (task !== "test") throw new UsageError(`unknown command baton notify ${task}; use baton notify test`);
     const path = await configPath(options.string("config"));
-    // The file names programs that this command starts.
+    // The configuration names programs that this command runs, so check its permissions.
     await trustFile(path);
     const config = await openConfig(path);
     if (config.notify.length === 0) {

@@ -1,6 +1,6 @@
 /**
- * Finds in the journal what is told once: the failovers and moves that have brought a group to this server, and the
- * final action that ends this agent or its machine.
+ * Detects in the journal the events that are notified once, unlike ongoing problems: the failovers and moves that
+ * brought a group to this server, and a final recovery action that stops this agent or its machine.
  *
  * @module
  */
@@ -9,31 +9,31 @@ import { authorOf } from "../../problems/place.ts";
 import type { Seen } from "../../problems/seen.ts";
 import { type Alert, EVENT_MS } from "./alert.ts";
 
-/** A claim that this server has won, until the group is online. */
+/** A failover or move to this server that is in progress: it has acquired the group, which is not online yet. */
 export interface Arrival {
   group: string;
   kind: "failover" | "move";
   epoch: number;
-  /** The line of the journal, and its time in ISO 8601. */
+  /** The journal entry of the acquisition, and its time in ISO 8601. */
   text: string;
   time: string;
 }
 
 type Groups = Pick<Seen["view"], "groups">;
 
-/** The agent, as far as the names of events depend on it. */
+/** What the classification of events needs from the agent. */
 export interface EventsParts {
   view(): Groups;
-  /** Returns whether another server leaves, or has left, because somebody has stopped its agent. */
+  /** Returns whether another server is shutting down, or has shut down, because an operator stopped its agent. */
   askedToLeave(server: string): boolean;
 }
 
 type Won = JournalLine & { kind: "won" };
 
-/** Reads the lines of one journal in their order. */
+/** Reads the entries of one journal in order, and turns them into events. */
 export class Events {
   readonly #arrivals: Map<string, Arrival>;
-  /** By group: the version of the latest wish under which it was seen online. */
+  /** Group -> the latest version of its intent (the requested state) under which it was seen online. */
   readonly #ranUnder = new Map<string, number>();
 
   /** `arrivals`: those that an earlier agent has not completed. */
@@ -85,7 +85,10 @@ export class Events {
     if (before && Date.parse(time) - Date.parse(before.time) > EVENT_MS) this.#arrivals.delete(group);
   }
 
-  /** Scripts are told `failover` whenever another server had the group before. For people, something must have failed. */
+  /**
+   * Classifies an acquisition. The engine's cause is `failover` whenever another server had the group before, but a
+   * notification says so only if something failed.
+   */
   #fromAnother({ group: name, why }: Won): Arrival["kind"] | "start" {
     const before = why.kind === "chosen" ? why.before : null;
     const group = this.parts.view().groups.find((one) => one.name === name);
@@ -99,7 +102,7 @@ export class Events {
   }
 }
 
-/** The final actions after which this agent can't tell anything any more. */
+/** The final actions after which this agent can no longer send notifications. */
 const ENDS: Readonly<Record<string, { does: string; back: string }>> = {
   "stop-service": { does: "is stopping its agent", back: "start its agent" },
   "shutdown": { does: "is shutting down", back: "power the server on" },

@@ -15,10 +15,13 @@ import { NO_MEMORY, StoredMemory } from "./memory.ts";
 import type { Notifier } from "./notifier.ts";
 import { receiverQuestion } from "./question.ts";
 
-/** The time that the disk has for the memory of an agent that ends, in milliseconds. */
+/** The time allowed for saving the notifier's state when the agent stops. */
 const KEEP_MS = 1_000;
 
-/** Lets an agent notify. An error of the notifier itself gets into the journal, and does not end the agent. */
+/**
+ * Creates the agent extension that sends notifications. An error in the notifier is logged, and does not stop the
+ * agent.
+ */
 export function extend(agent: ExtensionHost): Extension {
   const { parts, engine } = agent;
   const { server, os } = parts;
@@ -59,7 +62,7 @@ export function extend(agent: ExtensionHost): Extension {
       (work) => void background.spawn(work),
     );
     const running = made.run();
-    // A group may have come here while the notifier was loaded.
+    // A group may have failed over to this server while the notifier was loading.
     if (fromStart) agent.journal.recent().forEach((line) => made.readLine(line));
     agent.journal.onLine((line) => made.readLine(line));
     await running;
@@ -75,7 +78,7 @@ export function extend(agent: ExtensionHost): Extension {
     start: () => begin(true),
     reconfigured: () => begin(false),
     farewell: async () => await notifier?.farewell(),
-    // The other servers report the problems that are left, and the next agent the events.
+    // The other servers report the remaining problems, and the next agent reports the undelivered events.
     async end(inOrder) {
       stop.abort();
       if (inOrder && notifier) await atMost(KEEP_MS, notifier.keep());

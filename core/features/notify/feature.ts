@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Tells people and their tools of problems and events. */
+/** The feature that sends notifications about problems and events. */
 export default {
   commands: [
     {

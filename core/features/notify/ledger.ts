@@ -1,16 +1,17 @@
 /**
- * The alerts that one receiver has got, and the problems that this server sees. The difference is due. So nothing waits in a
- * queue: after an outage of the receiver, it gets the present state. The servers merge their ledgers before one of them
- * sends, as Alertmanager does with its notification log.
+ * The *ledger* of one notification receiver: the alerts that were delivered to it, and the problems that this server
+ * currently sees. The difference is what must be sent. Nothing is queued, so after an outage the receiver gets the
+ * current state. The servers merge their ledgers before one of them sends, as Alertmanager does with its notification
+ * log.
  *
- * An agent that has just started has not looked at everything yet. So a problem that its predecessor has left open is
- * not over just because this one does not see it.
+ * An agent that has just started has not checked everything yet. So a problem that its predecessor left open is not
+ * resolved just because this agent does not see it.
  *
  * @module
  */
 import { type Alert, URGENCY } from "./alert.ts";
 
-/** The problems that a receiver has got without their ends. */
+/** The problems that were sent to a receiver as firing, and not yet as resolved. */
 export interface OpenProblems {
   open: Alert[];
   /** The keys of those that this server sees itself. */
@@ -31,7 +32,7 @@ export interface SharedLedger {
   seen: string[];
 }
 
-/** The time for which a resolved problem is remembered, so that servers that were away learn of it. In milliseconds. */
+/** How long a resolved problem is remembered, so that servers that were away learn of it. */
 const KEEP_MS = 3_600_000;
 
 /** The ledger of one receiver. Times are in milliseconds on a monotonic clock. */
@@ -39,20 +40,21 @@ export class Ledger {
   readonly #entries = new Map<string, Entry & { atMs: number }>();
   readonly #seen = new Map<string, { alert: Alert; firstMs: number; lastMs: number }>();
   /**
-   * The open problems of the agent before. They do not count as delivered, because other servers may have told their
-   * end meanwhile. `seen`: that agent saw it itself. `unsure`: this one can't know yet whether it is over.
+   * The open problems of the previous agent. They don't count as delivered, because other servers may have sent their
+   * resolution meanwhile. `seen`: that agent saw the problem itself. `unsure`: this one can't know yet whether it is
+   * over.
    */
   readonly #inherited: Map<string, { alert: Alert; seen: boolean; unsure: boolean }>;
   #nowMs = 0;
 
-  /** @param afterMs The time for which a problem has to last, or to be over. */
+  /** @param afterMs How long a problem must last before it fires, and be gone before it is resolved. */
   constructor(public afterMs: number, { open, seen }: OpenProblems = { open: [], seen: [] }) {
     this.#inherited = new Map(
       open.map((alert) => [alert.key, { alert, seen: seen.includes(alert.key), unsure: true }]),
     );
   }
 
-  /** The problems whose end is still to be told. */
+  /** The problems whose resolution has not been sent yet. */
   get open(): OpenProblems {
     const open = this.#open();
     return { open, seen: open.map(({ key }) => key).filter((key) => this.sees(key)) };
@@ -66,7 +68,7 @@ export class Ledger {
     }
   }
 
-  /** Notes the problems that there are now. One that is back within `afterMs` has never ended. */
+  /** Records the current problems. One that returns within `afterMs` counts as never having ended. */
   look(alerts: readonly Alert[], nowMs: number): void {
     this.#nowMs = nowMs;
     for (const alert of alerts) {
@@ -90,12 +92,13 @@ export class Ledger {
     return { entries, seen: [...keys].filter((key) => this.sees(key)) };
   }
 
-  /** Takes what the other servers have delivered. */
+  /** Merges what the other servers have delivered. */
   merge(others: readonly SharedLedger[]): void {
     for (const [key, entry] of latestOf(others)) {
       const own = this.#entries.get(key);
       if (own === undefined && entry.alert.status === "resolved") this.#inherited.delete(key);
-      // An end without its beginning is left out, or the servers would hand a forgotten one to each other for ever.
+      // A resolution of an unknown problem is ignored, or the servers would pass an expired entry to each other for
+      // ever.
       if (own === undefined ? entry.alert.status === "firing" : isLater(entry, own)) {
         this.#entries.set(key, { ...entry, atMs: this.#nowMs });
       }
@@ -146,7 +149,10 @@ function latestOf(ledgers: readonly SharedLedger[]): Map<string, Entry> {
   return latest;
 }
 
-/** If two servers have delivered unknown to each other, the problem counts as open: its end may come twice then. */
+/**
+ * If two servers have delivered without knowing of each other, the problem counts as open, so its resolution may be
+ * sent twice.
+ */
 function isLater(one: Entry, other: Entry): boolean {
   return one.version > other.version || (one.version === other.version && one.alert.status === "firing");
 }

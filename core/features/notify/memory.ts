@@ -1,6 +1,6 @@
 /**
- * The memory of the notifier over a restart of its agent: the events that are not delivered, and the problems whose end
- * is still to be told. It has a file of its own, which earlier releases ignore. No decision depends on it.
+ * The notifier's state that survives a restart of the agent: the undelivered events, and the problems whose resolution
+ * has not been sent yet. It has its own file, which earlier releases ignore. No cluster decision depends on it.
  *
  * @module
  */
@@ -11,22 +11,22 @@ import type { OpenProblems } from "./ledger.ts";
 import { ALERT_FIELDS, alertSchema } from "./question.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 
-/** The number of the layout. */
+/** The version of the file format. */
 const FORMAT = 1;
 
-/** The memory about one receiver. */
+/** The saved state of one receiver. */
 export interface Remembered extends OpenProblems {
-  /** The events that it has not got yet. */
+  /** The events that were not delivered to it yet. */
   events: Alert[];
 }
 
-/** The whole memory. */
+/** The saved state of the notifier. `arrivals`: the failovers and moves to this server that were in progress. */
 export interface Memory {
   arrivals: Arrival[];
   receivers: (Remembered & { name: string })[];
 }
 
-/** The file. */
+/** Access to the state file. */
 export interface MemoryFile {
   /** Resolves with null if there is none. */
   read(): Promise<string | null>;
@@ -51,10 +51,10 @@ const schema = schemaOf<Memory, ".receivers.events.status">()(z.object({
   })),
 }));
 
-/** The memory of an agent that has none. */
+/** The state of an agent that has no state file. */
 export const NO_MEMORY: Memory = { arrivals: [], receivers: [] };
 
-/** Keeps the file as the memory is. */
+/** Keeps the state file up to date. */
 export class StoredMemory {
   #written = "";
   #wanted = "";
@@ -62,7 +62,7 @@ export class StoredMemory {
 
   constructor(private readonly file: MemoryFile) {}
 
-  /** Throws if the file can't be used. */
+  /** Reads the state. Throws if the file can't be used. */
   async recall(): Promise<Memory> {
     const text = await this.file.read();
     if (text === null) return NO_MEMORY;
@@ -76,7 +76,7 @@ export class StoredMemory {
     return parsed.data;
   }
 
-  /** Writes the memory if it has changed. Never rejects: after a failure, the next call tries again. */
+  /** Writes the state if it has changed. Never rejects: after a failure, the next call tries again. */
   keep(memory: Memory): Promise<void> {
     this.#wanted = JSON.stringify({ format: FORMAT, ...memory });
     if (this.#wanted !== this.#written) this.#writing ??= this.#write();
@@ -89,7 +89,7 @@ export class StoredMemory {
       if (!await this.file.replace(text).then(() => true, () => false)) break;
       this.#written = text;
     }
-    // In the same step as the last comparison, so that a later change starts the next write.
+    // No `await` since the last comparison, so a later change starts the next write.
     this.#writing = null;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Tells the receivers of `cluster.yaml` about problems and failovers. It only reads what the agent sees, and no
- * decision waits for it. Only an end by a final action does, for as long as `core/agent/ending.ts` allows.
+ * Notifies the receivers in `cluster.yaml` of problems and failovers. It only reads the agent's view, and no cluster
+ * decision waits for it. Only a shutdown by a final recovery action does, for as long as `core/agent/ending.ts` allows.
  *
  * @module
  */
@@ -20,49 +20,49 @@ import { Receiver } from "./receiver.ts";
 import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";
 
-/** The time between two looks at the problems, and the time in which another server has to answer. In milliseconds. */
+/** The interval between two scans of the problems, and the timeout of an RPC to another server. */
 const LOOK_MS = 1_000;
 const ANSWER_MS = 2_000;
-/** The server that has found something has the whole message, so it gets this lead. In milliseconds. */
+/** The server that found a problem has the full message, so it gets this head start over the others. */
 const LEAD_MS = 3_000;
 /**
- * By this time after its start an agent has seen again what its predecessor saw. A monitor that has no result yet gets
- * the longer one. In milliseconds.
+ * Within this time after its start, an agent has rediscovered the problems that its predecessor saw. The longer time
+ * applies to a monitor that has no result yet.
  */
 const SETTLED_MS = 30_000;
 const CHECKED_MS = 900_000;
 
-/** The agent, as the notifier needs it. */
+/** What the notifier needs from the agent. */
 export interface NotifierParts extends Pick<EventsParts, "askedToLeave"> {
   server: string;
-  /** Returns the file that the agent runs now. */
+  /** Returns the running configuration. */
   config(): Pick<ClusterConfig, "cluster" | "notify">;
   view(): Seen;
   ask: Ask;
-  /** The memory of the agent before. */
+  /** The state that the previous agent saved. */
   memory: Memory;
-  /** Keeps the memory for the next agent. Never rejects. */
+  /** Saves the state for the next agent. Never rejects. */
   keep(memory: Memory): Promise<void>;
   openSender(receiver: ReceiverConfig): Sender;
   /** Gets the error when a receiver begins to fail, and null when it works again. */
   onTrouble(receiver: string, thrown: unknown): void;
 }
 
-/** The notifications of one agent. */
+/** Sends the notifications of one agent. */
 export class Notifier {
   readonly #receivers = new Map<string, { receiver: Receiver; removed: AbortController }>();
   readonly #events: Events;
   readonly #requested = new RequestedOutages();
   readonly #failing = new Set<string>();
   readonly #startedMs = performance.now();
-  /** The memory of the receivers that have not been opened yet. */
+  /** The saved state of the receivers that have not been opened yet. */
   readonly #remembered: Map<string, Memory["receivers"][number]>;
-  /** When each trouble of another server was first seen here. */
+  /** When each failure that another server reports was first seen here. */
   #heardMs = new Map<string, number>();
-  /** True after a final action that ends this agent. */
+  /** True after a final action that stops this agent. */
   #ends = false;
 
-  /** It works until `signal` aborts. `spawn` gets work that ends with it too. */
+  /** The notifier works until `signal` aborts. `spawn` runs background work, which also ends then. */
   constructor(
     private readonly parts: NotifierParts,
     private readonly signal: AbortSignal,
@@ -73,7 +73,7 @@ export class Notifier {
     this.#remembered = new Map(memory.receivers.map((one) => [one.name, one]));
   }
 
-  /** Answers another server. */
+  /** Handles another server's RPC about a receiver. */
   answer({ name, ledger }: ReceiverAsked, server: string): ReceiverState | null {
     const receiver = this.#receivers.get(name)?.receiver;
     if (ledger !== null) receiver?.hear(new Map([[server, ledger]]));
@@ -90,7 +90,7 @@ export class Notifier {
     this.spawn(this.#rush(false));
   }
 
-  /** Resolves when what has to be told before the end of this agent is told, or could not be. */
+  /** Sends what must go out before a final action stops this agent. Resolves when that is done, or has failed. */
   async farewell(): Promise<void> {
     if (!this.#ends) return;
     const { me, servers } = this.parts.view().view;
@@ -98,7 +98,7 @@ export class Notifier {
     await this.#rush(servers.every(({ name, status }) => name === me || status !== "online"));
   }
 
-  /** Keeps the memory for the next agent. */
+  /** Saves the state for the next agent. */
   keep(): Promise<void> {
     const receivers = [...this.#receivers].map(([name, { receiver }]) => ({ name, ...receiver.remembered }));
     return this.parts.keep({ arrivals: this.#events.arrivals, receivers });
@@ -134,7 +134,7 @@ export class Notifier {
     this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
   }
 
-  /** Leaves out what other servers have told only just now. */
+  /** Omits the failures that other servers have only just reported, to give those servers their head start. */
   #withLead(seen: Seen): Seen {
     const [before, nowMs] = [this.#heardMs, performance.now()];
     this.#heardMs = new Map();
@@ -147,7 +147,7 @@ export class Notifier {
     return { ...seen, troubles };
   }
 
-  /** Returns whether a problem from before this agent may still be there, although it is not seen. */
+  /** Returns whether a problem of the previous agent may still exist, although this agent does not see it yet. */
   #isUnsure({ subject }: Alert, { view: { monitors, groups } }: Seen): boolean {
     const ageMs = performance.now() - this.#startedMs;
     if (ageMs < SETTLED_MS) return true;

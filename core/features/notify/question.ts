@@ -1,5 +1,6 @@
 /**
- * The question that a server asks the others before it sends to a receiver.
+ * The RPC with which a server coordinates with the others before it sends to a notification receiver, so that an alert
+ * is not sent by all of them. They exchange their *ledgers* of delivered alerts (`ledger.ts`).
  *
  * @module
  */
@@ -8,7 +9,9 @@ import type { AnyQuestion } from "../../agent/channel/question.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 import type { Alert } from "./alert.ts";
 
-/** The ledger of a server, and how far it is with sending: it `asks` the others first. */
+/**
+ * A server's ledger, and its `turn` in the mutual exclusion of `receiver.ts`: it `asks` the others before it `sends`.
+ */
 export type ReceiverState = z.output<typeof stateSchema>;
 
 /** The fields of an alert, apart from its status. */
@@ -40,10 +43,10 @@ const ledger = z.object({
 const stateSchema = z.extend(ledger, { turn: z.enum(["none", "asks", "sends"]) });
 const askedSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
 
-/** The name of a receiver, with the ledger of the asking server if it has just sent something. */
+/** The request: the name of a receiver, with the caller's ledger if it has just sent something. */
 export type ReceiverAsked = z.output<typeof askedSchema>;
 
-/** Asks about a receiver. Null: the other server has none with this name. */
+/** Queries a server's state for a receiver. The response is null if it has no receiver of this name. */
 export const receiverQuestion = {
   name: "receiver",
   asked: askedSchema,

@@ -1,10 +1,11 @@
 /**
- * Sends to one receiver what is due, if no other server has sent it.
+ * Sends the due alerts to one notification receiver, unless another server has sent them. The *ledger* (`ledger.ts`)
+ * tracks what was delivered.
  *
- * Servers that hear each other take turns by the one-bit algorithm (Burns and Lynch 1980, Lamport 1986): a server says
- * that it asks, and then asks the others. It steps back for one that sends, or asks and has an earlier name. It waits
- * for one with a later name. A server that does not answer counts for nothing, and nobody waits for ever: an alert may
- * come twice, but no server can hold it back. An agent that is about to end waits for no turn.
+ * Servers that reach each other take turns by the one-bit algorithm (Burns and Lynch 1980, Lamport 1986): a server sets
+ * its `turn` to `asks`, and then queries the others. It backs off for one that sends, or that asks and has an earlier
+ * name. It waits for one with a later name. A server that does not respond is ignored, and every wait is bounded: an
+ * alert may arrive twice, but no server can hold it back. An agent that is about to stop does not wait for its turn.
  *
  * @module
  */
@@ -16,33 +17,33 @@ import type { Remembered } from "./memory.ts";
 import type { ReceiverState } from "./question.ts";
 import type { Sender } from "./senders/sender.ts";
 
-/** The times of a receiver, in milliseconds. */
+/** The intervals of a receiver, in milliseconds. */
 export const RECEIVER_TIMES = {
-  /** Between two looks whether something is due, and between two questions while another server has the turn. */
+  /** The polling interval, for due alerts and while another server has the turn. */
   lookMs: 500,
-  /** Between two notifications. What comes meanwhile goes together. */
+  /** The minimum time between two notifications. Alerts that come up meanwhile are batched. */
   apartMs: 3_000,
-  /** Between two questions to the other servers while this one has no news. */
+  /** The interval for querying the other servers while this one has nothing new to send. */
   askMs: 30_000,
-  /** The pause after a failure doubles, from the first to the longest. */
+  /** The delay after a failure doubles, from the first to the longest. */
   firstRetryMs: 2_000,
   longestRetryMs: 300_000,
 };
-/** The largest numbers of alerts in a notification, and of events that wait. */
+/** The maximum numbers of alerts in a notification, and of queued events. */
 const MAX_ALERTS = 50;
 const MAX_EVENTS = 200;
-/** The attempts of an agent that is about to end, one look apart. */
+/** The number of delivery attempts of an agent that is about to stop, one polling interval apart. */
 const RUSHES = 3;
 
-/** The surroundings of a receiver. */
+/** What a receiver needs from the notifier. */
 export interface ReceiverParts {
   cluster: string;
   server: string;
-  /** Gives `own` to the other servers. Returns the states of those that answer, by their names. Never rejects. */
+  /** Sends `own` to the other servers. Returns the states of those that respond, by name. Never rejects. */
   askOthers(own: SharedLedger | null, signal: AbortSignal): Promise<Map<string, ReceiverState>>;
   /** Gets the first error of several in a row, and null when a notification has arrived. */
   onTrouble(thrown: unknown): void;
-  /** The memory of the agent before. Absent: it has none. */
+  /** The state that the previous agent saved, if any. */
   remembered?: Remembered | undefined;
   times?: typeof RECEIVER_TIMES;
 }
@@ -51,18 +52,18 @@ export interface ReceiverParts {
 export class Receiver {
   readonly #ledger: Ledger;
   #events: Alert[];
-  /** The latest call of `rush`; null if it has ended. */
+  /** The pending call of `flush`, if any. */
   #rushing: Promise<void> | null = null;
   #turn: ReceiverState["turn"] = "none";
-  /** The notification that has failed last. A receiver can tell by its id that it has it already. */
+  /** The notification that failed last. It is retried with the same id, so that the receiver can detect a duplicate. */
   #unsent: Notification | undefined;
   #failures = 0;
   #repeatedMs = performance.now();
   /** No attempt begins before this time. */
   #nextMs = 0;
-  /** The problems that each other server has said it sees, and when it said so. */
+  /** The problems that each other server has reported seeing, and when. */
   readonly #heard = new Map<string, { seen: string[]; atMs: number }>();
-  /** The keys of open problems that only other servers see. That this one does not is no news. */
+  /** The keys of open problems that only other servers see. That this server does not see them is no reason to send. */
   #elsewhere = new Set<string>();
   readonly #times: typeof RECEIVER_TIMES;
 
@@ -76,29 +77,29 @@ export class Receiver {
     return { turn: this.#turn, ...this.#ledger.share() };
   }
 
-  /** The memory for the next agent. */
+  /** The state to save for the next agent. */
   get remembered(): Remembered {
     return { events: this.#events, ...this.#ledger.open };
   }
 
-  /** Goes on with other settings. It remembers what it has sent. */
+  /** Switches to new settings, and keeps the record of what was sent. */
   change(config: ReceiverConfig, sender: Sender): void {
     [this.config, this.sender, this.#ledger.afterMs] = [config, sender, config.afterMs];
     this.#failures = this.#nextMs = 0;
   }
 
-  /** Notes all problems that there are now. `isUnsure`: whether one from before this agent may be there unseen. */
+  /** Records all current problems. `isUnsure`: whether a problem of the previous agent may still exist unseen. */
   look(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
     this.#ledger.look(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
     this.#ledger.settle(isUnsure);
   }
 
-  /** Notes an event. Only this server knows of it. */
+  /** Queues an event. Only this server knows of it. */
   add(event: Alert): void {
     if (isFor(this.config, event)) this.#events = [...this.#events, event].slice(-MAX_EVENTS);
   }
 
-  /** Takes the ledgers of other servers, by their names. */
+  /** Merges the ledgers of other servers, by name. */
   hear(others: ReadonlyMap<string, SharedLedger>): void {
     const atMs = performance.now();
     for (const [server, { seen }] of others) this.#heard.set(server, { seen, atMs });
@@ -131,8 +132,8 @@ export class Receiver {
   }
 
   /**
-   * Sends the events at once, because this agent is about to end. `last`: no other server stays, so the critical
-   * problems go too, however new they are. Never rejects.
+   * Sends the events immediately, because this agent is about to stop. `last`: no other server remains, so the critical
+   * problems are sent too, however new they are. Never rejects.
    */
   rush(last: boolean, signal: AbortSignal): Promise<void> {
     const rushing: Promise<void> = (this.#rushing ?? Promise.resolve()).then(() => this.#rush(last, signal))
@@ -154,7 +155,10 @@ export class Receiver {
     }
   }
 
-  /** Sends the open problems that this server sees to a receiver that forgets. It takes them from several as one. */
+  /**
+   * Resends the open problems that this server sees to a receiver whose alerts expire. Such a receiver deduplicates
+   * them across servers.
+   */
   async #repeat(signal: AbortSignal): Promise<void> {
     if (performance.now() - this.#repeatedMs < (this.sender.repeatMs ?? Infinity)) return;
     const { open, seen } = this.#ledger.open;
@@ -189,12 +193,12 @@ export class Receiver {
   /** Returns false if nothing was left to send. */
   async #send(others: ReadonlyMap<string, SharedLedger>, signal: AbortSignal): Promise<boolean> {
     this.hear(others);
-    // A server that misses an answer or two still has its problems.
+    // A server's problems still count if it misses a response or two.
     const lately = [...this.#heard.values()].filter(({ atMs }) => performance.now() - atMs < 2.5 * this.#times.askMs);
     const due = this.#ledger.due(lately);
     this.#elsewhere = new Set(lately.flatMap(({ seen }) => seen).filter((key) => !this.#ledger.sees(key)));
     if (this.#rushing !== null || !await this.#deliver(due, [...others.values()], signal)) return false;
-    // If this server ends now, another one has to report the end of these problems.
+    // Share the ledger: if this server stops now, another one has to send the resolutions.
     await this.parts.askOthers(this.#ledger.share(), signal);
     return true;
   }

@@ -1,6 +1,6 @@
 /**
- * Recognizes the outage of a move or restart that somebody has requested, as long as it goes as planned. A start or stop
- * that exceeds its timeout fails, and is reported from then on.
+ * Recognizes the outage of a move or restart that an operator has requested, so that it raises no alert while it goes
+ * as planned. A start or stop that exceeds its timeout fails, and is reported from then on.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { Seen } from "../../problems/seen.ts";
 const SETTLED = 5;
 
 export class RequestedOutages {
-  /** For each group, how often it was seen online under the latest version of its intent. */
+  /** For each group, how often it was seen online under the latest version of its intent (the requested state). */
   readonly #online = new Map<string, { version: number; count: number }>();
 
   observe(groups: readonly GroupView[]): void {

@@ -1,6 +1,6 @@
 /**
- * The agent's side of a simulation for the console: it makes the question from the present, and waits for the
- * process of `hidden_command.ts`.
+ * The agent's side of the console's what-if simulation: it builds the scenario from the cluster's current state, and
+ * runs `hidden_command.ts` on it in a child process.
  *
  * @module
  */
@@ -27,10 +27,10 @@ declare module "../../agent/extension.ts" {
   }
 }
 
-/** The agents for which a simulation runs. */
+/** The agents that have a simulation in progress. */
 const busy = new WeakSet<object>();
 
-/** Answers the panel. */
+/** Handles the query of the console's what-if panel. */
 export const whatIfQuery: ConsoleQuery = async ({ agent, caller, looks }, { faults: text = "", group }) => {
   const faults = faultsIn(text, agent.layout().servers.map(({ name }) => name));
   if (busy.has(agent) || (!may(caller, "operate") && !looks.take(performance.now()))) {
@@ -44,10 +44,10 @@ export const whatIfQuery: ConsoleQuery = async ({ agent, caller, looks }, { faul
   }
 };
 
-/** The longest that a simulation may take, in milliseconds. A page waits for a minute. */
+/** The timeout of a simulation. The console waits for a minute. */
 const SIMULATION_MS = 50_000;
 
-/** Simulates the faults in the cluster of `view`. Throws a {@linkcode Refused} if that has no result. */
+/** Simulates the faults in the cluster of `view`. Throws a {@linkcode Refused} if the simulation fails. */
 export async function askWhatIf(config: ClusterConfig, view: View, { faults, group }: WhatIf): Promise<Foreseen> {
   const question: Question = {
     spec: toSpec(config),

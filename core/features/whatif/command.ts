@@ -1,5 +1,5 @@
 /**
- * `baton simulate`: shows what would happen to the cluster of a file.
+ * `baton simulate`: simulates faults against a `cluster.yaml`, and shows what would happen to the cluster.
  *
  * @module
  */
@@ -111,8 +111,8 @@ export async function simulated(
     label: options.string("config") ?? basename(config.path),
     text: await Deno.readTextFile(config.path),
   };
-  // With many servers each answer takes time, so each piece of advice is tested only with the first question that it
-  // helps with.
+  // With many servers each simulation is slow, so each piece of advice is tested only with the first scenario in which
+  // it helps.
   const made = config.servers.length > MAX_ASKED ? new Set<string>() : undefined;
   const reports = await new Waiting(options.boolean("json")).for("the simulation", () => reportsOf(questions, made));
   const status = reports.some(({ failed }) => failed) ? 1 : 0;
@@ -133,7 +133,10 @@ export async function simulated(
   return { text: renderList(reports, file, style) + releases, ...(asked < count ? { note } : {}), status };
 }
 
-/** Says which wait follows the death of an agent. The simulation can't know what a start leaves, and takes the longer. */
+/**
+ * Lists the real takeover delays after the death of an agent. They depend on what a start leaves behind, which the
+ * simulation can't know, so it assumes the longer one.
+ */
 function releaseLines(config: ClusterConfig, questions: readonly Question[]): string[] {
   if (!questions.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
   const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
@@ -148,7 +151,7 @@ async function reportsOf(questions: readonly Question[], made: Set<string> | und
   const reports: Report[] = [];
   for (const question of questions) {
     reports.push(report(question, made));
-    // Timers have a turn between two simulations.
+    // Yield between two simulations, so that timers can fire.
     await new Promise((resolve) => setTimeout(resolve));
   }
   return reports;

@@ -41,7 +41,7 @@ export async function dryMove(options: Options): Promise<number> {
   const moved = outcome.groups.find((each) => each.group === group);
   const carrier = view.groups.find(({ name }) => name === group)?.carrier ?? null;
   const outage = moved ? outageText(moved) : "unknown";
-  // Lines without a server say again what the first line says.
+  // Lines without a server only repeat the first line of the output.
   const course = { ...outcome, trace: outcome.trace.filter(({ server }) => server !== "") };
   const data = { group, from: carrier, to, outage, outageMs: moved?.outageMs ?? null, took, trace: traceData(course) };
   printResult(options, data, () =>

@@ -1,7 +1,7 @@
 import { WHAT_IF_COMMAND } from "../../base/own_command.ts";
 import type { Feature } from "../feature.ts";
 
-/** Answers "what if this fails?" with the real engine in the simulator. */
+/** The feature that answers "what if this fails?" by running the real engine in the simulator. */
 export default {
   commands: [
     {

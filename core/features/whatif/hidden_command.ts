@@ -1,6 +1,6 @@
 /**
- * The hidden command that simulates for the console. A simulation computes for seconds, so it has a process of its own,
- * which all others go ahead of. It reads its question from standard input, and prints the answer as JSON.
+ * The internal command that runs a what-if simulation for the console. A simulation computes for seconds, so it runs in
+ * its own low-priority process. It reads the scenario from standard input, and prints the result as JSON.
  *
  * @module
  */
@@ -27,9 +27,10 @@ export async function main(): Promise<number> {
   return 0;
 }
 
-// Answers "what if this fails now?" for the console: the outcome for each group, and the story of one of them.
-
-/** Simulates the question. `wanted`: the group whose story is told; default: the one that is hit hardest. */
+/**
+ * Simulates a scenario, and returns the outcome for each group. `wanted`: the group that gets an outage report;
+ * default: the worst affected one.
+ */
 export function foresee(question: Question, wanted?: string): Foreseen {
   const history = new SimulatedHistory(() => 0);
   const { groups, runMs, off } = answer(question, (world) => history.follow(world));
@@ -39,7 +40,7 @@ export function foresee(question: Question, wanted?: string): Foreseen {
   const { nowMs } = history.world!;
   const reference = question.spec.servers.find((server) => !off.includes(server)) ?? question.spec.servers[0]!;
   const { story } = tellStory(history.records, reference, { nowMs, ...chosen && { group: chosen.group } });
-  // The cluster has also started in the simulation, and that is not what was asked.
+  // The simulated history also has the cluster's initial start, which is not the outage of interest.
   const isNew = story !== null && chosen !== undefined && chosen.outages.length > 0 && chosen.before.length > 0;
   return {
     question: sentence(nameOf(question)),
@@ -59,10 +60,10 @@ export function foresee(question: Question, wanted?: string): Foreseen {
   };
 }
 
-// Lets the servers of a simulated cluster write their histories, as agents do. So a simulation has the same stories as
-// a real cluster.
+// The servers of a simulated cluster record their histories as real agents do, so a simulation yields the same outage
+// reports as a real cluster.
 
-/** The histories of all servers of one world. */
+/** The histories of all servers of one simulated cluster (`World`). */
 export class SimulatedHistory {
   /** Server -> the recorder of its latest agent. */
   readonly recorders = new Map<string, Recorder>();
@@ -75,18 +76,18 @@ export class SimulatedHistory {
   /** `beginMs`: the wall clock of the server with this index when the world begins, in milliseconds since 1970. */
   constructor(private readonly beginMs: (index: number) => number) {}
 
-  /** The records that the servers answer with now, and those in the files of those whose agent does not run. */
+  /** The records that a query would return now, plus those on the disks of the servers whose agent is not running. */
   get records(): HistoryRecord[] {
     const running = this.world?.machines.filter(({ running }) => running) ?? [];
     return [...this.#written, ...running.map(({ name }) => this.recorders.get(name)!.alive())];
   }
 
-  /** Writes down that the agent of a server is alive, as it does from time to time. */
+  /** Records that the agent of a server is alive, as a real agent does periodically. */
   keepAlive(server: string): void {
     this.#written.push(this.recorders.get(server)!.alive());
   }
 
-  /** Finds the agents that have started. Call it after each event of the world. */
+  /** Attaches a recorder to each newly started agent. Call it after each simulated event. */
   follow(world: World): void {
     this.world = world;
     for (const [index, machine] of world.machines.entries()) {

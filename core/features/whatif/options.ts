@@ -36,7 +36,7 @@ const TIME_OPTIONS = ["at", "after"] as const;
 
 const ORDERED: readonly string[] = [...FAULT_OPTIONS, ...FAULT_FLAGS, ...TIME_OPTIONS];
 
-/** Most faults of one simulation. */
+/** The maximum number of faults in one simulation. */
 const MAX_FAULTS = 100;
 
 /** Returns the faults in `argv` in the order of time. Throws a {@linkcode UsageError}. */
@@ -54,7 +54,7 @@ export function readFaults(argv: readonly string[], config: ClusterConfig): Time
   return faults.sort((a, b) => a.atMs - b.atMs);
 }
 
-/** Returns the times that are not in the file. */
+/** Returns the durations that the configuration does not specify. */
 export function readTimes(options: Options, config: ClusterConfig): Times {
   const time = (name: string) => optionalDuration(options, name);
   return {

@@ -1,5 +1,5 @@
 /**
- * The question "what if this fails now?" of the console, and its answer.
+ * The request and the response of the console's what-if simulation ("what if this fails now?").
  *
  * @module
  */
@@ -7,13 +7,13 @@ import type { ToldStory } from "../history/story/text.ts";
 import type { Fault } from "./model/question.ts";
 import { Refused } from "../../http/refusal.ts";
 
-/** Faults that happen together, and the group whose story is wanted. */
+/** Faults that occur together, and the group for which an outage report is wanted. */
 export interface WhatIf {
   faults: Fault[];
   group: string | undefined;
 }
 
-/** The answer, in words. */
+/** The result of the simulation, as text. `question` describes the faults. */
 export interface Foreseen {
   question: string;
   groups: {
@@ -21,20 +21,23 @@ export interface Foreseen {
     before: string;
     after: string;
     outage: string;
-    /** Whether two servers would carry it. */
+    /** Describes the group's split brain, if any. */
     two: string;
     verdict: "ok" | "warning" | "critical";
   }[];
-  /** `decides`: why it ends so. `story`: null if clients would notice nothing. */
+  /**
+   * The details for one group. `decides`: why it ends in that state. `story`: its outage report; null if clients would
+   * notice nothing.
+   */
   chosen: { group: string; decides: string; story: ToldStory | null } | null;
 }
 
-/** The most faults of one question. */
+/** The maximum number of faults in one request. */
 const MAX_FAULTS = 100;
 
 /**
- * Reads faults as the page writes them, with commas between them: `crash:A`, `kill:A`, `isolate:A`, `cut:A:B`,
- * `third-vote`. Throws a {@linkcode Refused}.
+ * Parses the console's comma-separated list of faults: `crash:A`, `kill:A`, `isolate:A`, `cut:A:B`, `third-vote`.
+ * Throws a {@linkcode Refused}.
  */
 export function faultsIn(text: string, servers: readonly string[]): Fault[] {
   const words = text.split(",");

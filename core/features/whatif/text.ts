@@ -15,10 +15,10 @@ import { gather, type Report } from "./model/report.ts";
 import { adviceText, afterText, briefly, carriedByTwo, outageText, traceLines, twoText } from "./model/tell.ts";
 import { folded, type Style } from "../../base/style.ts";
 
-/** The column after the time and the beginning of a server's name in a trace. */
+/** The indentation of wrapped trace lines: past the time and the beginning of the server's name. */
 const TRACE_HANG = 14;
 
-/** The file that advice refers to. */
+/** The configuration file that advice refers to. */
 export interface SimulatedFile {
   /** The name that the user gave. */
   label: string;

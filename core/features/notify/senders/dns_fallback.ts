@@ -1,6 +1,6 @@
 /**
- * Reaches receivers at their last good addresses while DNS fails. `fetch` and the mail library resolve names by
- * themselves, and accept no resolver.
+ * Reaches notification receivers at their last good addresses while DNS fails. `fetch` and the mail library resolve
+ * names by themselves, and accept no resolver.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { until } from "../../../base/deadline.ts";
 import { directRequest } from "../../../base/direct_request.ts";
 import { hostOf, resolver, withLastGoodAddresses } from "../../../base/resolver.ts";
 
-/** A notification can wait for an ordinary uncached lookup. */
+/** How long to wait for DNS before falling back. A notification can afford an ordinary uncached lookup. */
 const PATIENCE_MS = 1_000;
 
 export interface Post {
@@ -19,7 +19,7 @@ export interface Post {
   signal: AbortSignal;
 }
 
-/** Has the host of a webhook resolved in the background, long before its first notification. */
+/** Resolves the host of a webhook in the background, long before its first notification. */
 export function watchWebhook(text: string): void {
   const url = URL.parse(text);
   if (url?.hostname && !mayUseProxy()) resolver.watch(hostOf(url));
@@ -33,7 +33,10 @@ export async function fallbackAddress(host: string, port: number, signal: AbortS
   return connection?.remoteAddr.hostname;
 }
 
-/** Returns the status of the answer. Undefined while DNS works, behind a proxy, or if the old addresses fail. */
+/**
+ * Posts to a last good address, and returns the response status. Undefined while DNS works, behind a proxy, or if the
+ * old addresses fail.
+ */
 export async function postWithoutDns(
   url: URL,
   { body, ...post }: Post,

@@ -1,5 +1,6 @@
 /**
- * Opens the way to a receiver.
+ * Creates the sender for each type of notification destination. The senders for commands and Amazon SNS are defined
+ * here.
  *
  * @module
  */
@@ -31,9 +32,10 @@ export function openSender(to: Destination, os: Pick<Os, "exec">, { region, way 
   }
 }
 
-// Gives a notification to a program: as JSON on its standard input, and as text in variables.
+// The command sender passes a notification to a program: as JSON on its standard input, and as text in environment
+// variables.
 
-/** Windows takes 32,767 characters in a variable. */
+/** Windows allows 32,767 characters in an environment variable. */
 const MAX_TEXT = 16_000;
 
 /** Returns the sender. The program has accepted the notification if it ends with status 0. */
@@ -57,7 +59,7 @@ export function commandSender(command: readonly [string, ...string[]], os: Pick<
   };
 }
 
-// Publishes a notification in Amazon SNS.
+// The SNS sender publishes a notification to an Amazon SNS topic.
 
 /** SNS refuses a subject of 100 characters. */
 const MAX_SUBJECT = 99;

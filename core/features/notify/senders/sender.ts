@@ -1,5 +1,5 @@
 /**
- * The interface of the ways to a receiver.
+ * The interface of a notification transport (webhook, email, command or SNS), and helpers that the transports share.
  *
  * @module
  */
@@ -10,13 +10,15 @@ import { readSecretFile } from "../../../base/secret_file.ts";
 import { type Destination, secretsOf, type SecretSource } from "../../../config/receiver.ts";
 import type { Notification } from "../alert.ts";
 
-/** The way to one receiver. */
+/** The transport to one receiver. */
 export interface Sender {
   /** The largest number of alerts in one notification, if it is smaller than usual. */
   maxAlerts?: number;
-  /** For a receiver that forgets: it gets open problems again after this time, and each attempt has its own `time`. */
+  /**
+   * For a receiver whose alerts expire: open problems are resent at this interval, and each attempt has its own `time`.
+   */
   repeatMs?: number;
-  /** Loads the libraries that it needs. That holds up the thread, so it must not happen during a failover. */
+  /** Loads the libraries that it needs. That blocks the thread, so it must not happen during a failover. */
   prepare(): Promise<unknown>;
   /** Resolves when the receiver has accepted the notification. Rejects with an error that shows no secret. */
   send(notification: Notification, signal: AbortSignal): Promise<void>;
@@ -33,7 +35,7 @@ export function readCaFile(path: string): Promise<string> {
   });
 }
 
-// Secrets of receivers. Each attempt reads them again, so a new one needs no restart.
+// The secrets of receivers are read again for each attempt, so a rotation needs no restart.
 
 /** The secrets of one destination. */
 export class Secrets {
@@ -63,7 +65,7 @@ export class Secrets {
     return text;
   }
 
-  /** Returns words from outside without the secrets that were read. */
+  /** Redacts the secrets that were read from an external text, such as an error message. */
   hideIn(words: string): string {
     return [...this.#texts.values()].reduce((rest, secret) => rest.replaceAll(secret, "(secret)"), words);
   }

@@ -1,5 +1,5 @@
 /**
- * Sends a notification as a mail.
+ * Sends a notification by email.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { fallbackAddress } from "./dns_fallback.ts";
 
 const load = () => import("./smtp_library.ts");
 
-/** Returns the sender. The mail counts as delivered if the server takes it for one of its addresses. */
+/** Returns the sender. The email counts as delivered if the server accepts it for at least one recipient. */
 export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Sender {
   const { server: { host, port }, from, to, tls, login, caFile } = destination;
   const secrets = new Secrets(destination, aws);
@@ -31,7 +31,7 @@ export function smtpSender(destination: SmtpDestination, aws: StoreSettings): Se
         subject: subjectOf(notification),
         text: textOf(notification),
         messageId: `<${notification.id}@${from.split("@")[1]}>`,
-        // RFC 3834: nobody sends an automatic answer to this.
+        // RFC 3834: suppresses automatic replies.
         headers: { "Auto-Submitted": "auto-generated" },
       }).compile().build();
       const address = await fallbackAddress(host, port, signal);

@@ -14,11 +14,11 @@ import { readCaFile, Secrets, type Sender } from "./sender.ts";
 import { type Post, postWithoutDns, watchWebhook } from "./dns_fallback.ts";
 import { bounded } from "../../../base/deadline.ts";
 
-/** The prefix of a key in Base64. Any other key counts as it is written. */
+/** The prefix of a Base64-encoded signing key. Any other key is used as it is. */
 const BASE64_KEY = "whsec_";
-/** PagerDuty needs a request for each alert, and all of them share the time of one attempt. */
+/** PagerDuty needs a request for each alert, and all of them share the timeout of one attempt. */
 const PAGERDUTY_ALERTS = 5;
-/** The time for reading a secret URL in advance. */
+/** The timeout for reading a secret URL in advance. */
 const SECRET_MS = 2_000;
 
 /** Returns the sender. Any status from 200 to 299 means that the receiver has accepted the notification. */
@@ -74,13 +74,13 @@ export function standardHeaders(id: string, timeS: number, body: string, key?: s
   return { ...headers, "webhook-signature": `v1,${signature}` };
 }
 
-/** Returns what went wrong, as the end of a sentence; undefined if nothing did. */
+/** Returns a description of the failure, to follow the URL in a message; undefined on success. */
 async function post(url: URL, init: Post, client: Deno.HttpClient, caCerts: string[]): Promise<string | undefined> {
   try {
     // A redirect would take the secrets somewhere else.
     const response = await postWithoutDns(url, init, caCerts) ??
       await fetch(url, { ...init, method: "POST", client, redirect: "manual" });
-    // Its words may repeat the request, and may have any length.
+    // The body is not read: it may echo the request, and may have any length.
     await response.body?.cancel();
     return response.ok ? undefined : `responded with ${response.status} ${response.statusText}`.trimEnd();
   } catch (thrown) {
@@ -90,17 +90,20 @@ async function post(url: URL, init: Post, client: Deno.HttpClient, caCerts: stri
   }
 }
 
-// The bodies that webhooks of other products take.
+// The request bodies for the webhooks of other products.
 
 /** Returns the body of each request for a notification. */
 type Format = (notification: Notification, token: string | undefined) => unknown[];
 
-/** Alertmanager keeps alerts only in memory, and expects them again and again, as Prometheus sends them. */
+/** Alertmanager keeps alerts only in memory, and expects them to be resent periodically, as Prometheus does. */
 export const REPEAT_MS = 60_000;
 const FIRING_MS = 4 * REPEAT_MS;
-/** An end that is still to come by Alertmanager's clock would not end the alert. So it is dated back by so much. */
+/**
+ * An end time that is in the future by Alertmanager's clock would not resolve the alert, so it is backdated by this
+ * much.
+ */
 const SKEW_MS = 30_000;
-/** The time for which an event stands in Alertmanager: longer than its default `group_interval`. */
+/** How long an event stays active in Alertmanager: longer than its default `group_interval`. */
 const EVENT_MS = 600_000;
 
 const SEVERITIES = ["notice", "warning", "critical"] as const;
@@ -113,7 +116,7 @@ export const FORMATS: Readonly<Record<WebhookDestination["format"], Format>> = {
     text: textOf(notification).replaceAll("&", "&amp;").replaceAll("<", "&lt;").replaceAll(">", "&gt;"),
   }],
 
-  // Events API v2. An event opens an incident that somebody has to resolve.
+  // Events API v2. An event opens an incident that has to be resolved manually.
   pagerduty: ({ cluster, server, link, alerts }, token) =>
     alerts.map(({ key, status, kind, severity, subject, what, why, todo, since }) => ({
       routing_key: token,
@@ -144,7 +147,7 @@ export const FORMATS: Readonly<Record<WebhookDestination["format"], Format>> = {
       endsAt: at(lastsMs),
       ...(link === null ? {} : { generatorURL: link }),
     });
-    // A problem that has got worse was another alert before.
+    // The severity is a label, so a problem that got worse also exists as milder alerts, which are resolved too.
     const milder = SEVERITIES.slice(0, SEVERITIES.indexOf(severity));
     if (status === "resolved") return [severity, ...milder].map((each) => one(each, -SKEW_MS));
     return [one(severity, status === "firing" ? FIRING_MS : EVENT_MS)];

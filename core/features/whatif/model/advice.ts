@@ -1,6 +1,6 @@
 /**
- * Makes advice of proposals by trying them. The same thing happens to the changed cluster, and only a change with a
- * better outcome becomes advice.
+ * Tests the configuration changes that `rules.ts` proposes for `baton simulate`. It reruns the same scenario with each
+ * change, and only a change with a better outcome becomes advice.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { type Proposal, proposals } from "./rules.ts";
 /** An outage counts as better only if it is shorter than this share of the former one. */
 const WORTH = 0.75;
 
-/** A change, and the outcome of the same question with it. */
+/** A configuration change, and the outcome of the same scenario with it. */
 export interface Tried {
   label: string;
   outcome: Outcome;
@@ -24,8 +24,8 @@ export interface Advice extends Omit<Proposal, "remedies" | "certain"> {
 }
 
 /**
- * Returns the changes that would have helped. It leaves out proposals that did not help, and those already in
- * `made`, because trying is most of the work. It adds its own advice to `made`.
+ * Returns the changes that would have helped. It omits proposals that did not help, and skips those in `givenAdvice`,
+ * because testing them is most of the work. It adds its own advice to `givenAdvice`.
  */
 export function advise(question: Question, outcome: Outcome, made?: Set<string>): Advice[] {
   return proposals(question, outcome).flatMap(({ remedies, certain, ...proposal }) => {
@@ -40,12 +40,15 @@ export function advise(question: Question, outcome: Outcome, made?: Set<string>)
   });
 }
 
-/** Returns the same key for advice that says the same. */
+/** Returns a key that is equal for identical advice. */
 export function adviceKey({ keyPath, text }: Pick<Proposal, "keyPath" | "text">): string {
   return JSON.stringify([keyPath, text]);
 }
 
-/** Returns the values by which an outcome is judged, the weightiest first. */
+/**
+ * Returns the measures by which an outcome is judged, the most important first: split brains and other violations,
+ * groups that stay down, and the total outage.
+ */
 function judged({ groups, broken }: Outcome): number[] {
   const count = (found: readonly unknown[]) => found.length;
   return [
@@ -55,7 +58,7 @@ function judged({ groups, broken }: Outcome): number[] {
   ];
 }
 
-/** Returns whether `after` is better than `before` in the weightiest value in which they differ. */
+/** Returns whether `after` is better than `before` in the most important measure in which they differ. */
 function better(before: Outcome, after: Outcome): boolean {
   const [twoBefore = 0, downBefore = 0, outageBefore = 0] = judged(before);
   const [twoAfter = 0, downAfter = 0, outageAfter = 0] = judged(after);

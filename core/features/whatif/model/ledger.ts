@@ -1,16 +1,17 @@
 /**
- * The ledger: which servers really carried what, and when. It sees every server at every moment.
+ * The ledger of a simulation: the ground truth of which servers ran which group, and when. It observes every server at
+ * every moment.
  *
- * A server *serves* a group if all its resources can act, the engine has said so, and the machine runs and is not cut
- * off from its clients. It *holds* a group if any of its resources can act. The promise of one carrier is about
- * holding.
+ * A server *serves* a group if all its resources can act, the engine has reported it online, and the machine runs and
+ * is not cut off from its clients. It *holds* a group if any of its resources can act. Baton's guarantee of at most one
+ * active server is about holding.
  *
  * @module
  */
 import type { Machine } from "../../../simulation/machine.ts";
 import type { World } from "../../../simulation/world.ts";
 
-/** A period in milliseconds of the world; `untilMs` is null while it lasts. */
+/** A period in simulated milliseconds; `untilMs` is null while it lasts. */
 export interface Span {
   fromMs: number;
   untilMs: number | null;
@@ -21,16 +22,16 @@ export interface Carried extends Span {
   server: string;
 }
 
-/** A period in which two or more servers hold a group at once. */
+/** A split brain: a period in which two or more servers hold a group at once. */
 export interface Both extends Span {
   servers: string[];
-  /** The servers that stood still when it began. */
+  /** The servers that were stalled when it began. */
   stood: string[];
-  /** For how much of this time at least one of them stood still, in milliseconds. */
+  /** For how much of this period at least one of them was stalled. */
   stillMs: number;
 }
 
-/** The entries of a group. */
+/** The ledger of one group. `before`: the servers that served it when the ledger began. */
 export interface Account {
   before: string[];
   carried: Carried[];
@@ -38,11 +39,11 @@ export interface Account {
   both: Both[];
 }
 
-/** Facts about machines that the world does not know. */
+/** Facts about machines that the simulated `World` does not know. */
 export interface Circumstances {
   /** Returns whether no client reaches the machine. */
   cutOff(machine: Machine): boolean;
-  /** Returns whether the whole machine stands still. */
+  /** Returns whether the whole machine is stalled. */
   still(machine: Machine): boolean;
 }
 
@@ -51,7 +52,7 @@ export class Ledger {
   readonly #accounts = new Map<string, Account>();
   /** Group -> servers whose engine says that the group is online there. */
   readonly #announced = new Map<string, Set<string>>();
-  /** Groups of which a holder stood still at the latest look. */
+  /** The groups that had a stalled holder at the latest update. */
   readonly #still = new Set<Account>();
   #read = 0;
   #latestMs = 0;
@@ -60,7 +61,7 @@ export class Ledger {
     this.begin();
   }
 
-  /** Forgets the past and begins to count. */
+  /** Discards everything so far, and starts to record. */
   begin(): void {
     for (const { name } of this.world.spec.groups) {
       const before = this.serving(name);
@@ -90,7 +91,7 @@ export class Ledger {
     }).map(({ name }) => name);
   }
 
-  /** Writes down the changes. */
+  /** Records what has changed since the last call. */
   follow(): void {
     const { nowMs } = this.world;
     for (const { name } of this.world.spec.groups) {
@@ -127,7 +128,7 @@ export class Ledger {
     const { both } = account;
     const still = holders.filter((machine) => this.circumstances.still(machine)).map(({ name }) => name);
     const latest = both.at(-1);
-    // Nothing has changed since the latest look, so the time in between was the same.
+    // Nothing has changed between the latest update and now.
     if (latest?.untilMs === null && this.#still.has(account)) latest.stillMs += nowMs - this.#latestMs;
     this.#toggle(both, holders.length > 1, () => ({
       fromMs: nowMs,

@@ -1,5 +1,5 @@
 /**
- * The answer to a question: the outcome for each group, and the engines' own reasons for it.
+ * Simulates a fault scenario, and computes the outcome for each group, with the engines' own reasons for it.
  *
  * @module
  */
@@ -13,20 +13,23 @@ import type { Both, Carried, Span } from "./ledger.ts";
 import type { Question } from "./question.ts";
 import { settleMs, Stage } from "./stage.ts";
 
-/** The time in which two or more servers held a group at once. */
+/** A split brain: the time in which two or more servers held a group at once. */
 export interface TwoCarriers {
   servers: string[];
   /** From the first moment to the last, in milliseconds after the beginning; null if it lasted to the end. */
   fromMs: number;
   untilMs: number | null;
   totalMs: number;
-  /** For how much of `totalMs` one of them stood still, so that only the other did anything. */
+  /** For how much of `totalMs` one of them was stalled, so that only the other was active. */
   stillMs: number;
-  /** The reason for which it could happen. */
+  /** The cause. `weak vote`: both sides had the tie-breaker's vote. `standstill`: a machine stalled. */
   why: "weak vote" | "standstill" | "unforeseen";
 }
 
-/** The outcome for one group. Times are milliseconds after the beginning. */
+/**
+ * The outcome for one group. Times are milliseconds after the beginning. `before` and `after` are the servers that
+ * serve it, `carried` the periods of service, and `two` the split brain, if any.
+ */
 export interface GroupOutcome {
   group: string;
   before: string[];
@@ -35,18 +38,18 @@ export interface GroupOutcome {
   /** Periods in which no server serves the group. The last one ends with null if it lasts to the end. */
   outages: Span[];
   outageMs: number;
-  /** True if nobody serves the group at the end. */
+  /** True if no server serves the group at the end. */
   down: boolean;
   /** True if an operator wanted it to be down. */
   stopped: boolean;
   two: TwoCarriers | null;
-  /** The reason for the choice of the carrier afterwards: a sentence of an engine. */
+  /** A message that explains the group's final state, usually from an engine. */
   decides: string;
-  /** The reasons for which each server does not carry the group at the end. */
+  /** Why each server does not run the group at the end. */
   waits: { server: string; why: Why }[];
 }
 
-/** The answer. */
+/** The result of a simulation. */
 export interface Outcome {
   groups: GroupOutcome[];
   /** Times are milliseconds after the beginning. */
@@ -60,11 +63,11 @@ export interface Outcome {
   off: string[];
   /** How long the simulation ran, in milliseconds. */
   runMs: number;
-  /** Other promises of the engine that did not hold. There should be none. */
+  /** Other guarantees of the engine that were violated. There should be none. */
   broken: string[];
 }
 
-/** Answers a question by simulating it. `watch` is called after each event of the world. */
+/** Simulates a scenario. `watch` is called after each simulated event. */
 export function answer(question: Question, watch?: (world: World) => void): Outcome {
   const stage = new Stage(question, watch);
   const { world, ledger } = stage;
@@ -92,12 +95,14 @@ export function answer(question: Question, watch?: (world: World) => void): Outc
   };
 }
 
-/** Returns whether two servers could carry, or a group stays down that nobody stopped. */
+/**
+ * Returns whether a guarantee was violated, there was a split brain, or a group stays down that no operator stopped.
+ */
 export function failed({ groups, broken }: Outcome): boolean {
   return broken.length > 0 || groups.some(({ two, down, stopped }) => two !== null || (down && !stopped));
 }
 
-/** Returns when the last fault has happened, and is over if it has an end. */
+/** Returns when the last fault has occurred and, if it has a duration, has ended. */
 function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Question): number {
   const ends = faults.map(({ atMs, fault }) => {
     if ("forMs" in fault) return atMs + fault.forMs;
@@ -105,7 +110,7 @@ function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Question): numbe
     const monitor = spec.monitors.find(({ name }) => name === fault.monitor);
     const { maxReactivations = 0, maxFailovers = 0 } = monitor?.recovery ?? {};
     const checks = ((monitor?.retries ?? 0) + 1) * (maxReactivations + maxFailovers + 2);
-    // A service that stays broken uses up the grace of each restart.
+    // A service that stays broken uses up the grace period of each restart.
     const gracesMs = fault.status === "normal" ? 0 : (monitor?.graceMs ?? 0) * (maxReactivations + maxFailovers);
     return atMs + checks * (monitorIntervals.get(fault.monitor) ?? 0) + gracesMs;
   });

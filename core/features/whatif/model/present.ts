@@ -1,27 +1,27 @@
 /**
- * The present state of a running cluster, as far as a simulation can begin with it: which server carries which group,
- * which servers are away, and what operators have asked for. Recorded errors, and work that is in flight, are left out.
+ * The current state of a running cluster, as the starting point of a simulation: which server runs which group, which
+ * servers are down, and what operators have requested. Recorded errors and operations in progress are omitted.
  *
  * @module
  */
 import type { OperatorRequest } from "../../../cluster/events.ts";
 import type { View } from "../../../cluster/view.ts";
 
-/** The present state. */
+/** The current state of a running cluster. */
 export interface Present {
-  /** Group -> the server that carries it. A group that nobody carries has no entry. */
+  /** Group -> its active server. A group that runs nowhere has no entry. */
   carriers: ReadonlyMap<string, string>;
   /** Groups that an operator has stopped, or has not started yet. */
   stopped: readonly string[];
-  /** Servers whose agents do not run, or are not heard: `left` if another one has their vote. */
+  /** Servers whose agents are stopped or unreachable: `left` if they have transferred their vote to another server. */
   away: ReadonlyMap<string, "left" | "lost">;
   /** Drains and suspensions. */
   requests: readonly OperatorRequest[];
-  /** False if the tie-breaker or the witness does not answer. */
+  /** False if the tie-breaker or the witness is unreachable. */
   thirdVote: boolean;
 }
 
-/** Returns the present state as one server sees it. */
+/** Returns the current state as one server sees it. */
 export function presentOf({ me, servers, groups, monitors, tieBreaker, witness }: View): Present {
   const held = servers.flatMap(({ name, votes }) => votes.filter((vote) => vote !== name));
   return {

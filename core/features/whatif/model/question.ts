@@ -1,5 +1,5 @@
 /**
- * A question to the simulated cluster: what happens if these faults occur?
+ * A scenario for `baton simulate`: a cluster, and the faults that occur in it.
  *
  * @module
  */
@@ -22,8 +22,8 @@ export type Fault =
    */
   | { kind: "isolate"; server: string }
   /**
-   * The whole machine stands still while its clock goes on (`pause`) or together with its clock (`suspend`). With
-   * `hang` only its agent stands still, and the machine goes on serving until its dead man's switches fire.
+   * The whole machine stalls while its clock keeps running (`pause`), or together with its clock (`suspend`). With
+   * `hang` only its agent stalls, and the machine keeps serving until its dead man's switches fire.
    */
   | { kind: "pause" | "suspend" | "hang"; server: string; forMs: number }
   /** These servers do not reach the tie-breaker or witness; no server does if none is named. */
@@ -43,9 +43,9 @@ export interface TimedFault {
   fault: Fault;
 }
 
-/** Durations that no file contains, in milliseconds. */
+/** Durations that the configuration does not specify, in milliseconds. */
 export interface Times {
-  /** The activation of each resource. Null: next to nothing. */
+  /** The time to start each resource. Null: almost zero. */
   activationMs: number | null;
   deactivationMs: number | null;
   /** The time until a fence has stopped a server. */
@@ -68,27 +68,27 @@ export const DEFAULT_TIMES: Times = {
 /** The default time between two checks of a monitor, in milliseconds. */
 export const MONITOR_INTERVAL_MS = 30_000;
 
-/** A question. The same question has the same answer. */
+/** A scenario. Its simulation is deterministic. */
 export interface Question {
   spec: ClusterSpec;
-  /** The state in which the cluster is when the faults begin. Left out: everything is well. */
+  /** The state of the cluster when the faults begin. Default: everything is healthy. */
   present?: Present;
   /** The faults in the order of time. Without any, nothing happens. */
   faults: readonly TimedFault[];
-  /** When all faults are repaired, in milliseconds after the beginning. Left out: never. */
+  /** When all faults are repaired, in milliseconds after the beginning. Default: never. */
   healMs?: number;
   /**
-   * How long the simulation runs after the beginning, in milliseconds. Left out: until the cluster must have settled.
+   * How long the simulation runs after the beginning, in milliseconds. Default: until the cluster must have settled.
    */
   runMs?: number;
-  /** The seed of all random numbers, including the moment between two heartbeats at which the history begins. */
+  /** The seed of all random numbers, including the moment between two heartbeats at which the scenario begins. */
   seed: number;
   times: Times;
   /** Monitor -> milliseconds between two of its checks. */
   monitorIntervals: ReadonlyMap<string, number>;
 }
 
-/** Describes the faults of a question in a few words. */
+/** Describes the faults of a scenario in a few words. */
 export function nameOf({ faults }: Pick<Question, "faults">): string {
   if (faults.length === 0) return "nothing happens";
   let atMs = 0;

@@ -1,5 +1,6 @@
 /**
- * Changes of a file that could help. Each is a change of the question, so that it can be asked again.
+ * Configuration changes that could improve the outcome of a simulated fault. Each returns a modified scenario, so that
+ * `advice.ts` can simulate it again.
  *
  * @module
  */
@@ -8,18 +9,18 @@ import { type Timing, TIMING_PRESETS } from "../../../cluster/timing.ts";
 import { withServers } from "../../../simulation/with_servers.ts";
 import type { Question } from "./question.ts";
 
-/** A change, and its name: `with a witness`. */
+/** A modified scenario, and its label: `with a witness`. */
 export interface Remedy {
   label: string;
   question: Question;
 }
 
-/** Returns the question with another file. */
+/** Returns the scenario with a changed configuration. */
 export function withSpec(question: Question, change: Partial<ClusterSpec>): Question {
   return { ...question, spec: { ...question.spec, ...change } };
 }
 
-/** Replaces a further vote by a sound one. */
+/** Adds a witness, in place of any tie-breaker. */
 export function witness(question: Question): Remedy {
   return {
     label: "with a witness (a vote stored in S3, DynamoDB or etcd)",
@@ -27,7 +28,7 @@ export function witness(question: Question): Remedy {
   };
 }
 
-/** Adds a weak vote. */
+/** Adds a tie-breaker. */
 export function tieBreaker(question: Question): Remedy {
   return {
     label: "with a tie-breaker (a ping, TCP or HTTP check; unlike a witness, it can allow split brain)",
@@ -35,13 +36,13 @@ export function tieBreaker(question: Question): Remedy {
   };
 }
 
-/** Adds a server, so that their number is odd and no further vote is needed. */
+/** Adds a server, so that their number is odd and no witness or tie-breaker is needed. */
 export function anotherServer(question: Question): Remedy {
   const { spec } = question;
   let number = spec.servers.length + 1;
   while (spec.servers.includes(`server${number}`)) number += 1;
   const grown = withServers(spec, [...spec.servers, `server${number}`]);
-  // A mirror has two copies, so the new server only votes for such a group.
+  // A mirror disk has two replicas, so the new server only votes for a mirrored group.
   const groups = spec.groups.map((group, index) => group.mirrored ? group : grown.groups[index]!);
   const more = spec.servers.length === 2 ? "with a third server" : "with one more server";
   return {
@@ -75,7 +76,7 @@ export function fasterTimings(question: Question): Remedy[] {
     .map((name) => withTiming(question, TIMING_PRESETS[name], `with \`timing: ${name}\``));
 }
 
-/** Changes the times. */
+/** Changes the timing settings. */
 export function withTiming(question: Question, timing: Timing, label: string): Remedy {
   return { label, question: withSpec(question, { timing }) };
 }
@@ -86,7 +87,7 @@ export function group(question: Question, name: string, label: string, change: P
   return { label, question: withSpec(question, { groups }) };
 }
 
-/** Lets one monitor only report at the end of its escalation. */
+/** Sets the final recovery action of one monitor to `none`. */
 export function harmless(question: Question, name: string): Remedy {
   const monitors = question.spec.monitors.map((each): MonitorSpec =>
     each.name === name ? { ...each, recovery: { ...each.recovery, finalAction: "none" } } : each

@@ -1,5 +1,5 @@
 /**
- * Questions with their answers and the changes that would have helped.
+ * The report of `baton simulate` for a scenario: its outcome, and the configuration changes that would have helped.
  *
  * @module
  */
@@ -8,18 +8,20 @@ import { answer, failed, type Outcome } from "./outcome.ts";
 import { nameOf, type Question } from "./question.ts";
 import { carriedByTwo } from "./tell.ts";
 
-/** A question with its answer. */
+/** A scenario with its outcome. */
 export interface Report {
   /** The faults in a few words. */
   name: string;
   question: Question;
   outcome: Outcome;
   advice: Advice[];
-  /** True if two servers could carry, or a group stays down that nobody stopped. */
+  /** True if a guarantee was violated, there was a split brain, or a group stays down that no operator stopped. */
   failed: boolean;
 }
 
-/** Answers a question and tries the changes that could help, except those in `made`, which were tried before. */
+/**
+ * Simulates a scenario and tests the changes that could help, except those in `givenAdvice`, which were tested before.
+ */
 export function report(question: Question, made?: Set<string>): Report {
   const outcome = answer(question);
   const advice = advise(question, outcome, made);
@@ -31,7 +33,9 @@ export interface CommonAdvice {
   keyPath: readonly string[];
   near: readonly string[];
   text: string;
-  /** Each change, and the questions it was tried on. */
+  /**
+   * Each change, and the scenarios in which it was tested. `splitGroups`: the groups that had a split brain without it.
+   */
   changes: { label: string; tried: { name: string; twice: readonly string[]; outcome: Outcome }[] }[];
 }
 

@@ -1,6 +1,7 @@
 /**
- * Finds the line of the file that caused an outcome. A rule reads the outcome and the engines' reasons. Its proposal
- * becomes advice only after it has been tried.
+ * The rules that find the setting in `cluster.yaml` that caused a bad outcome of `baton simulate`. A rule reads the
+ * outcome and the engines' reasons, and proposes changes. A proposal becomes advice only after `advice.ts` has tested
+ * it.
  *
  * @module
  */
@@ -17,9 +18,9 @@ import { longestStopMs } from "./stage.ts";
 
 /** Advice that has not been tried yet. */
 export interface Proposal {
-  /** The keys that lead to the value. */
+  /** The path of the setting in `cluster.yaml`. */
   keyPath: readonly string[];
-  /** The place for the value if it is not in the file. */
+  /** The path to point to if the setting is absent. */
   near: readonly string[];
   /** The problem, as the end of a sentence. */
   text: string;
@@ -93,7 +94,7 @@ const noMajority: Rule = (question, _outcome, group) => {
   };
 };
 
-/** A machine stood still for longer than the times cover. */
+/** A machine stalled for longer than the timing tolerates. */
 const standstill: Rule = (question, _outcome, { two }) => {
   if (two?.why !== "standstill") return undefined;
   const { pauseMs } = question.spec.timing;
@@ -116,7 +117,7 @@ const standstill: Rule = (question, _outcome, { two }) => {
   };
 };
 
-/** Most of the outage was waiting for silence. */
+/** Most of the outage was the detection time. */
 const slowDetection: Rule = (question, outcome, group) => {
   const { detectionMs } = question.spec.timing;
   if (group.two || group.down) return undefined;
@@ -144,7 +145,7 @@ const slowFence: Rule = (question, outcome, group) => {
   };
 };
 
-/** The fence never said that it was done. */
+/** Fencing never confirmed that the server was off. */
 const fenceStuck: Rule = (question, _outcome, group) => {
   if (!group.down || !waitsFor(group, "fencing")) return undefined;
   return {
@@ -245,7 +246,7 @@ const switchedOff: Rule = (question, { trace }, group) => {
   };
 };
 
-/** Stopping took longer than a server without lease may take. */
+/** Stopping took longer than self-fencing allows. */
 const slowStop: Rule = (question, { trace }, group) => {
   const { spec, times } = question;
   const failed = trace.some(({ reason }) => reason.code === "emergency-stop-failed" && reason.group === group.group);
@@ -268,7 +269,7 @@ const slowStop: Rule = (question, { trace }, group) => {
   };
 };
 
-/** A server went down because of a fault, did not return, and is missing. */
+/** A server shut down after failed self-fencing, did not return, and is needed. */
 const staysOff: Rule = (question, { trace }, group) => {
   const failed = trace.some(({ reason }) => reason.code === "emergency-stop-failed");
   if (!failed || !group.down || question.spec.emergencyStop === "reboot") return undefined;
@@ -284,7 +285,7 @@ const staysOff: Rule = (question, { trace }, group) => {
   };
 };
 
-/** No server could take anything over. */
+/** There is no other server that could take over. */
 const alone: Rule = (question, _outcome, group) => {
   if (question.spec.servers.length > 1 || group.stopped || group.outages.length === 0) return undefined;
   return {
@@ -314,7 +315,7 @@ const RULES: readonly Rule[] = [
   slowDetection,
 ];
 
-/** Returns the remedies that make votes sound without a fence. */
+/** Returns the remedies that rule out split brain with strong votes, so that a failover need not wait for fencing. */
 function soundVotes(question: Question): Remedy[] {
   const { spec } = question;
   const auto = (remedy: Remedy): Remedy => ({
@@ -337,7 +338,7 @@ function fenceMs(outcome: Outcome, group: GroupOutcome): number {
   const won = line(outcome, "won", group, outage.fromMs, outage.untilMs);
   const confirmed = won &&
     outcome.trace.findLast(({ ms, reason }) => reason.code === "fence-confirmed" && ms <= won.ms);
-  // Nobody waited for a fence that followed the failover.
+  // Fencing that followed the failover did not delay it.
   return ordered && confirmed && ordered.ms < confirmed.ms ? confirmed.ms - ordered.ms : 0;
 }
 
@@ -354,7 +355,7 @@ function line(
   );
 }
 
-/** Returns the first reason of this kind among those for which servers do not carry the group at the end. */
+/** Returns the first reason of this kind why a server does not run the group at the end. */
 function waitsFor<Kind extends Parameters<typeof within>[1]>({ waits }: GroupOutcome, kind: Kind) {
   return within(waits, kind);
 }

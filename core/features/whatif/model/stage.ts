@@ -1,5 +1,5 @@
 /**
- * The simulated cluster of a question. It starts, comes to rest, and then the faults happen.
+ * The simulated cluster of one `baton simulate` scenario. It starts and settles, and then the faults are injected.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { Ledger } from "./ledger.ts";
 import type { Present } from "./present.ts";
 import { type Fault, MONITOR_INTERVAL_MS, type Question, wordsOf } from "./question.ts";
 
-/** The time between two looks while the cluster comes up, in milliseconds. */
+/** The polling interval, in simulated time, while the cluster comes up. */
 const LOOK_MS = 100;
 
 /** One simulated cluster. */
@@ -42,7 +42,7 @@ export class Stage {
     this.#mendFence();
     this.ledger = new Ledger(this.world, {
       cutOff: ({ name }) => this.#isolated.has(name),
-      // If only the agent does not run, the rest of the machine goes on.
+      // If only the agent hangs, the rest of the machine keeps running.
       still: ({ name, paused }) => paused && this.world.nowMs >= (this.#hangsUntilMs.get(name) ?? -Infinity),
     });
     this.world.observer = () => {
@@ -52,7 +52,8 @@ export class Stage {
   }
 
   /**
-   * Starts everything and lets time pass until nothing changes any more. Then begins the ledger, and returns the time.
+   * Starts everything, and advances the time until the cluster is stable. Then starts the ledger, which records where
+   * groups run, and returns the time.
    */
   settle(): number {
     const { world } = this;
@@ -74,7 +75,7 @@ export class Stage {
     return world.nowMs;
   }
 
-  /** Brings the cluster into the present state of a running one. */
+  /** Brings the simulated cluster into the current state of a real one. */
   #become({ carriers, stopped, away, requests, thirdVote }: Present): void {
     const { world } = this;
     for (const [group, to] of carriers) {
@@ -84,7 +85,8 @@ export class Stage {
     }
     for (const group of stopped) this.#ask({ op: "stop", group, by: "operator" });
     world.run(world.spec.timing.detectionMs);
-    // A server that leaves gives its vote away only if the others need it, so those without a heir go first.
+    // A server that shuts down transfers its vote only if the others need it, so the servers that did not transfer
+    // theirs go first.
     for (const [server, how] of [...away].sort(([, a], [, b]) => Number(a === "left") - Number(b === "left"))) {
       this.#strike(how === "left" ? { kind: "leave", server } : { kind: "crash", servers: [server] });
       world.run(world.spec.timing.detectionMs);
@@ -95,14 +97,14 @@ export class Stage {
     this.#untilServed([...carriers.keys()]);
   }
 
-  /** Carries out a fault. */
+  /** Injects a fault. */
   strike(fault: Fault): void {
     this.world.tell(sentence(wordsOf(fault)));
     this.#strike(fault);
     this.ledger.follow();
   }
 
-  /** Repairs everything: links, reach, fence, monitors, and servers that are down. */
+  /** Repairs everything: links, access to the witness or tie-breaker, fencing, monitors, and servers that are down. */
   heal(): void {
     this.world.tell("All faults are repaired.");
     this.world.heal();
@@ -116,7 +118,7 @@ export class Stage {
     this.ledger.follow();
   }
 
-  /** Returns why each running server does not carry the group. The servers of the group come first, in its order. */
+  /** Returns why each running server does not run the group. The servers of the group come first, in its order. */
   waiting(group: string): { server: string; why: Why }[] {
     const order = this.world.spec.groups.find(({ name }) => name === group)?.servers ?? [];
     const rank = (server: string) => order.includes(server) ? order.indexOf(server) : order.length;
@@ -200,11 +202,11 @@ export class Stage {
       if (!machine.monitors.has(monitor)) return;
       machine.deliver({ type: "verdict", monitor, verdict: { status, message: "simulated result" } });
     };
-    // In the worst case, the last check was just over.
+    // Assume the worst case: the previous check has just finished.
     this.world.after(everyMs, speak);
   }
 
-  /** Sends an operator's request to the server that carries the group, or else to the first one that runs. */
+  /** Sends an operator's request to the group's active server, or else to the first running one. */
   #ask(request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>): void {
     const { machines } = this.world;
     const machine = machines.find((each) => each.running && each.active(request.group)) ??
@@ -238,7 +240,10 @@ export function settleMs({ spec, times }: Pick<Question, "spec" | "times">): num
   return 2 * (COOL_DOWN_MS + 2 * spec.timing.detectionMs + workMs * resources) + fenceMs;
 }
 
-/** Returns the duration of the work. All groups of a server have the same stop time, that of the largest. */
+/**
+ * Returns the simulated durations of starts and stops. All groups of a server have the same stop time, that of the
+ * largest.
+ */
 function mannersOf({ spec, times }: Question): Conditions {
   const manners = { ...CALM };
   if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];

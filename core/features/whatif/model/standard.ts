@@ -1,21 +1,21 @@
 /**
- * The standard questions about a cluster: each server fails in each way, and so do each link, each zone and the further
- * vote, and a machine stands still.
+ * The standard scenarios that `baton simulate` runs if no fault is given: each server fails in each way, each link,
+ * each zone and the witness or tie-breaker fails, and a machine stalls.
  *
  * @module
  */
 import type { ClusterSpec } from "../../../cluster/spec.ts";
 import type { Fault } from "./question.ts";
 
-/** With up to this many servers, there are questions about all of them. */
+/** With up to this many servers, faults are simulated on all of them. */
 export const MAX_ASKED = 6;
 /**
- * With more servers, there are questions about this many: first those that come first in the groups, then the others.
- * Each question then takes a second or more.
+ * With more servers, faults are simulated on this many, preferring those that a group lists first. Each scenario then
+ * takes a second or more.
  */
 const ASKED_OF_MANY = 3;
 
-/** The servers that the standard questions are about, in the order of the file. */
+/** Returns the servers on which the standard faults are simulated, in the order of the configuration. */
 export function askedServers({ servers, groups }: ClusterSpec): string[] {
   if (servers.length <= MAX_ASKED) return [...servers];
   const first = groups.flatMap((group) => group.servers.slice(0, 1));
@@ -23,7 +23,7 @@ export function askedServers({ servers, groups }: ClusterSpec): string[] {
   return servers.filter((server) => wanted.has(server));
 }
 
-/** Returns the standard questions, each as the faults that happen at once. `zones`: zone -> its servers. */
+/** Returns the standard scenarios, each as the faults that happen at once. `zones`: zone -> its servers. */
 export function standardFaults(spec: ClusterSpec, zones: ReadonlyMap<string, readonly string[]>): Fault[][] {
   const asked = askedServers(spec);
   const links = asked.flatMap((from, index) =>

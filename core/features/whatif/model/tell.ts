@@ -1,5 +1,5 @@
 /**
- * Describes outcomes in words.
+ * Describes the outcomes of `baton simulate` as text.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { Advice } from "./advice.ts";
 import type { GroupOutcome, Outcome, TwoCarriers } from "./outcome.ts";
 
-/** Reasons that engines give on the way, or that a later sentence contains anyway. */
+/** Routine journal entries, and those that a later message repeats anyway. */
 const CHATTER: ReadonlySet<Line["reason"]["code"]> = new Set([
   "started",
   "peer-heard",
@@ -27,7 +27,7 @@ const CHATTER: ReadonlySet<Line["reason"]["code"]> = new Set([
 const MARKS = { info: " ", warning: "!", error: "!!" } as const;
 
 /**
- * Returns the lines of the trace: seconds since the beginning, server, sentence. `all`: includes the reasons that are
+ * Returns the lines of the trace: seconds since the beginning, server, message. `all`: includes the reasons that are
  * usually left out.
  */
 export function traceLines({ trace }: Outcome, { all = false }: { all?: boolean } = {}): string[] {
@@ -58,7 +58,7 @@ export function afterText({ after }: GroupOutcome): string {
   return after.length === 0 ? "no server" : list(after);
 }
 
-/** Says whether two servers could carry the group, and why. */
+/** Describes the split brain of a group, and its cause. */
 export function twoText(two: TwoCarriers | null): string {
   if (two === null) return "never";
   const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
@@ -70,13 +70,14 @@ export function twoText(two: TwoCarriers | null): string {
   return `${how} (${why})`;
 }
 
-/** Returns the groups that two servers carried. */
+/** Returns the groups that had a split brain. */
 export function carriedByTwo({ groups }: Outcome): string[] {
   return groups.filter(({ two }) => two !== null).map(({ group }) => group);
 }
 
 /**
- * Describes the whole outcome in a few words. For the groups in `twice` it also says if two servers never carried them.
+ * Describes the whole outcome in a few words. For the groups in `splitGroups`, it also says if there was no split
+ * brain.
  */
 export function briefly({ groups }: Outcome, twice: readonly string[] = []): string {
   return groups.map((group) => {
@@ -91,7 +92,7 @@ export function briefly({ groups }: Outcome, twice: readonly string[] = []): str
   }).join(", ");
 }
 
-/** Describes advice, without its place: the problem, and the outcome of each change. */
+/** Describes advice, without its place in `cluster.yaml`: the problem, and the outcome of each change. */
 export function adviceText({ text, tried }: Advice, twice: readonly string[] = []): string {
   const changes = tried.map(({ label, outcome }) =>
     `Possible fix: run the cluster ${label}. Simulated result: ${briefly(outcome, twice)}`
