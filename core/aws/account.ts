@@ -1,5 +1,6 @@
 /**
- * Reads the parts of an account in one region that matter for a new cluster. Read only.
+ * Reads the EC2 inventory of one region (VPCs, subnets, route tables, instances, Elastic IPs), for setting up a new
+ * cluster. Changes nothing.
  *
  * @module
  */
@@ -22,9 +23,9 @@ export interface AccountInstance {
   privateIp: string;
   eniId: string;
   sourceDestCheck: boolean;
-  /** Its instance profile; absent when it has none. */
+  /** The name of its instance profile; absent if it has none. */
   profile?: string;
-  /** Its EBS volumes without the one of the system. */
+  /** The IDs of its EBS volumes, except the root volume. */
   dataVolumes: string[];
 }
 
@@ -35,11 +36,13 @@ export interface AccountTable {
   /** The main table, used by subnets without a table of their own. */
   main: boolean;
   subnetIds: string[];
-  /** `destination`: a block, or the id of a prefix list. `target`: an id such as `eni-...`, `igw-...`, or `local`. */
+  /**
+   * `destination`: a CIDR block, or the id of a prefix list. `target`: an id such as `eni-...`, `igw-...`, or `local`.
+   */
   routes: { destination: string; target: string }[];
 }
 
-/** Everything that is read of one region. */
+/** The inventory of one region. */
 export interface Account {
   region: string;
   vpcs: { id: string; name: string; blocks: string[] }[];

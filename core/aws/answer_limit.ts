@@ -1,6 +1,6 @@
 /**
- * Limits the size of an endpoint's answers. The SDK collects the whole body before it parses it, and the process keeps
- * that much memory afterwards. The sender may be a proxy, a wrong URL, or an attacker.
+ * Limits the size of responses to the AWS SDK. The SDK buffers the whole body before it parses it, and the process
+ * keeps that much memory afterwards. The sender may be a proxy, a wrong URL, or an attacker.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import { type Readable, Transform } from "node:stream";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 
 /**
- * Most bytes of an answer. The longest are pages of route tables: at most 100 tables with 1,000 routes of some 300
- * bytes.
+ * The maximum size of a response. The largest real ones are pages of route tables: at most 100 tables, each with 1,000
+ * routes of about 300 bytes.
  */
 export const MAX_ANSWER_BYTES = 32 * 1024 * 1024;
 
@@ -19,12 +19,12 @@ export interface Limitable {
   middlewareStack: { add(middleware: any, options: any): void };
 }
 
-/** An answer that the SDK has not read yet. */
+/** A response whose body the SDK has not read yet. */
 interface Answer {
   response?: { headers?: Record<string, string>; body?: unknown };
 }
 
-/** Makes the client refuse longer answers, and stop reading them. Returns the client. */
+/** Makes the client reject, and stop reading, any response of more than `maxBytes`. Returns the client. */
 export function withAnswerLimit<Client extends Limitable>(client: Client, most = MAX_ANSWER_BYTES): Client {
   const middleware = (next: (request: unknown) => Promise<Answer>) => async (request: unknown) => {
     const answer = await next(request);
@@ -49,7 +49,7 @@ function limited(body: Readable, most: number): Readable {
     transform(chunk, _encoding, done) {
       length += chunk.length;
       if (length <= most) return done(null, chunk);
-      // Must come before the error that the body ended too early.
+      // Destroy this stream first, so that this error is reported instead of a premature end of the body.
       counted.destroy(tooLong(most));
       body.destroy();
     },
@@ -71,7 +71,7 @@ function tooLong(most: number): Fault {
   return plain(fault);
 }
 
-/** Keeps the SDK from adding a hint for its own authors to the message. */
+/** Stops the SDK from appending a debugging hint for developers to the error message. */
 function plain<Thrown extends Error>(error: Thrown): Thrown {
   return Object.assign(error, { $metadata: {} });
 }

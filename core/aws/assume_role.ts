@@ -1,5 +1,5 @@
 /**
- * Credentials of an IAM role, for resources that belong to another account.
+ * Gets the credentials of an IAM role from STS, for AWS resources that belong to another account.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import { connections } from "./tunnel.ts";
 import type { AwsWay } from "./proxy_settings.ts";
 import { UNCACHED_FILES } from "./credential_reload.ts";
 
-/** Credentials in the form of the SDK, which asks again shortly before they expire. */
+/** Credentials in the SDK's format. The SDK requests new ones shortly before they expire. */
 export interface RoleCredentials {
   accessKeyId: string;
   secretAccessKey: string;
@@ -21,25 +21,24 @@ export interface RoleCredentials {
   expiration: Date;
 }
 
-/** How to ask for a role. */
+/** The settings for reaching STS. */
 export interface RoleSource {
   region: string;
   imds: Imds;
   way: AwsWay | undefined;
 }
 
-/** The longest time for one set of credentials, in milliseconds. */
+/** The time limit for getting one set of credentials. */
 const ASSUME_MS = 10_000;
-/** The longest time for a connection to come up, in milliseconds. */
 const CONNECT_MS = 2_000;
 
 /** The name that CloudTrail shows beside the role. */
 const SESSION_NAME = "baton";
 
 /**
- * Returns a provider of the role's credentials. It asks the STS of `region` with this server's own credentials. A
- * failure is a `Fault` of its own, so that it is not taken for a failure of the call that needed the credentials. The
- * SDK does not say when that call is abandoned, so only the time limit and `closed` end the request.
+ * Returns a provider of the role's credentials, which calls STS in `region` with this server's own credentials. It
+ * reports a failure as a separate `Fault`, so that it is not mistaken for a failure of the call that needed the
+ * credentials. The SDK does not signal when that call is aborted, so only the timeout and `closed` abort the request.
  */
 export function roleCredentials(
   roleArn: string,
@@ -64,7 +63,7 @@ export function roleCredentials(
   };
 }
 
-/** Describes the call for messages. */
+/** Describes the AssumeRole call for error messages. */
 export function assumeCall(roleArn: string, region: string): AwsCall {
   return {
     service: { name: "STS", iam: "sts" },
@@ -87,7 +86,7 @@ async function assume(
       ...(way?.instead ? { endpoint: way.instead.endpoints.sts, credentials: way.instead.credentials } : {}),
       ...UNCACHED_FILES,
       maxAttempts: 1,
-      // It is asked once an hour: a pooled connection would have died unnoticed by then.
+      // STS is called once an hour; by then a pooled connection would have died unnoticed.
       requestHandler: connections(way, { connectMs: CONNECT_MS, keepAlive: false, maxSockets: 1 }),
     }),
   );

@@ -1,12 +1,12 @@
 /**
- * Describes a call of AWS for messages.
+ * Helpers for all AWS calls: the description of a call for error messages, and its deadline.
  *
  * @module
  */
 import { bounded } from "../base/deadline.ts";
 import { duration } from "../base/durations.ts";
 
-/** A service of AWS, or a compatible one. */
+/** An AWS service, or a compatible one. */
 export interface AwsService {
   /** `EC2`, `S3`. */
   name: string;
@@ -16,17 +16,17 @@ export interface AwsService {
 
 const EC2: AwsService = { name: "EC2", iam: "ec2" };
 
-/** The call that failed. */
+/** Describes a call for error messages. */
 export interface AwsCall {
-  /** Absent: EC2. */
+  /** Default: EC2. */
   service?: AwsService;
   /** The name of the action, for example `DescribeVpcs`. */
   action: string;
-  /** The id or name of the thing that the call is about, for example `vpc-1234abcd`. */
+  /** The ID or name of the AWS resource that the call refers to, for example `vpc-1234abcd`. */
   subject: string;
   /** The endpoint, when it is known: `the EC2 endpoint of ap-northeast-1`. */
   endpoint?: string;
-  /** The thing that `cluster.yaml` names, when that is not the subject: `the bucket votes`. */
+  /** The AWS resource that `cluster.yaml` names, if it differs from `subject`: `the bucket votes`. */
   configured?: string;
   /** The actions that the IAM policy must allow, when that is more than `action`. */
   allow?: string;
@@ -42,8 +42,6 @@ export function serviceOf(call: AwsCall): AwsService {
   return call.service ?? EC2;
 }
 
-// The deadline of a call to AWS, with an error of its own.
-
 /** The error of an expired deadline, to distinguish it from an abort by the caller. */
 export class DeadlineExceeded extends Error {
   override name = "DeadlineExceeded";
@@ -53,9 +51,9 @@ export class DeadlineExceeded extends Error {
 }
 
 /**
- * Runs `work` until it settles, `ms` milliseconds have passed, or `signal` aborts, whichever comes first; rejects with
- * the reason in the last two cases. Does not wait for `work` to notice: some parts of the SDK (the metadata service
- * behind the credentials) take no signal.
+ * Runs `work` until it settles, `ms` milliseconds have passed, or `signal` aborts, whichever comes first. In the last
+ * two cases it rejects without waiting for `work`, because some parts of the SDK (such as fetching credentials from the
+ * metadata service) can't be aborted.
  */
 export function answeredWithin<T>(
   signal: AbortSignal,
@@ -63,6 +61,6 @@ export function answeredWithin<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   if (signal.aborted) return Promise.reject(signal.reason);
-  // Rounded down, because a lease may end at the same time.
+  // Rounded down, because the deadline may be the expiry of a lease.
   return bounded(signal, Math.floor(ms), work, 0, () => new DeadlineExceeded(Math.max(0, Math.round(ms))));
 }

@@ -1,6 +1,6 @@
 /**
- * Turns failures of AWS into messages for operators: a fault code, the call and its subject, AWS's own message, and a
- * remedy.
+ * Converts a failed AWS call into a `Fault` for operators: a fault code, the call and its subject, AWS's own message, a
+ * symptom (the stable name that `baton explain` looks up), and a remedy.
  *
  * @module
  */
@@ -41,10 +41,10 @@ export function abandonedFault(reason: unknown, call: AwsCall): Fault {
   );
 }
 
-/** The things that an answer of EC2 may lack, with their symptoms. */
+/** The kinds of AWS resources that may be missing from an EC2 response, with the symptom of each. */
 const MISSING = {
   "vpc ID": "no-vpc",
-  // Subnets are named by EC2's own answers, never by cluster.yaml.
+  // Subnet IDs come from EC2's own responses, never from cluster.yaml.
   "subnet ID": "answer-strange",
   "networkInterface ID": "no-interface",
   "allocation ID": "no-elastic-ip",
@@ -52,7 +52,7 @@ const MISSING = {
   "volume": "no-volume",
 } as const satisfies Readonly<Record<string, Symptom>>;
 
-/** Returns the fault of an id that is missing in an answer of EC2. */
+/** Returns the fault for an ID that is missing from an EC2 response. */
 export function missingFault(what: keyof typeof MISSING, call: AwsCall): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,
@@ -67,7 +67,7 @@ function describe(failure: AwsFailure, call: AwsCall): string {
   switch (failure.kind) {
     case "notFound":
     case "invalid":
-      // AWS's own sentence names the id, in the words that the guide lists.
+      // AWS's own message comes first: it names the ID, in the wording that the EXPRESSCLUSTER guide lists.
       return `${said} (${call.action} of ${call.subject}: ${failure.code}${request})`;
     case "refused":
     case "limit":
@@ -110,9 +110,9 @@ function trimmed(message: string): string {
   return cut.length > 400 ? `${cut.slice(0, 400)}…` : cut;
 }
 
-// The symptom of a failure of AWS: by its kind where that says enough, otherwise by AWS's error code and message.
+// The symptom follows from the kind of failure where possible, otherwise from AWS's error code and message.
 
-/** The symptoms of kinds that need no closer look. */
+/** The kinds of failure that determine the symptom on their own. */
 const BY_KIND: Partial<Record<FailureKind, Symptom>> = {
   limit: "quota-full",
   taken: "taken",
@@ -134,9 +134,9 @@ export function awsSymptom({ kind, code, message }: AwsFailure, call: AwsCall): 
   const known = BY_KIND[kind];
   if (known !== undefined) return known;
   if (call.action === "StopInstances") return "not-stoppable";
-  // AWS gives one code for a wrong parameter of any kind; the kind is already known to be a missing zone.
+  // AWS uses this code for any invalid parameter; combined with `notFound`, it means an unknown availability zone.
   if (kind === "notFound" && code === "InvalidParameterValue") return "no-zone";
-  // The error of the SDK, and our own code for an instance without a role.
+  // The SDK's error, and Baton's own code for an instance without a role.
   if (code === "CredentialsProviderError" || code === "NoCredentials") return "no-credentials";
   return symptomIn(`${code}: ${message}`) ?? (kind === "credentials" ? "credentials-invalid" : "aws-refuses");
 }

@@ -1,6 +1,6 @@
 /**
- * Reloads credentials that AWS refuses. The SDK keeps those without an expiry for ever, so a key that is rotated in the
- * shared files would need a restart of the agent.
+ * Reloads the credentials of an SDK client when AWS rejects them. The SDK caches credentials without an expiry forever,
+ * so rotating a key in the shared AWS files would otherwise require a restart of the agent.
  *
  * @module
  */
@@ -8,10 +8,10 @@ import { atMost } from "../base/deadline.ts";
 import type { Limitable } from "./answer_limit.ts";
 import { classify } from "./failure.ts";
 
-/** A client's setting. Without it the SDK reads the shared files once per process. */
+/** A client setting. Without it, the SDK reads the shared AWS files only once per process. */
 export const UNCACHED_FILES = { ignoreCache: true } as const;
 
-/** The least time between two reloads, which may run a program, and the longest wait for one. */
+/** The minimum interval between two reloads (a reload may run a program), and also the longest wait for one. */
 const RELOAD_MS = 1_000;
 
 interface Reloadable extends Limitable {
@@ -19,8 +19,8 @@ interface Reloadable extends Limitable {
 }
 
 /**
- * Makes the client repeat a refused call once if a reload yields other credentials. That is safe for writes too: AWS
- * has not carried out a request that it could not authenticate, and the lease is checked again.
+ * Makes the client retry a rejected call once if a reload yields different credentials. This is safe for writes too:
+ * AWS has not executed a request that it could not authenticate, and the lease is checked again.
  */
 export function withCredentialReload<Client extends Reloadable>(client: Client): Client {
   let reloadedMs = -Infinity;

@@ -1,6 +1,6 @@
 /**
- * Fetches the credentials of a client before each call, usually from memory. So missing credentials are reported as
- * such, and not as a failure of the call or of its endpoint.
+ * Fetches the credentials of an SDK client before each call, usually from its cache. This way, missing credentials are
+ * reported as such, and not as a failure of the call or of its endpoint.
  *
  * @module
  */
@@ -9,17 +9,17 @@ import { defined } from "../base/defined.ts";
 import { answeredWithin } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
-/** The part that all clients of the SDK have. */
+/** The part of an SDK client that this module uses. */
 export interface CredentialedClient {
   config: { credentials(): Promise<unknown> };
 }
 
-/** The time in which the metadata service has to explain missing credentials, in milliseconds. */
+/** The time limit for querying the metadata service about the instance's role, to diagnose missing credentials. */
 const DIAGNOSIS_MS = 1_000;
-/** Attempts to get the credentials of an attached role. */
+/** The maximum number of attempts to get the credentials of an attached role. */
 const MAX_TRIES = 3;
 
-/** The SDK's own message, used also when the SDK was interrupted. */
+/** Quotes the SDK's own message. Also used when the SDK timed out. */
 const NONE =
   "this server has no AWS credentials (CredentialsProviderError: Could not load credentials from any providers)";
 
@@ -42,7 +42,7 @@ export async function fetchCredentials(
       if (signal.aborted) throw signal.reason;
       if (error instanceof Fault) throw error;
       const { fault, role } = await diagnosed(error, imds, signal);
-      // The SDK gives the metadata service one second, but on an overloaded machine an answer may take longer.
+      // The SDK gives the metadata service one second, but on an overloaded machine the response may take longer.
       if (role === undefined || tries === MAX_TRIES || performance.now() >= endsAt) throw fault;
     }
   }
@@ -57,7 +57,7 @@ interface Diagnosis {
 async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promise<Diagnosis> {
   const said = error instanceof Error ? error.message : String(error);
   const name = (error as { name?: string } | null)?.name;
-  // For a wrong profile, a missing token file or an expired sign-on, the SDK's message names the cause.
+  // For a wrong profile, a missing token file or an expired SSO login, the SDK's message names the cause.
   if (name !== "DeadlineExceeded" && name !== "TimeoutError" && !/from any providers/.test(said)) {
     const fault = new Fault(
       FAULT_CODES.requestFailed,
@@ -96,7 +96,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
     {
       symptom: "no-credentials",
       uncertain: true,
-      // Has no error code of AWS, so that nobody retries: this does not pass by itself.
+      // Baton's own code marks the failure as permanent, so that callers don't retry.
       cause: Object.assign(new Error("no role", { cause: error }), { Code: "NoCredentials" }),
       remedy: "attach an IAM role to the instance (no restart is needed), or provide credentials in the environment " +
         "or in the shared AWS files",
@@ -105,7 +105,7 @@ async function diagnosed(error: unknown, imds: Imds, signal: AbortSignal): Promi
   return { fault };
 }
 
-/** Returns the fault for a silent metadata service. It may well have credentials, so a retry makes sense. */
+/** Returns the fault for an unresponsive metadata service. It may still have credentials, so a retry makes sense. */
 function silentFault(silence: unknown, error: unknown): Fault {
   const why = silence instanceof Error ? silence.message : String(silence);
   const remedy = silence instanceof Fault && silence.remedy !== ""

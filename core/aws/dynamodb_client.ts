@@ -1,5 +1,5 @@
 /**
- * Small records in a DynamoDB table. A record is replaced only if it is still the one that the caller has seen.
+ * Reads and writes small records in a DynamoDB table with compare-and-swap, for the DynamoDB witness.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export interface StoredItem {
   text: string;
 }
 
-/** The table, and the name of its partition key, which must be text. The table must have no sort key. */
+/** The table, and the name of its partition key, which must be a string. The table must have no sort key. */
 export interface TableNames {
   table: string;
   keyAttribute: string;
@@ -33,7 +33,7 @@ const RECORD = "record";
 const PARTS: StoreParts<Sdk, DynamoDBClient> = {
   service: { name: "DynamoDB", iam: "dynamodb" },
   load: () => import("./sdk_dynamodb.ts"),
-  // The same host name for all accounts, the one that VPC endpoints and firewalls know.
+  // Use the same host name for all accounts: the one that VPC endpoints and firewalls know.
   create: (sdk, settings) => new sdk.DynamoDBClient({ ...settings, accountIdEndpointMode: "disabled" }),
 };
 

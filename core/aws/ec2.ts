@@ -1,5 +1,5 @@
 /**
- * The part of EC2 that Baton uses. Each call has a deadline, and each failure is a `Fault` with the guide's number.
+ * The part of EC2 that Baton uses. Each call has a deadline, and each failure is a `Fault` with a numeric code.
  *
  * The implementation loads `@aws-sdk/client-ec2` on first use, so that a cluster without AWS resources does not pay for
  * it.
@@ -13,8 +13,8 @@ export interface RouteTable {
   vpcId: string;
   routes: Route[];
   /**
-   * The gateways whose inbound traffic it routes (edge association). For those, EC2 accepts only routes inside the VPC.
-   * Absent when there are none.
+   * The gateways whose inbound traffic it routes (edge association). In such a table, EC2 accepts only routes inside
+   * the VPC. Absent when there are none.
    */
   gatewayIds?: string[];
 }
@@ -55,7 +55,7 @@ export interface ElasticIp {
   privateIp?: string;
 }
 
-/** Selects the route tables of a VPC; with `destination` only those with a route for exactly that block. */
+/** Selects the route tables of a VPC; with `destination`, only those with a route for exactly that CIDR block. */
 export interface TableQuery {
   vpcId: string;
   destination?: string;
@@ -63,7 +63,7 @@ export interface TableQuery {
   tableIds?: readonly string[];
 }
 
-/** A private address, and the ENI that gets or loses it. */
+/** A private address, and the ENI to which it is assigned or from which it is removed. */
 export interface AddressTarget {
   eniId: string;
   /** The VPC of the ENI. */
@@ -86,13 +86,13 @@ export interface EbsVolume {
   state: string;
   /** The ARN of the key that encrypts it. */
   key?: string;
-  /** EC2 would attach it to several instances at once. */
+  /** True if EC2 allows attaching it to several instances at once. */
   multiAttach?: true;
-  /** The instances that have it. `busy`: the system of the instance does not let go of it. */
+  /** The instances that it is attached to. State `busy`: the instance's operating system has not released it. */
   attachments: { instanceId: string; device: string; state: string }[];
 }
 
-/** The states of an instance. `unknown`: EC2 reported a state that we don't know. */
+/** The states of an instance. `unknown`: EC2 reported a state that Baton doesn't know. */
 export type InstanceStateName =
   | "pending"
   | "running"
@@ -102,20 +102,20 @@ export type InstanceStateName =
   | "terminated"
   | "unknown";
 
-/** The state of an instance. A read can be older than the latest change. */
+/** The state of an instance. EC2 is eventually consistent, so it may be stale. */
 export interface InstanceState {
   id: string;
   name: InstanceStateName;
-  /** The reason for this state in EC2's words; empty when it gives none. */
+  /** EC2's reason for this state; empty if it gives none. */
   reason: string;
-  /** For example `t3.small`; empty when EC2 does not say. */
+  /** For example `t3.small`; empty if EC2 does not report it. */
   instanceType: string;
   /**
-   * Why EC2 can't stop the instance even with permission, as a clause: for example a one-time Spot request. Absent: it
-   * can.
+   * Why EC2 can't stop the instance even with permission (for example, a one-time Spot request), as a clause for a
+   * message. Absent if it can.
    */
   unstoppable?: string;
-  /** Why `unstoppable` could not be found out. */
+  /** Why it could not be determined whether EC2 can stop the instance. */
   doubt?: string;
 }
 
@@ -147,16 +147,16 @@ export interface InstanceStatus {
 /** A route that a VPC Route Server has learnt. */
 export interface LearntRoute {
   nextHop: string;
-  /** True if it is the one that the route server has chosen. */
+  /** True if the route server has selected this route. */
   isChosen: boolean;
-  /** The route tables that have it. */
+  /** The route tables in which the route is installed. */
   installed: string[];
   rejected: { tableId: string; why: string }[];
 }
 
-/** Options of a stop. */
+/** The options for stopping an instance. */
 export interface StopOptions {
-  /** Switches the instance off even when its operating system does not shut down in EC2's time limit. */
+  /** Powers the instance off even if its operating system does not shut down within EC2's time limit. */
   force: boolean;
   /** Skips the shutdown of the operating system, which saves minutes. Instance types on Xen don't support it. */
   skipOsShutdown: boolean;
@@ -165,8 +165,8 @@ export interface StopOptions {
 }
 
 /**
- * EC2's answer to a stop request. The states come from the call itself, never from an older copy. `would-stop` answers
- * a dry run. `skip-refused`: this instance can't skip the shutdown of its operating system; nothing was done.
+ * EC2's response to a stop request. The states come from the call itself, so they are never stale. `would-stop`: a dry
+ * run succeeded. `skip-refused`: this instance can't skip the shutdown of its operating system; nothing was done.
  */
 export type StopAnswer =
   | { kind: "accepted"; previous: InstanceStateName; current: InstanceStateName }
@@ -179,16 +179,16 @@ export interface CallOptions {
 }
 
 /**
- * The calls. The SDK's standard strategy retries reads within the deadline. `replaceRoute`, `createRoute`,
- * `associateAddress`, `assignAddress`, `setSourceDestCheck`, `attachVolume` and `detachVolume` could undo the work of a
- * successor, because EC2 has no compare-and-swap. So they are sent only while the caller's lease lasts, with a deadline
- * no later than its end.
+ * The EC2 calls. Reads are retried within the deadline. `replaceRoute`, `createRoute`, `associateAddress`,
+ * `assignAddress`, `setSourceDestCheck`, `attachVolume` and `detachVolume` could undo the work of the next active
+ * server, because EC2 has no compare-and-swap. They are therefore sent only while the caller holds the group's lease,
+ * with a deadline no later than its expiry.
  *
- * `stopInstance` is the exception: a server that fences a silent one has no lease yet. It needs none, and only a fence
- * may call it (see `Ec2Binding`).
+ * `stopInstance` is the exception: a server that fences an unreachable one has no lease yet. The call needs none, and
+ * only a fence may make it (see `Ec2Binding`).
  */
 export interface Ec2 {
-  /** Returns the same calls with the rights of a role, for example in the account that owns the route tables. */
+  /** Returns a client that assumes an IAM role, for example in the account that owns the route tables. */
   assuming(roleArn: string): Ec2;
   vpcCidrs(vpcId: string, options: CallOptions): Promise<string[]>;
   /** Returns the IPv4 and IPv6 blocks of a subnet. */
@@ -203,8 +203,8 @@ export interface Ec2 {
   /** Moves a private address to the ENI from wherever it is; both must be in one subnet. */
   assignAddress(target: AddressTarget, options: CallOptions): Promise<void>;
   /**
-   * Removes a private address from the ENI. Succeeds when the ENI does not have it. Can't affect a successor, because
-   * the call names the ENI.
+   * Removes a private address from the ENI. Succeeds if the ENI does not have it. Can't affect the next active server,
+   * because the call names the ENI.
    */
   unassignAddress(target: AddressTarget, options: CallOptions): Promise<void>;
   elasticIp(allocationId: string, options: CallOptions): Promise<ElasticIp>;
@@ -217,42 +217,42 @@ export interface Ec2 {
     options: CallOptions,
   ): Promise<string>;
   /**
-   * Removes an association. Succeeds when it is gone already. Can't affect a successor, because association ids are
-   * never reused.
+   * Removes an association. Succeeds if it is already gone. Can't affect the next active server, because association
+   * IDs are never reused.
    */
   disassociateAddress(associationId: string, options: CallOptions): Promise<void>;
   availabilityZone(name: string, options: CallOptions): Promise<AvailabilityZone>;
   volume(volumeId: string, options: CallOptions): Promise<EbsVolume>;
-  /** Asks EC2 to attach a volume; it is attached once `volume` says so. `device` is a name such as `/dev/sdf`. */
+  /** Requests that a volume be attached; poll `volume` for completion. `device` is a name such as `/dev/sdf`. */
   attachVolume(target: { volumeId: string; instanceId: string; device: string }, options: CallOptions): Promise<void>;
   /**
-   * Asks EC2 to detach a volume from another server. Succeeds when it is not attached there. Never forces. Xen
-   * instances keep a disk that is mounted; Nitro instances lose it, so the caller must know that nobody uses it.
-   * `heir`: the attachment that is to follow. If a dry run of it is denied, nothing is detached.
+   * Requests that a volume be detached from another server, never by force. Succeeds if it is not attached there. Xen
+   * instances keep a mounted disk, but Nitro instances lose it, so the caller must know that it is not in use. `heir`
+   * is the attachment that the caller will make next: if a dry run of it is denied, nothing is detached.
    */
   detachVolume(
     target: { volumeId: string; instanceId: string; heir?: { instanceId: string; device: string } },
     options: CallOptions,
   ): Promise<void>;
   /**
-   * The same for this server's own instance. Needs no lease, because the call names the instance: it can't take the
-   * volume from a successor.
+   * Like `detachVolume`, for this server's own instance. Needs no lease: the call names the instance, so it can't take
+   * the volume from the next active server.
    */
   releaseVolume(target: { volumeId: string; instanceId: string }, options: CallOptions): Promise<void>;
-  /** Begins a snapshot of a volume as it is now, and returns its id. It is complete later. */
+  /** Starts a point-in-time snapshot of a volume and returns its ID, without waiting for it to complete. */
   createSnapshot(volumeId: string, description: string, options: CallOptions): Promise<string>;
   /**
-   * Returns the state of an instance, or null when EC2 does not know it. Null does not prove that it has ended: EC2
-   * also does not know an instance that was launched a moment ago, one of another region, or a misspelt id. A
+   * Returns the state of an instance, or null when EC2 does not know it. Null does not prove that it was terminated:
+   * EC2 also does not know an instance that was launched a moment ago, one of another region, or a misspelt id. A
    * terminated instance is still known for an hour.
    */
   instanceState(instanceId: string, options: CallOptions): Promise<InstanceState | null>;
   /** Returns the health of up to 100 instances. Those that EC2 does not know are left out. */
   instanceStatuses(instanceIds: readonly string[], options: CallOptions): Promise<InstanceStatus[]>;
-  /** Returns the routes to a block that a VPC Route Server has learnt. */
+  /** Returns the routes to a CIDR block that a VPC Route Server has learnt. */
   learntRoutes(query: { routeServerId: string; destination: string }, options: CallOptions): Promise<LearntRoute[]>;
   /**
-   * Asks EC2 to stop the instance; it is stopped once `instanceState` says so. Sent again only when the first request
+   * Requests that the instance be stopped; poll `instanceState` for completion. Retried only if the first request
    * certainly did not arrive.
    */
   stopInstance(instanceId: string, how: StopOptions, options: CallOptions): Promise<StopAnswer>;

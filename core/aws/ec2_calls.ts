@@ -1,5 +1,6 @@
 /**
- * Sends calls with deadlines and retries. Calls that change something are sent only under the caller's lease.
+ * Sends EC2 calls with deadlines and retries. A change that could undo the work of the next active server is sent only
+ * while the caller holds its group's lease (see `lease.ts`).
  *
  * @module
  */
@@ -11,27 +12,32 @@ import { type RetryPlan, withRetries } from "./retry.ts";
 
 /** Sends one request. */
 export type Send<T> = (loaded: LoadedSdk, signal: AbortSignal) => Promise<T>;
-/** The same with a `leaseCheck` for `withLastLook`, which is asked once the connection is up. */
+/**
+ * Like `Send`, with a `leaseCheck` to pass to `withFinalLeaseCheck`, which runs it once the connection is established.
+ */
 export type LeasedSend<T> = (loaded: LoadedSdk, signal: AbortSignal, leaseCheck: LeaseCheck) => Promise<T>;
 
 /** Sends the calls of one caller over the shared client. Each failure is a `Fault`. */
 export class Ec2Calls {
   constructor(
     private readonly sdk: Ec2Sdk,
-    /** Returns the milliseconds until the caller's lease ends. Undefined when there is no lease to respect. */
+    /** Returns the milliseconds until the caller's lease expires. Undefined if no lease applies. */
     private readonly leaseRemainingMs: (() => number) | undefined,
-    /** Is called right before a change is written. Returns what to call if nobody has answered. */
+    /**
+     * Called right before a change is sent, to record that clients may notice it. Returns a function that retracts the
+     * record, for a request that got no response.
+     */
     private readonly writing?: () => () => void,
-    /** Is called right before a change is written that needs the lease. Returns what to call when it has succeeded. */
+    /** Called right before a change that needs the lease is sent. Returns a function to call once it has succeeded. */
     private readonly sending?: () => () => void,
   ) {}
 
-  /** For calls that can be repeated freely: reads, and changes to an id that nobody else can have. */
+  /** For calls that can be retried freely: reads, and changes to an ID that no other server can be using. */
   read<T>(call: AwsCall, signal: AbortSignal, send: Send<T>): Promise<T> {
     return this.#run(call, signal, { budgetMs: this.sdk.settings.callTimeoutMs, mutating: false }, send);
   }
 
-  /** For calls that give back what only the caller has. They need no lease, and can be repeated like reads. */
+  /** For calls that release something that only the caller holds. They need no lease, and are retried like reads. */
   async release<T>(call: AwsCall, signal: AbortSignal, send: LeasedSend<T>): Promise<T> {
     const unanswered: (() => void)[] = [];
     const leaseCheck = { check: () => {}, writing: () => void unanswered.push(this.writing?.() ?? (() => {})) };
@@ -40,17 +46,17 @@ export class Ec2Calls {
       unanswered.pop();
       return answer;
     } finally {
-      // A server that is cut off has not taken anything from clients this way.
+      // Retract the attempts that got no response: on an isolated server, they have not affected clients.
       for (const takeBack of unanswered) takeBack();
     }
   }
 
-  /** For calls that change something without a lease. Repeated only when the first request certainly did not arrive. */
+  /** For changes that need no lease. Retried only if the first request certainly did not arrive. */
   once<T>(call: AwsCall, signal: AbortSignal, send: Send<T>): Promise<T> {
     return this.#run(call, signal, { budgetMs: this.sdk.settings.callTimeoutMs, mutating: true }, send);
   }
 
-  /** For calls that must not take effect after the lease has ended. */
+  /** For calls that must not take effect after the lease has expired. */
   async mutate<T>(call: AwsCall, signal: AbortSignal, send: LeasedSend<T>): Promise<T> {
     let succeeded: (() => void) | undefined;
     const leaseCheck = {

@@ -1,5 +1,6 @@
 /**
- * EC2 for one resource or monitor: a thin layer over the shared client that knows the caller's lease.
+ * Implements `Ec2` for one resource or monitor: a thin layer over the shared SDK client that enforces the lease of the
+ * caller's group (see `lease.ts`).
  *
  * @module
  */
@@ -42,18 +43,24 @@ import {
 } from "./shapes.ts";
 import * as volumes from "./volumes.ts";
 
-/** The caller's rights. */
+/** Binds an `Ec2` to its caller: its lease, its hooks, and whether it may stop instances. */
 export interface Ec2Binding {
   /**
-   * Returns the milliseconds until the caller's lease ends. Absent when there is no lease to respect: only for callers
-   * that change nothing (monitors, preflight) or that are not in a cluster.
+   * Returns the milliseconds until the caller's lease expires. Absent if no lease applies: only for callers that change
+   * nothing (monitors, preflight) or that are not in a cluster.
    */
   leaseRemainingMs?: () => number;
-  /** Is called right before a change is written, again for each attempt. */
+  /**
+   * Called right before each attempt to send a change, to record that clients may notice it. Returns a function that
+   * retracts the record.
+   */
   writing?: () => () => void;
-  /** The same for a change that needs the lease. Returns what to call when this attempt has succeeded. */
+  /** Like `writing`, for a change that needs the lease. Returns a function to call once the attempt has succeeded. */
   sending?: () => () => void;
-  /** True for a fence. Only a fence may stop instances. It has no lease, because it is about to claim a group. */
+  /**
+   * True for a fence. Only a fence may stop instances. It has no lease, because its server has yet to acquire the
+   * group.
+   */
   fence?: boolean;
 }
 
@@ -312,7 +319,10 @@ class BoundEc2 implements Ec2 {
     return learntRoutes(this.calls, query, signal);
   }
 
-  /** Asked once per request id, because the kind never changes. A failure must not hide the rest of the state. */
+  /**
+   * Returns the type of a Spot request. Cached by request ID, because the type never changes. A failure is returned as
+   * a value, so that it does not hide the rest of the instance's state.
+   */
   async #spotKind(id: string | undefined, signal: AbortSignal): Promise<SpotKind | undefined> {
     if (id === undefined || id === "") return undefined;
     const known = this.sdk.spotKinds.get(id);
@@ -347,7 +357,7 @@ class BoundEc2 implements Ec2 {
       ...(how.dryRun ? { DryRun: true } : {}),
     };
     try {
-      // Needs no lease: see `Ec2`. An attempt without an answer is not repeated here; the caller checks the state
+      // Needs no lease: see `Ec2`. An attempt that gets no response is not retried here; the caller checks the state
       // instead.
       const answer = await this.calls.once(
         call,
@@ -371,9 +381,7 @@ function isLive(state: string | undefined): boolean {
   return state === undefined || state === "associated" || state === "associating";
 }
 
-// Reads the status checks and the scheduled events of instances.
-
-/** Returns the health of the instances that EC2 knows. Throws a `Fault`. */
+/** Returns the status checks and scheduled events of those instances that EC2 knows. Throws a `Fault`. */
 export async function instanceStatuses(
   calls: Ec2Calls,
   ids: readonly string[],
@@ -391,7 +399,7 @@ export async function instanceStatuses(
     );
     return (answer.InstanceStatuses ?? []).map(statusOf);
   } catch (error) {
-    // One id that EC2 has forgotten fails the whole call. The message names it.
+    // A single ID that EC2 no longer knows fails the whole call. The message names it, so retry without it.
     const { code, message } = classify(error instanceof Fault ? error.cause : error);
     const known = ids.filter((id) => !message.split(/[^\w-]/).includes(id));
     if (code !== "InvalidInstanceID.NotFound" || known.length === ids.length) throw error;
@@ -409,7 +417,7 @@ function statusOf(status: SdkStatus): InstanceStatus {
     id: status.InstanceId ?? "",
     state: stateName(status.InstanceState),
     impaired: checks.filter(([, check]) => check?.Status === "impaired").map(([name]) => name),
-    // EC2 lists an event for a week after its end, and marks it only in its description.
+    // EC2 lists an event for a week after it is over, and marks that only in the description.
     events: (status.Events ?? []).flatMap(({ Code, NotBefore, Description = "" }) =>
       Code && NotBefore && !/^\[(?:Completed|Canceled)\]/.test(Description)
         ? [{ code: Code, notBefore: NotBefore.toISOString() }]
@@ -418,8 +426,8 @@ function statusOf(status: SdkStatus): InstanceStatus {
   };
 }
 
-// Secondary private addresses of an ENI. IPv4 and IPv6 have separate calls, and only the IPv4 one takes an address from
-// its current ENI.
+// Secondary private addresses of an ENI. IPv4 and IPv6 have separate calls, and only the IPv4 call can take an address
+// away from its current ENI.
 
 /** Moves the address to the ENI from wherever it is. Needs the lease. */
 export async function assignAddress(

@@ -20,30 +20,29 @@ import { UNCACHED_FILES, withCredentialReload } from "./credential_reload.ts";
 
 /** Settings of the client. Everything else comes from the SDK's standard environment. */
 export interface Ec2SdkSettings {
-  /** Absent: `AWS_REGION`, the shared AWS files, `AWS_DEFAULT_REGION`, the metadata service, in this order. */
+  /** Default: `AWS_REGION`, the shared AWS files, `AWS_DEFAULT_REGION`, the metadata service, in this order. */
   region?: string;
   /** The deadline of one call with all its attempts, in milliseconds. */
   callTimeoutMs: number;
-  /** Names the region when nothing else does. Absent: the metadata service of this machine. */
+  /** The last source of the region and credentials. Default: the metadata service of this machine. */
   imds?: Imds;
-  /** The route to AWS. Absent: as the environment says. */
+  /** The connection settings (proxy, CA bundle). Default: from the environment. */
   way?: AwsWay;
-  /** The role that the client acts as. Absent: this server's own credentials. */
+  /** The IAM role that the client assumes. Default: this server's own credentials. */
   roleArn?: string;
 }
 
-/** The SDK, loaded. */
+/** The loaded SDK, with its client and region. */
 export interface LoadedSdk {
   client: EC2Client;
   commands: typeof import("./sdk.ts");
   region: string;
 }
 
-/** Most connections to EC2 at the same time: for the 50 changes that it takes at once, and for the reads beside them. */
+/** The maximum number of concurrent connections: enough for the 50 changes that EC2 accepts at once, plus reads. */
 const MAX_SOCKETS = 64;
-/** The longest time for a connection to come up, in milliseconds. */
 const CONNECT_MS = 2_000;
-/** The longest time for loading the SDK and the credentials ahead of time, in milliseconds. */
+/** The time limit for preloading the SDK and the credentials. */
 const PREPARE_MS = 15_000;
 
 /** Holds the shared client. */
@@ -51,7 +50,7 @@ export class Ec2Sdk {
   #loading?: Promise<LoadedSdk>;
   #closed = new AbortController();
   #imds?: Imds;
-  /** The kinds of the Spot requests that were looked up, by request id. */
+  /** Caches the types of Spot requests, by request ID. */
   readonly spotKinds = new Map<string, string>();
   readonly #roles = new Map<string, Ec2Sdk>();
 
@@ -62,7 +61,7 @@ export class Ec2Sdk {
     return this.settings.imds ?? (this.#imds ??= createImds({ endpoint: this.settings.way?.instead?.imds }));
   }
 
-  /** Returns a client that acts as a role; one for each role in `cluster.yaml`. It closes with this one. */
+  /** Returns a client that assumes a role. There is one for each role in `cluster.yaml`; it is closed with this one. */
   assuming(roleArn: string): Ec2Sdk {
     const found = this.#roles.get(roleArn) ?? new Ec2Sdk({ ...this.settings, roleArn });
     if (this.#closed.signal.aborted) found.close();
@@ -83,9 +82,7 @@ export class Ec2Sdk {
     return this.#loading;
   }
 
-  /**
-   * Resolves when the client has credentials, which are fetched when they are not in memory. Rejects with a `Fault`.
-   */
+  /** Resolves when the client has credentials, and fetches them if they are not cached. Rejects with a `Fault`. */
   async credentials(client: EC2Client, ms: number, signal: AbortSignal): Promise<void> {
     const { roleArn } = this.settings;
     if (roleArn === undefined) return await fetchCredentials(client, this.imds, ms, signal);
@@ -98,7 +95,7 @@ export class Ec2Sdk {
 
   /**
    * Loads the SDK and fetches the credentials ahead of time, so that a failover does not wait for them. Rejects with a
-   * `Fault` when that fails or takes until `signal` aborts; later calls then try again.
+   * `Fault` if that fails or `signal` aborts; later calls then try again.
    */
   async prepare(signal: AbortSignal): Promise<void> {
     try {
@@ -147,7 +144,7 @@ export class Ec2Sdk {
           }
           : {}),
         ...UNCACHED_FILES,
-        // We retry ourselves (retry.ts), because the SDK's pause between attempts can't be aborted.
+        // Retries are done in retry.ts, because the SDK's delay between attempts can't be aborted.
         maxAttempts: 1,
         requestHandler: connections(way, {
           connectMs: CONNECT_MS,

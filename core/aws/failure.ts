@@ -1,6 +1,6 @@
 /**
- * Classifies errors of the SDK and of the network. Some kinds say something about the things that were asked about
- * (`CERTAIN` in `failure_kinds.ts`); all others only mean that we could not find out.
+ * Classifies errors of the AWS SDK and of the network. Some kinds are definitive statements about the AWS resources in
+ * the request (`CERTAIN` in `failure_kinds.ts`); all others only mean that their state could not be determined.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { Fault } from "../base/fault.ts";
 import { DeadlineExceeded } from "./aws_call.ts";
 import { type FailureKind, kindOf } from "./failure_kinds.ts";
 
-/** An error, taken apart. */
+/** A classified error. */
 export interface AwsFailure {
   kind: FailureKind;
   /** The error code of AWS or of the operating system; otherwise the name of the error. */
@@ -20,7 +20,7 @@ export interface AwsFailure {
   unsent: boolean;
 }
 
-/** Errors of the network; true when the request can't have been sent. */
+/** Network error codes, each mapped to true if the request can't have been sent. */
 const NETWORK = new Map([
   ["ECONNREFUSED", true],
   ["ENOTFOUND", true],
@@ -71,7 +71,7 @@ interface SdkError {
   $metadata?: { httpStatusCode?: unknown; requestId?: unknown } | null;
 }
 
-/** Returns `value` if it is a text that is not empty. */
+/** Returns `value` if it is a non-empty string. */
 function said(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }
@@ -93,7 +93,7 @@ export function classify(error: unknown): AwsFailure {
   if (UNTRUSTED.has(code)) return { ...failure, kind: "tls", unsent: true };
   if (code === "EPROXY") return { ...failure, kind: "proxy", unsent: true };
   if (code === "TimeoutError" || code === "ETIMEDOUT" || code === "ESOCKETTIMEDOUT") {
-    // The SDK's own message for a connection that never came up; then nothing was sent.
+    // The SDK's message for a connection that was never established, in which case nothing was sent.
     return { ...failure, kind: "timeout", unsent: /did not establish a connection/.test(failure.message) };
   }
   if (code === "AbortError") return { ...failure, kind: "aborted" };
@@ -108,8 +108,8 @@ export function isForbidden(fault: Fault): boolean {
 }
 
 /**
- * Returns true when permissions or credentials are missing. A monitor reports that as unknown; a preflight looks for
- * it.
+ * Returns true if permissions or credentials are missing. A monitor reports that as unknown; a preflight is meant to
+ * detect it.
  */
 export function lacksRights(thrown: unknown): boolean {
   if (!(thrown instanceof Fault)) return false;

@@ -1,6 +1,6 @@
 /**
- * The error codes of AWS by their meaning for the caller. For codes that are not listed, the HTTP status decides: 5xx
- * is a problem inside AWS that passes, 4xx is a definite answer.
+ * Maps AWS error codes to what they mean for the caller. For codes that are not listed, the HTTP status decides: 5xx is
+ * a transient problem in AWS, and 4xx is a definitive response.
  *
  * The codes of EC2 are from "Error codes for the Amazon EC2 API":
  * https://docs.aws.amazon.com/AWSEC2/latest/APIReference/errors-overview.html
@@ -9,20 +9,20 @@
  */
 
 /**
- * The kinds of failures; each has its own remedy.
+ * The kinds of failure; each has its own remedy.
  *
- * - `limit`: a quota of the account, or a subnet, is full.
- * - `taken`: something else uses the wanted thing.
- * - `foreign`: the thing belongs to another account or to a service of AWS.
+ * - `limit`: an account quota is exhausted, or a subnet is full.
+ * - `taken`: the requested resource is in use elsewhere.
+ * - `foreign`: the resource belongs to another account or to an AWS service.
  * - `detached`: a gateway or an interface is not attached to anything.
- * - `passing`: EC2 does not know the latest state yet, or the thing is changing its state.
+ * - `passing`: a transient conflict: EC2's view is not yet consistent, or the resource is changing its state.
  * - `credentials`: the request was not signed, or AWS does not know the signer.
- * - `tls`: the other end is not trusted.
+ * - `tls`: the endpoint's certificate is not trusted.
  */
 export type FailureKind =
   | "notFound"
   | "invalid"
-  /** Nobody may do this to this thing, at least in its current state. */
+  /** No caller may perform this action on the resource, at least in its current state. */
   | "refused"
   | "limit"
   | "taken"
@@ -40,7 +40,7 @@ export type FailureKind =
   | "server"
   | "other";
 
-/** The kinds that say something about the things that were asked about. A retry does not change them. */
+/** The kinds that are definitive statements about the AWS resources in the request. A retry does not change them. */
 export const CERTAIN: ReadonlySet<FailureKind> = new Set<FailureKind>([
   "notFound",
   "invalid",
@@ -51,7 +51,7 @@ export const CERTAIN: ReadonlySet<FailureKind> = new Set<FailureKind>([
   "detached",
 ]);
 
-/** Codes whose meaning does not follow from their status or ending. */
+/** Error codes whose kind does not follow from their HTTP status or their suffix. */
 const NAMED: Readonly<Record<string, FailureKind>> = {
   UnauthorizedOperation: "denied",
   AccessDenied: "denied",
@@ -72,7 +72,7 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
   InvalidSecurity: "credentials",
   InvalidSignatureException: "credentials",
   InvalidToken: "credentials",
-  // Our own code, for an instance without a role.
+  // Baton's own code for an instance without a role.
   NoCredentials: "credentials",
   MissingAuthenticationToken: "credentials",
   MissingAuthenticationTokenException: "credentials",
@@ -84,7 +84,7 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
 
   BandwidthLimitExceeded: "throttled",
   EC2ThrottledException: "throttled",
-  // Route 53 is busy with an earlier change of the same zone, and did not look at this one.
+  // Route 53 is busy with an earlier change of the same zone, and did not process this one.
   PriorRequestNotComplete: "throttled",
   ProvisionedThroughputExceededException: "throttled",
   RequestLimitExceeded: "throttled",
@@ -96,12 +96,12 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
   ThrottlingException: "throttled",
   TooManyRequestsException: "throttled",
 
-  // Not every part of EC2 knows the thing yet, or another caller is changing it.
+  // The resource has not yet propagated through EC2, or another caller is changing it.
   ConcurrentModification: "passing",
   ConcurrentTagAccess: "passing",
   IDPCommunicationError: "passing",
   IncorrectState: "passing",
-  // A conditional write of S3 whose object was deleted at the same time.
+  // A conditional write to S3 whose object was deleted at the same time.
   NoSuchKey: "passing",
   // The change was made a moment ago.
   NoSuchChange: "passing",
@@ -114,7 +114,7 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
   // A volume that has just been detached from another instance.
   VolumeInUse: "passing",
 
-  // Codes for missing things that don't end with `.NotFound`, and for things in another region.
+  // Codes for missing resources that don't end with `.NotFound`, and for resources in another region.
   AuthorizationHeaderMalformed: "notFound",
   IllegalLocationConstraintException: "notFound",
   InvalidZone: "notFound",
@@ -136,10 +136,12 @@ const NAMED: Readonly<Record<string, FailureKind>> = {
   RequestTimeoutException: "timeout",
 };
 
-/** Names that the SDK uses when AWS gave none; then the answer may be from something else, such as a proxy. */
+/**
+ * Error names that the SDK uses when AWS gave no code. The response may then come from something else, such as a proxy.
+ */
 const NAMELESS = new Set(["Error", "SyntaxError", "TypeError", "Unknown", "UnknownError", "EC2ServiceException"]);
 
-/** Returns the kind of an error code. `status` is the HTTP status, or undefined when nobody answered. */
+/** Returns the kind of an error code. `status` is the HTTP status, or undefined if there was no response. */
 export function kindOf(code: string, status: number | undefined, message: string): FailureKind {
   // EC2's message for an address or interface that belongs to a NAT gateway, a load balancer or another account.
   if (code === "AuthFailure" && /permission to access the specified resource/i.test(message)) return "foreign";

@@ -1,6 +1,6 @@
 /**
- * A client for IMDSv2. It asks for each value once: the id, region and zone of an instance never change, and frequent
- * requests run into the packet limit of the metadata service.
+ * A client for the EC2 instance metadata service (IMDSv2). It caches the ID, region and zone of the instance: they
+ * never change, and frequent requests run into the service's packet rate limit.
  *
  * @module
  */
@@ -10,10 +10,10 @@ import { pause } from "../base/deadline.ts";
 import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
 import type { Imds } from "./imds.ts";
 
-/** By default, the metadata service of this machine. */
+/** The settings of the client. By default, it uses the metadata service of this machine. */
 export interface ImdsSettings {
   /**
-   * Absent: `AWS_EC2_METADATA_SERVICE_ENDPOINT`, or else the link-local IPv4 address, or the IPv6 one when
+   * Default: `AWS_EC2_METADATA_SERVICE_ENDPOINT`, or else the link-local IPv4 address, or the IPv6 one when
    * `AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE` says so.
    */
   endpoint?: string | undefined;
@@ -32,7 +32,7 @@ const DEFAULT_TIMEOUT_MS = 2_000;
 const ATTEMPT_MS = 700;
 const MAX_ATTEMPTS = 3;
 const BACKOFF_MS = 50;
-/** A token is renewed when less than this part of its lifetime is left. */
+/** A token is renewed when less than this fraction of its lifetime is left. */
 const RENEW_PART = 0.1;
 
 /** Creates a client. Nothing is sent before the first call. */
@@ -50,7 +50,7 @@ export function createImds(settings: ImdsSettings = {}): Imds {
 
 class ImdsClient {
   readonly #values = new Map<string, string>();
-  /** True when something has accepted a connection at the endpoint since the call began. */
+  /** True if the endpoint has accepted a connection since the call began. */
   #met = false;
   #token?: { value: string; renewAt: number };
 
@@ -127,7 +127,7 @@ class ImdsClient {
     const now = this.settings.now ?? (() => performance.now());
     if (this.#token && now() < this.#token.renewAt) return this.#token.value;
     const ttlSeconds = this.settings.tokenTtlSeconds ?? 21_600;
-    // Counted from before the request, so that we never take the token's lifetime for longer than it is.
+    // Counted from before the request, so that the token's lifetime is never overestimated.
     const askedAt = now();
     const value = await askImds(endpoint, "/latest/api/token", {
       method: "PUT",
@@ -140,7 +140,7 @@ class ImdsClient {
   }
 }
 
-/** Reads the variables as the SDK does, which asks the same service for credentials. */
+/** Reads the variables in the same way as the SDK, which gets its credentials from the same service. */
 function defaultEndpoint(): string {
   const mode = Deno.env.get("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE") || "IPv4";
   if (mode === "IPv4") return ENDPOINT_IPV4;
@@ -178,20 +178,23 @@ function imdsFault(error: unknown, endpoint: string, path: string, met: boolean)
   );
 }
 
-// Sends one request to the metadata service, without a proxy. A proxy would ask the metadata service of its own
-// machine, and this server would take itself for another.
+// Requests to the metadata service never use a proxy. A proxy would query the service of its own machine, and this
+// server would mistake itself for that machine.
 
-/** An answer without a value. Its status decides whether a retry helps. */
+/** A response with a status other than 200. The status decides whether a retry helps. */
 class ImdsStatus extends Error {
   constructor(readonly status: number, path: string) {
     super(`HTTP ${status} for ${path}`);
   }
 }
 
-/** Most characters of a value; a longer answer isn't from the metadata service. */
+/** The maximum length of a value; a longer response isn't from the metadata service. */
 const MAX_VALUE_LENGTH = 1_024;
 
-/** Returns the body of the answer. Rejects with {@linkcode ImdsStatus} when the status is not 200. */
+/**
+ * Sends one request and returns the body of the response. Rejects with {@linkcode ImdsStatusError} if the status is not
+ * 200.
+ */
 export function askImds(
   endpoint: string,
   path: string,
@@ -199,7 +202,7 @@ export function askImds(
     method: "GET" | "PUT";
     headers: Record<string, string>;
     signal: AbortSignal;
-    /** Called when the connection is up. */
+    /** Called when the connection is established. */
     met?: () => void;
   },
 ): Promise<string> {

@@ -1,5 +1,6 @@
 /**
- * The EC2 calls of a preflight. They see more than `Ec2`, and change nothing.
+ * The EC2 calls that a preflight uses to test whether a server could run its groups. They return more detail than
+ * `Ec2`, and change nothing.
  *
  * @module
  */
@@ -12,12 +13,12 @@ export interface InspectedInterface {
   subnetId: string;
   /** In lower case, separated by colons. */
   mac: string;
-  /** The primary one first. */
+  /** The private addresses, the primary one first. */
   privateIps: string[];
-  /** The public address of the primary private one, and its allocation id when it is an Elastic IP. */
+  /** The public address of the primary private address. `allocationId` is set if it is an Elastic IP. */
   publicIp?: string;
   allocationId?: string;
-  /** The public addresses of all private ones; `allocationId` when it is an Elastic IP. */
+  /** The public address of each private address that has one. `allocationId` is set for an Elastic IP. */
   associations: { privateIp: string; publicIp: string; allocationId?: string }[];
   /** False: the interface accepts packets that are not addressed to it. */
   sourceDestCheck: boolean;
@@ -57,7 +58,7 @@ export interface GroupRule {
   toPort: number;
   blocks: string[];
   groupIds: string[];
-  /** Prefix lists; their blocks are not read. */
+  /** The IDs of prefix lists. Their CIDR blocks are not resolved. */
   lists: string[];
 }
 
@@ -88,7 +89,7 @@ export interface NetworkAcl {
   entries: AclEntry[];
 }
 
-/** A VPC Route Server, with those of its parts that are available. */
+/** A VPC Route Server, with those of its endpoints, peers and propagations that are in the state `available`. */
 export interface RouteServer {
   id: string;
   state: string;
@@ -112,8 +113,8 @@ export interface Credentials {
 }
 
 /**
- * Calls whose permission can be tested with a dry run. Those for private addresses have none. `roleArn` is the role
- * that would make the call; absent: this server's own.
+ * The calls whose permission can be tested with a dry run. The calls for private addresses don't support one. `roleArn`
+ * is the role that would make the call; by default, this server's own.
  */
 export type TrialCall =
   | { action: "ReplaceRoute"; tableId: string; destination: string; eniId: string; roleArn?: string }
@@ -123,12 +124,12 @@ export type TrialCall =
   | { action: "AttachVolume"; volumeId: string; instanceId: string; device: string }
   | { action: "DetachVolume"; volumeId: string; instanceId: string }
   | { action: "CreateSnapshot"; volumeId: string }
-  /** Only for an interface whose source/destination check is on, and the request is to leave it on. */
+  /** Only for an interface whose source/destination check is on: the request leaves it on. */
   | { action: "ModifyNetworkInterfaceAttribute"; eniId: string };
 
-/** The calls. Each failure is a `Fault`. */
+/** The EC2 queries and dry runs of a preflight. Each failure is a `Fault`. */
 export interface Ec2Inspection {
-  /** Returns the endpoint of the calls. */
+  /** Returns the EC2 endpoint to which calls are sent. */
   endpoint(options: CallOptions): Promise<{ host: string; port: number; region: string }>;
   credentials(options: CallOptions): Promise<Credentials>;
   /**

@@ -1,5 +1,5 @@
 /**
- * The calls of a preflight over the shared client.
+ * Implements `Ec2Inspection`, the read-only EC2 queries and dry runs of a preflight, on the shared SDK client.
  *
  * @module
  */
@@ -37,14 +37,14 @@ import { readPages } from "./pages.ts";
 import { routeServer } from "./route_servers.ts";
 import { destinationOf, gatewaysOf } from "./shapes.ts";
 
-/** Creates the calls over the shared client; nothing is loaded before the first. */
+/** Creates an `Ec2Inspection`. The SDK is not loaded before the first call. */
 export function createInspection(sdk: Ec2Sdk): Ec2Inspection {
   return new Inspection(sdk);
 }
 
 /**
- * The codes that only callers with the permission get. EC2 says that an address or a volume is in use, or that a volume
- * is not attached, only to those who may change that.
+ * The error codes that prove that a dry run was permitted. EC2 reports that an address or a volume is in use, or that a
+ * volume is not attached, only to callers who may change that.
  */
 const ALLOWED: ReadonlySet<string> = new Set([
   "DryRunOperation",
@@ -58,7 +58,7 @@ class Inspection implements Ec2Inspection {
   readonly #calls: Ec2Calls;
 
   constructor(private readonly sdk: Ec2Sdk) {
-    // A lease that has ended: any call that would change something is refused before it is sent.
+    // Simulates an expired lease, so that any call that would change something is refused before it is sent.
     this.#calls = new Ec2Calls(sdk, () => 0);
   }
 
@@ -175,8 +175,8 @@ interface Destination {
 }
 
 /**
- * Returns the endpoint of the calls. The environment, the shared AWS files and the region all have a say, so a real
- * call is prepared, and abandoned before it is signed and sent.
+ * Returns the EC2 endpoint. It depends on the environment, the shared AWS files and the region, so this builds a real
+ * request, and aborts it before it is signed and sent.
  */
 async function destinationOfCalls({ client, commands }: LoadedSdk): Promise<Destination> {
   const command = new commands.DescribeAvailabilityZonesCommand({});
@@ -236,7 +236,7 @@ function sendDry({ client, commands }: LoadedSdk, trial: TrialCall, abortSignal:
     case "CreateSnapshot":
       return client.send(new commands.CreateSnapshotCommand({ VolumeId: trial.volumeId, DryRun }), { abortSignal });
     case "ModifyNetworkInterfaceAttribute": {
-      // An endpoint that ignores DryRun changes nothing with this.
+      // Harmless even if the endpoint ignores DryRun, because the check is already on.
       const input = { NetworkInterfaceId: trial.eniId, SourceDestCheck: { Value: true }, DryRun };
       return client.send(new commands.ModifyNetworkInterfaceAttributeCommand(input), { abortSignal });
     }

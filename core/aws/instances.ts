@@ -1,5 +1,5 @@
 /**
- * Converts instances from the SDK's types to ours, and interprets EC2's refusals to stop one.
+ * Converts EC2 instances from the SDK's types to Baton's, and interprets EC2's responses to StopInstances.
  *
  * @module
  */
@@ -28,10 +28,10 @@ export function instanceStateOf(instance: Instance, spot?: SpotKind): InstanceSt
   };
 }
 
-/** The kind of a Spot request, or why it could not be found out. */
+/** The type of a Spot request, or why it could not be determined. */
 export type SpotKind = { type: string } | { unknown: string };
 
-/** Returns why EC2 can't stop an instance. A dry run tests only the permission. */
+/** Returns why EC2 can't stop an instance, if there is a reason. A dry run would test only the permission. */
 function stoppable(instance: Instance, spot: SpotKind | undefined): Pick<InstanceState, "unstoppable" | "doubt"> {
   if (instance.RootDeviceType === "instance-store") {
     return { unstoppable: "the instance has an instance store root device, so it can only be terminated, not stopped" };
@@ -47,7 +47,7 @@ function stoppable(instance: Instance, spot: SpotKind | undefined): Pick<Instanc
   return { unstoppable: `a Spot instance with a ${spot.type} request can only be terminated, not stopped` };
 }
 
-/** Returns the states that EC2 reports for an accepted stop. Throws when the answer does not contain the instance. */
+/** Returns the states that EC2 reports for an accepted stop. Throws if the response does not contain the instance. */
 export function stopAccepted(instanceId: string, changes: InstanceStateChange[] | undefined): StopAnswer {
   const change = changes?.find(({ InstanceId }) => InstanceId === instanceId);
   if (change === undefined) {
@@ -59,7 +59,7 @@ export function stopAccepted(instanceId: string, changes: InstanceStateChange[] 
   return { kind: "accepted", previous: stateName(change.PreviousState), current: stateName(change.CurrentState) };
 }
 
-/** Returns the answer for a refusal that a caller can act on; undefined for every other failure. */
+/** Converts an error that the caller can act on into a `StopAnswer`. Returns undefined for any other failure. */
 export function stopRefusal(error: unknown, how: StopOptions): StopAnswer | undefined {
   const failure = error instanceof Fault ? classify(error.cause) : undefined;
   if (failure === undefined) return undefined;

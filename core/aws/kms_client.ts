@@ -1,5 +1,6 @@
 /**
- * Questions about a key of KMS. A dry run of EC2 does not ask KMS, so it says nothing about the key of a volume.
+ * Checks whether a KMS key is usable. An EC2 dry run does not call KMS, so it proves nothing about the key of an
+ * encrypted volume.
  *
  * @module
  */
@@ -25,7 +26,7 @@ export class KmsKey {
     this.#sdk = new StoreSdk(PARTS, { ...settings, region: arn.split(":")[3]!, endpoint });
   }
 
-  /** Returns its state, such as `Enabled`, and whether AWS manages it: then the whole account may use it. */
+  /** Returns its state, such as `Enabled`, and whether AWS manages it, in which case the whole account may use it. */
   async describe(signal: AbortSignal): Promise<{ state: string; isOfAws: boolean }> {
     const { KeyMetadata: key } = await this.#sdk.call(
       { action: "DescribeKey", subject: this.arn },
@@ -35,7 +36,7 @@ export class KmsKey {
     return { state: key?.KeyState ?? "Enabled", isOfAws: key?.KeyManager === "AWS" };
   }
 
-  /** Resolves if a dry run says that this server may use the key. */
+  /** Resolves if a dry run shows that this server may use the key. */
   async tryUse(signal: AbortSignal): Promise<void> {
     const input = { KeyId: this.arn, KeySpec: "AES_256", DryRun: true } as const;
     const call = { action: "GenerateDataKeyWithoutPlaintext", subject: this.arn };

@@ -1,7 +1,7 @@
 /**
- * Enforces the lease for calls that change something. EC2 has no compare-and-swap, so a call that is still in progress
- * when the lease ends could undo what the successor has done. A call is sent only while there is time for it to take
- * effect.
+ * Sends AWS calls that change something only while this server holds the group's lease. EC2 has no compare-and-swap, so
+ * a call that is still in flight when the lease expires could undo the work of the next active server. A call is
+ * therefore sent only if enough of the lease remains for it to take effect.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { duration, measured } from "../base/durations.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
 
-/** The milliseconds of lease that must be left to send such a call: a round trip and EC2's own work. */
+/** The lease time that must remain to send such a call: a round trip plus EC2's processing time. */
 const MIN_LEASE_MS = 50;
 
 /** Throws a `Fault` unless the caller is a fence: nothing else may stop a server. */
@@ -28,8 +28,8 @@ export function requireFence(call: AwsCall, fence: boolean): void {
 }
 
 /**
- * Returns the milliseconds that the lease leaves for the call. Throws an uncertain `Fault` when they are too few.
- * Without a lease (`undefined`) there is no limit.
+ * Returns the milliseconds of lease that remain for the call. Throws an uncertain `Fault` if too few remain. If no
+ * lease applies (`undefined`), there is no limit.
  */
 export function requireLease(call: AwsCall, leaseRemainingMs: (() => number) | undefined): number {
   if (!leaseRemainingMs) return Infinity;
@@ -52,23 +52,23 @@ export function requireLease(call: AwsCall, leaseRemainingMs: (() => number) | u
   );
 }
 
-/** The part of an SDK command that allows to inspect its request on the way. */
+/** The part of an SDK command through which its request can be intercepted. */
 interface Interceptable {
   // deno-lint-ignore no-explicit-any -- each command types its own steps; this one passes through whatever it gets.
   middlewareStack: { add(middleware: any, options: any): void };
 }
 
-/** The checks around the sending of a change. */
+/** The hooks that run before a change is sent. */
 export interface LeaseCheck {
   /** Checks the lease. Throws when the change must not be sent. */
   check(): void;
-  /** Is called right before the request is written. */
+  /** Called right before the request is written to the socket. */
   writing?: (() => void) | undefined;
 }
 
 /**
- * Makes `leaseCheck` check the lease a last time, when the credentials are there, the request is signed and its
- * connection is up, so that only the write is left.
+ * Makes the command run `leaseCheck` one last time, after the credentials are fetched, the request is signed and its
+ * connection is established, when only the write to the socket remains.
  */
 export function withLastLook<Command extends Interceptable>(command: Command, leaseCheck: LeaseCheck): Command {
   const look = () => {
@@ -84,25 +84,25 @@ export function withLastLook<Command extends Interceptable>(command: Command, le
   return command;
 }
 
-// Checks the lease right before a request is written, when its connection is up. Between the call and that moment there
-// are a name lookup, the TCP and TLS handshakes and perhaps a proxy, which can take seconds on a bad network. A change
-// that is written after the lease has ended could undo the work of another server.
+// The lease is checked right before a request is written, once its connection is established. The DNS lookup, the TCP
+// and TLS handshakes and perhaps a proxy come first, and can take seconds on a bad network. A change that is written
+// after the lease has expired could undo the work of another server.
 //
-// The check travels with the call in an asynchronous context, because nothing else of the call reaches the connection.
+// The check is passed in an `AsyncLocalStorage`, because nothing else from the call reaches the HTTP agent.
 
-/** Throws when the request must not be written any more. */
+/** Throws if the request must no longer be written. */
 type Look = () => void;
 
 const looks = new AsyncLocalStorage<Look>();
-/** Connections that have been up before. */
+/** Sockets that are known to have finished connecting. */
 const up = new WeakSet<Socket>();
 
-/** Runs `call`, and runs `look` right before each of its requests is written. */
+/** Runs `call`, and runs `check` right before each of its requests is written. */
 export function lookedAt<Result>(look: Look, call: () => Result): Result {
   return looks.run(look, call);
 }
 
-/** How a request gets its connection, or the reason why it gets none; Node's own types know only half of this. */
+/** The methods by which a `ClientRequest` receives its socket or an error. Node's types declare them only in part. */
 interface Waiting {
   destroyed: boolean;
   onSocket(socket: Socket | null | undefined, error?: Error | null): void;
@@ -110,15 +110,15 @@ interface Waiting {
 }
 
 /**
- * Requests that their callers have given up. If their connection was used before, the runtime takes its end for that of
- * an idle one, and would write them again on another.
+ * Requests that their callers have aborted. If the socket was reused, the runtime mistakes its closing for that of an
+ * idle connection, and would resend the request on another.
  */
 const abandoned = new WeakSet<object>();
 
 /**
- * Holds back the connection of `request` (new, kept alive, or queued for) until it is up. Then the check decides: the
- * request gets the connection, or it gets the error of the check and the connection is closed. Agents call this before
- * they do anything else with a request.
+ * Withholds the socket from `request` until it is connected, whether the socket is new, reused or waited for in a
+ * queue. Then runs the pre-write check: either the request gets the socket, or it gets the check's error and the socket
+ * is closed. An HTTP agent calls this before it does anything else with a request.
  */
 export function holdBack(request: object): void {
   const waiting = request as Waiting;
@@ -137,7 +137,7 @@ export function holdBack(request: object): void {
     whenUp(socket, (failed) => {
       coming = undefined;
       if (failed !== undefined) return take(null, failed);
-      // A request that was abandoned meanwhile writes nothing, and returns the connection.
+      // A request that was aborted in the meantime writes nothing, and releases the socket.
       if (waiting.destroyed) return take(socket);
       try {
         look();
@@ -151,18 +151,18 @@ export function holdBack(request: object): void {
   waiting.destroy = (error) => {
     abandoned.add(request);
     const result = destroy(error);
-    // As without holding back: abandoning a request closes the connection that is being opened for it.
+    // Keeps the normal behaviour: aborting a request closes the connection that is being opened for it.
     coming?.destroy();
     return result;
   };
 }
 
-/** Returns the event that reports a socket as up, including TLS when the socket has started it itself. */
+/** Returns the event that signals that a socket is connected, including the TLS handshake if the socket started one. */
 export function eventOfUp(socket: Socket): "connect" | "secureConnect" {
   return (socket as { secureConnecting?: boolean }).secureConnecting === true ? "secureConnect" : "connect";
 }
 
-/** Calls `told` once, when the connection is up or with the reason why it is not. */
+/** Calls `callback` once: when the socket is connected, or with the error if it fails. */
 function whenUp(socket: Socket, told: (failed?: Error) => void): void {
   const event = eventOfUp(socket);
   if (socket.destroyed) return told(gone(socket));

@@ -1,5 +1,5 @@
 /**
- * Finds the network interface and the VPC of this server, for a file that leaves their ids out.
+ * Discovers this server's network interface and VPC through the metadata service, when `cluster.yaml` omits their IDs.
  *
  * @module
  */
@@ -7,9 +7,9 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { canonicalIp } from "../base/ip_address.ts";
 import type { Imds } from "./imds.ts";
 
-/** In place of an id: the network interface that has the interconnect address of the server. */
+/** A placeholder ID for the network interface that has the server's interconnect address. */
 export const AUTO_ENI = "eni-auto";
-/** In place of an id: the VPC of that interface. */
+/** A placeholder ID for the VPC of that interface. */
 export const AUTO_VPC = "vpc-auto";
 
 /** A network interface of an instance. */
@@ -23,12 +23,12 @@ export interface OwnInterface {
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** Returns whether the options of a type leave an id to be found. */
+/** Returns whether a plugin's options contain a placeholder ID. */
 export function lacksIds({ eni, vpc }: Options): boolean {
   return eni === AUTO_ENI || vpc === AUTO_VPC;
 }
 
-/** Asks the metadata service for the interfaces of this instance. Throws a {@linkcode Fault}. */
+/** Reads the interfaces of this instance from the metadata service. Throws a {@linkcode Fault}. */
 export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<OwnInterface[]> {
   const lines = async (path: string) =>
     (await imds.optional?.(`network/interfaces/macs/${path}`, { signal }))?.split("\n") ?? [];
@@ -44,8 +44,8 @@ export async function readInterfaces(imds: Imds, signal: AbortSignal): Promise<O
 }
 
 /**
- * Returns the options with their ids. `addresses` are those of the server's interconnect. Throws a {@linkcode Fault}
- * that lists the choices if they don't point to one interface.
+ * Returns the options with their placeholder IDs resolved. `addresses` are the server's interconnect addresses. Throws
+ * a {@linkcode Fault} that lists the candidates if the choice is ambiguous.
  */
 export function withIds(options: Options, all: readonly OwnInterface[], addresses: readonly string[]): Options {
   const named = all.filter(({ id }) => id === options.eni);

@@ -1,5 +1,5 @@
 /**
- * Reads a listing that EC2 gives in pages.
+ * Reads all pages of a paginated EC2 listing.
  *
  * @module
  */
@@ -8,19 +8,19 @@ import { awsFault } from "./aws_fault.ts";
 import type { Ec2Calls } from "./ec2_calls.ts";
 import type { LoadedSdk } from "./ec2_sdk.ts";
 
-/** Most pages that are read of one listing. */
+/** The maximum number of pages that are read of one listing. */
 const MAX_PAGES = 50;
-/** The items of one page. It is the most that `DescribeRouteTables` allows. */
+/** The number of items per page: the maximum that `DescribeRouteTables` allows. */
 const PAGE_SIZE = 100;
 
-/** Sends the call for one page; `page` belongs into its input. */
+/** Sends the call for one page; `page` must be merged into its input. */
 export type SendPage<Answer> = (
   loaded: LoadedSdk,
   page: { MaxResults: number; NextToken?: string },
   options: { abortSignal: AbortSignal },
 ) => Promise<Answer>;
 
-/** Returns the answers of all pages. Throws a `Fault` when a call fails, or when the listing does not end. */
+/** Returns the responses for all pages. Throws a `Fault` when a call fails, or when the listing does not end. */
 export async function readPages<Answer extends object>(
   calls: Ec2Calls,
   call: { action: string; subject: string },

@@ -1,9 +1,10 @@
 /**
- * The route to AWS: the proxy for its endpoints, and the certificates that are trusted besides the well-known ones.
- * Both come from `cluster.yaml`, or else from the environment variables that the AWS command line and Node.js use.
+ * The connection settings for AWS: the proxy for its endpoints, and the CA certificates that are trusted in addition to
+ * the well-known ones. Both come from `cluster.yaml`, or else from the environment variables that the AWS CLI and
+ * Node.js use.
  *
- * The metadata service and services on this machine are never asked through a proxy: it would answer for its own
- * machine.
+ * The metadata service and services on this machine are never reached through a proxy, which would connect to those of
+ * its own machine.
  *
  * @module
  */
@@ -12,13 +13,13 @@ import { Fault, FAULT_CODES } from "../base/fault.ts";
 import { isLoopback } from "../base/ip_address.ts";
 
 /**
- * A complete replacement for the AWS that the environment of this process names. No variable is read then. Not
- * available in `cluster.yaml`; for programs that run several of them in one process.
+ * A complete override of the AWS endpoints, region and credentials; no environment variable is read then. Not available
+ * in `cluster.yaml`: it is for programs that use several AWS environments in one process.
  */
 export interface AwsInstead {
-  /** The URLs of its services. Without one for KMS, its calls go to that of STS, and never to AWS. */
+  /** The URLs of the services. Without one for KMS, KMS calls go to the STS URL, and never to the real AWS. */
   readonly endpoints: Readonly<{ ec2: string; sts: string; route53: string; s3: string; kms?: string }>;
-  /** The URL of its metadata service. */
+  /** The URL of the metadata service. */
   readonly imds: string;
   readonly region: string;
   /** Called again shortly before `expiration`. */
@@ -27,35 +28,35 @@ export interface AwsInstead {
   >;
 }
 
-/** The settings in `cluster.yaml`. */
+/** The connection settings for AWS, from `cluster.yaml`. */
 export interface AwsWay {
   /** The URL of an HTTP proxy, or `none` to ignore the one in the environment. */
   proxy?: string;
-  /** The absolute path of a file with certificates in PEM. */
+  /** The absolute path of a PEM file with CA certificates. */
   caBundle?: string;
-  /** Absent: AWS, or its replacement in the environment. */
+  /** Overrides AWS, for example with a mock. Default: the real AWS, or the endpoints set in the environment. */
   instead?: AwsInstead;
 }
 
-/** A proxy, and the setting that names it. */
+/** A proxy, and the setting that it comes from. */
 export interface NamedProxy {
   url: URL;
   /** `aws.proxy`, or the name of an environment variable. */
   source: string;
 }
 
-/** The resolved route. */
+/** The proxy and CA settings, resolved from the configuration and the environment. */
 export interface ProxySettings {
   proxy?: NamedProxy;
-  /** The hosts that are asked without the proxy, from `NO_PROXY`. */
+  /** The hosts that bypass the proxy, from `NO_PROXY`. */
   exceptions: string[];
-  /** Files with additional certificates, and the setting that names each. */
+  /** Files with additional certificates, and the setting that each comes from. */
   bundles: { file: string; source: string }[];
 }
 
 /**
- * Resolves the route from the settings and the environment. Throws a `Fault` for a bad URL. `env` is for tests; absent:
- * the environment of this process.
+ * Resolves the proxy and CA settings. Throws a `Fault` for a bad URL. `env` is for tests; the default is the
+ * environment of this process.
  */
 export function proxySettings(
   way: AwsWay = {},
@@ -80,12 +81,12 @@ export function proxySettings(
   };
 }
 
-/** Returns the proxy for messages, without its password. */
+/** Formats the proxy for messages, without its password. */
 export function shownProxy({ url, source }: NamedProxy): string {
   return `${url.protocol}//${url.host} (${source})`;
 }
 
-/** Returns what is wrong with a proxy URL in the file, or undefined. */
+/** Returns what is wrong with a configured proxy URL, or undefined. */
 export function proxyProblem(text: string): string | undefined {
   if (text === "none") return undefined;
   const url = URL.parse(text);
@@ -111,7 +112,7 @@ export function trusted({ bundles }: ProxySettings): string[] | undefined {
   return [...rootCertificates, ...own];
 }
 
-/** Returns true when a host is asked without the proxy. */
+/** Returns true if connections to a host bypass the proxy. */
 export function isDirect({ exceptions }: ProxySettings, host: string, port: number): boolean {
   const name = host.toLowerCase().replace(/^\[|\]$/g, "").replace(/\.$/, "");
   if (isLoopback(name) || /^(?:169\.254(?:\.\d+){2}|fd00:ec2::.*)$/.test(name)) return true;

@@ -1,16 +1,21 @@
+/**
+ * Determines this server's AWS region, and the partition and EC2 endpoint that follow from a region.
+ *
+ * @module
+ */
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { Imds } from "./imds.ts";
 
-/** A client of the SDK that was created without a region; it is destroyed here. */
+/** An SDK client that was created without a region. `findRegion` destroys it. */
 export interface RegionProbe {
   config: { region(): Promise<string> };
   destroy(): void;
 }
 
 /**
- * Finds the region when `cluster.yaml` does not name one: from the SDK's own sources as `probe` has them,
- * `AWS_DEFAULT_REGION`, or the metadata service. Throws an uncertain `Fault` when none of them knows it; `option` is
- * the setting that the fault recommends.
+ * Finds the region when `cluster.yaml` does not set one: from the SDK's own sources (through `probe`),
+ * `AWS_DEFAULT_REGION`, or the metadata service. Throws an uncertain `Fault` if none of them has it; `option` is the
+ * setting that the fault recommends.
  */
 export async function findRegion(
   probe: RegionProbe,
@@ -70,7 +75,7 @@ function partition(region: string): Partition {
   return found === undefined ? { id: "aws", domain: "amazonaws.com" } : found[1];
 }
 
-/** Returns the partition of a region by its name in ARNs. */
+/** Returns the partition of a region, as it is spelled in ARNs. */
 export function partitionOf(region: string): string {
   return partition(region).id;
 }

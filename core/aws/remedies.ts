@@ -1,5 +1,6 @@
 /**
- * Remedies for failures of AWS: one for each kind, and more specific ones for some error codes.
+ * The advice that operators get for a failed AWS call: one remedy for each kind of failure (`failure_kinds.ts`), and
+ * more specific ones for some error codes.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import type { AwsFailure } from "./failure.ts";
 
 /** Returns what the operator can do. Empty when there is no general advice. */
 export function remedyOf(failure: AwsFailure, call: AwsCall): string {
-  // The call itself is allowed then, and its own remedy would mislead.
+  // For a KMS error the call itself was allowed, so the usual remedy would mislead.
   if (/^KMS/.test(failure.code) || /\bkms:[A-Z]|\bKMS\b/.test(failure.message)) {
     return "add the KMS key to aws.kmsKeys, then grant the role the policy that `baton iam-policy` prints; also " +
       "check that the key is enabled and that its key policy allows the role";
@@ -73,7 +74,7 @@ export function notFoundRemedy(call: AwsCall): string {
   return `correct ${wrong} in cluster.yaml, or check that the region is correct`;
 }
 
-/** Returns the remedy for an endpoint that does not answer. */
+/** Returns the remedy for an endpoint that does not respond. */
 export function reachability(call: AwsCall): string {
   return `check that this server can reach ${endpointOf(call)} over HTTPS: it needs a route to a NAT device or ` +
     "VPC endpoint (or a public address), and outbound port 443 must be open in security groups and network ACLs";

@@ -1,6 +1,7 @@
 /**
- * Retries EC2 calls as the SDK's standard mode does, with two differences. Every pause ends with the deadline and with
- * the caller's signal. Calls that change something are repeated only when the first request certainly changed nothing.
+ * Retries AWS calls like the SDK's standard mode, with two differences. The deadline and the caller's signal interrupt
+ * the delay between attempts. Calls that change something are retried only if the earlier request certainly changed
+ * nothing.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import { pause } from "../base/deadline.ts";
 import { answeredWithin, DeadlineExceeded } from "./aws_call.ts";
 import { type AwsFailure, classify } from "./failure.ts";
 
-/** The limits of the retries of a call. */
+/** The retry limits of a call. */
 export interface RetryPlan {
   /** The deadline of the call with all its attempts, in milliseconds. */
   budgetMs: number;
@@ -16,18 +17,18 @@ export interface RetryPlan {
   mutating: boolean;
 }
 
-/** Most attempts of one call, the first included. */
+/** The maximum number of attempts, including the first. */
 const MAX_ATTEMPTS = 4;
-/** The longest pause before the second attempt, in milliseconds; it doubles with each further one. */
+/** The maximum delay before the second attempt. It doubles with each further attempt. */
 const BACKOFF_MS = 100;
 /** The same after AWS has throttled the call. */
 const THROTTLED_BACKOFF_MS = 400;
-/** With less time left than this, in milliseconds, an attempt gets all of it. */
+/** If less time than this remains, the next attempt gets all of it. */
 const UNDIVIDED_MS = 1_500;
 
 /**
- * Runs `attempt` until it succeeds, can't be repeated, or the time is used up. An attempt to read gets only two thirds
- * of the remaining time: a pooled connection whose path has died (for example after a NAT was replaced) never answers,
+ * Runs `attempt` until it succeeds, can't be retried, or the time is used up. A read attempt gets only two thirds of
+ * the remaining time: a pooled connection whose path has died (for example after a NAT was replaced) never responds,
  * and the next attempt opens a new one.
  */
 export async function withRetries<T>(
@@ -45,7 +46,7 @@ export async function withRetries<T>(
       try {
         return await answeredWithin(within, divided ? (leftMs * 2) / 3 : leftMs, attempt);
       } catch (error) {
-        // The timeout of the whole call is reported with the time limit of the whole call.
+        // If the whole call times out, report its time limit rather than that of the attempt.
         if (within.aborted) throw within.reason;
         if (!divided && error instanceof DeadlineExceeded) throw new DeadlineExceeded(Math.round(plan.budgetMs));
         if (!(error instanceof DeadlineExceeded)) told = { error };
@@ -61,7 +62,7 @@ export async function withRetries<T>(
   try {
     return await answeredWithin(signal, plan.budgetMs, run);
   } catch (error) {
-    // A later attempt may have carried out the change.
+    // Report the earlier error only for reads: a later attempt may have executed a change.
     if (error instanceof DeadlineExceeded && told !== undefined && !plan.mutating) throw told.error;
     throw error;
   }
@@ -75,7 +76,7 @@ function repeatable(failure: AwsFailure, error: unknown, mutating: boolean): boo
   return !mutating && (failure.kind === "server" || failure.kind === "unreachable" || failure.kind === "timeout");
 }
 
-/** Returns a random pause between half and the whole of a doubling time, so that two servers don't retry in step. */
+/** Returns an exponential backoff with jitter (50 to 100%), so that two servers don't retry in step. */
 function backoffMs(failure: AwsFailure, attempts: number): number {
   const ceilingMs = (failure.kind === "throttled" ? THROTTLED_BACKOFF_MS : BACKOFF_MS) * 2 ** (attempts - 1);
   return ceilingMs * (0.5 + Math.random() / 2);

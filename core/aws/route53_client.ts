@@ -1,6 +1,7 @@
 /**
- * Records of one hosted zone of Route 53. Its control plane serves all regions and is slow: a change takes up to a
- * minute to reach all name servers, and an account may send five requests a second. So it is asked rarely.
+ * Reads and writes the records of one Route 53 hosted zone. Its control plane serves all regions and is slow: a change
+ * takes up to a minute to reach all name servers, and an account may send only five requests a second. So Baton calls
+ * it rarely.
  *
  * @module
  */
@@ -18,7 +19,7 @@ export type DnsType = "A" | "AAAA" | "CNAME";
 
 /** A record as Route 53 has it. */
 export interface DnsRecord {
-  /** With a final dot. */
+  /** With a trailing dot. */
   name: string;
   type: DnsType;
   ttlSeconds: number;
@@ -71,8 +72,8 @@ export class Route53Records {
   }
 
   /**
-   * Creates or replaces the record. It could undo the change of a successor, so it is sent only while the lease lasts.
-   * Returns the id of the change, for `isInSync`.
+   * Creates or replaces the record. It could undo the change of the next active server, so it is sent only while this
+   * server holds the group's lease. Returns the id of the change, for `isInSync`.
    */
   async upsert(
     record: DnsRecord,
@@ -96,7 +97,7 @@ export class Route53Records {
 
   /**
    * Deletes the record if it is still exactly this one; returns false otherwise. Needs no lease: Route 53 compares the
-   * record, so a successor's record is safe.
+   * record, so the record of the next active server is safe.
    */
   async remove(record: DnsRecord, signal: AbortSignal): Promise<boolean> {
     const call = this.#named("ChangeResourceRecordSets", record.name, record.type);

@@ -9,11 +9,11 @@ import type { Ec2Calls } from "./ec2_calls.ts";
 import type { RouteServer } from "./inspection.ts";
 import { readPages, type SendPage } from "./pages.ts";
 
-/** Returns the set-up of a route server. Throws a `Fault`, also if there is none with this id. */
+/** Returns the configuration of a route server. Throws a `Fault`, also if there is none with this id. */
 export async function routeServer(calls: Ec2Calls, id: string, signal: AbortSignal): Promise<RouteServer> {
   const read = <Answer extends object>(action: string, send: SendPage<Answer>) =>
     readPages(calls, { action, subject: id }, signal, send);
-  // One after the other: of two parallel calls, the second would continue after the first has failed.
+  // Sequential on purpose: with parallel calls, the others would keep running after one has failed.
   const servers = await read(
     "DescribeRouteServers",
     ({ client, commands }, page, options) => client.send(new commands.DescribeRouteServersCommand(page), options),
@@ -39,7 +39,7 @@ export async function routeServer(calls: Ec2Calls, id: string, signal: AbortSign
     ({ client, commands }, _, options) =>
       client.send(new commands.GetRouteServerPropagationsCommand({ RouteServerId: id }), options),
   );
-  // EC2 lists what was deleted for a while.
+  // EC2 keeps listing deleted items for a while.
   const isOurs = (one: { RouteServerId?: string | undefined; State?: string | undefined }) =>
     one.RouteServerId === id && one.State === "available";
   return {
@@ -65,7 +65,7 @@ export async function routeServer(calls: Ec2Calls, id: string, signal: AbortSign
   };
 }
 
-/** Returns the routes to a block that a route server has learnt. Throws a `Fault`. */
+/** Returns the routes to a CIDR block that a route server has learnt. Throws a `Fault`. */
 export async function learntRoutes(
   calls: Ec2Calls,
   { routeServerId: RouteServerId, destination }: { routeServerId: string; destination: string },

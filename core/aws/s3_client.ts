@@ -1,5 +1,5 @@
 /**
- * Small objects in an S3 bucket. An object is replaced only if it is still the one that the caller has seen.
+ * Reads and writes small objects in an S3 bucket with compare-and-swap, for the S3 witness.
  *
  * @module
  */
@@ -19,12 +19,12 @@ export interface StoredObject {
 
 type Sdk = typeof import("./sdk_s3.ts");
 
-/** Most bytes of an object that are read. */
+/** The maximum size of an object that is read. */
 const MAX_BYTES = 65_536;
 
 /**
- * False for versions of Deno that end the process with an unhandled rejection when the body of an answer is cancelled
- * (seen with 2.4.2). There the other end has to close the connection.
+ * False for versions of Deno that crash with an unhandled rejection when a response body is cancelled (seen with
+ * 2.4.2). On those, it is left to the server to close the connection.
  */
 const CAN_LEAVE_BODY = !/^2\.[0-8]\./.test(Deno.version.deno);
 
@@ -67,7 +67,7 @@ export class S3Objects {
       try {
         const answer = await client.send(new sdk.GetObjectCommand({ Bucket: this.bucket, Key: key }), { abortSignal });
         const body = answer.Body;
-        // The SDK's signal ends with the headers; this one also ends the body.
+        // The SDK honours the signal only until the headers arrive, so the body is aborted here.
         const leave = () => {
           if (CAN_LEAVE_BODY) (body as { destroy?: () => void } | undefined)?.destroy?.();
         };

@@ -1,6 +1,6 @@
 /**
- * The parts of the AWS SDK that Baton uses. The file is loaded on first use. It names its parts, so that the bundler
- * leaves the other 700 commands out of the executable; that halves the memory of an agent that uses EC2.
+ * The parts of the AWS SDK's EC2 client that Baton uses, loaded on first use. They are exported by name, so that the
+ * bundler leaves the other 700 commands out of the executable; that halves the memory of an agent that uses EC2.
  *
  * @module
  */

@@ -1,2 +1,2 @@
-/** The parts of the SDK's KMS client that Baton uses, in a file of their own for the same reason as `sdk.ts`. */
+/** The parts of the SDK's KMS client that Baton uses. Loaded on first use; the bundler omits all other parts. */
 export { DescribeKeyCommand, GenerateDataKeyWithoutPlaintextCommand, KMSClient } from "@aws-sdk/client-kms";

@@ -1,6 +1,5 @@
 /**
- * The few parts of the SDK's Route 53 client that a record needs, in a file of their own for the same reason as
- * `sdk.ts`.
+ * The parts of the SDK's Route 53 client that Baton uses. Loaded on first use; the bundler omits all other parts.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The few parts of the SDK's S3 client that a witness uses, in a file of their own for the same reason as `sdk.ts`.
+ * The parts of the SDK's S3 client that Baton uses. Loaded on first use; the bundler omits all other parts.
  *
  * @module
  */

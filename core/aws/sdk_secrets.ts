@@ -1,2 +1,2 @@
-/** The parts of the SDK's client for secrets that Baton uses, in a file of their own as in `sdk.ts`. */
+/** The parts of the SDK's Secrets Manager client that Baton uses. Loaded on first use; the bundler omits the rest. */
 export { GetSecretValueCommand, SecretsManagerClient } from "@aws-sdk/client-secrets-manager";

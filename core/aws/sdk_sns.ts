@@ -1,2 +1,2 @@
-/** The parts of the SDK's SNS client that Baton uses, in a file of their own for the same reason as `sdk.ts`. */
+/** The parts of the SDK's SNS client that Baton uses. Loaded on first use; the bundler omits all other parts. */
 export { PublishCommand, SNSClient } from "@aws-sdk/client-sns";

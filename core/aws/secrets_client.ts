@@ -1,5 +1,5 @@
 /**
- * Secrets in AWS Secrets Manager.
+ * Reads secrets from AWS Secrets Manager.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Converts the SDK's types, in which every field is optional, to ours.
+ * Converts between the EC2 SDK's types, in which every field is optional, and Baton's types in `ec2.ts`.
  *
  * @module
  */
@@ -50,7 +50,7 @@ export function networkInterfaceOf(eni: SdkEni): NetworkInterface {
     privateIp: eni.PrivateIpAddress ?? "",
     privateIps: (eni.PrivateIpAddresses ?? []).map((one) => one.PrivateIpAddress).filter((ip) => ip !== undefined),
     ipv6Addresses: (eni.Ipv6Addresses ?? []).map((one) => canonicalIpv6(one.Ipv6Address ?? "")),
-    // EC2's default when it does not say.
+    // EC2's default.
     sourceDestCheck: eni.SourceDestCheck ?? true,
     ...(instanceId ? { instanceId } : {}),
   };
@@ -67,7 +67,7 @@ export function elasticIpOf(address: Address): ElasticIp {
   };
 }
 
-/** Returns the blocks of a subnet. */
+/** Returns the CIDR blocks of a subnet. */
 export function subnetCidrsOf(subnet: SdkSubnet): string[] {
   const six = (subnet.Ipv6CidrBlockAssociationSet ?? [])
     .filter(({ Ipv6CidrBlockState: state }) => state?.State !== "disassociated" && state?.State !== "disassociating")
@@ -110,7 +110,7 @@ function canonicalBlock(block: string): string {
   return `${canonicalIpv6(address)}/${prefix ?? "128"}`;
 }
 
-/** Returns the shortest form of an address. Other text stays as it is, for EC2 to refuse. */
+/** Returns the shortest form of an address. Other text stays as it is, for EC2 to reject. */
 function canonicalIpv6(address: string): string {
   try {
     return new URL(`http://[${address}]/`).hostname.slice(1, -1);

@@ -1,5 +1,5 @@
 /**
- * Messages to a topic of Amazon SNS.
+ * Publishes notifications to an Amazon SNS topic.
  *
  * @module
  */
@@ -18,9 +18,9 @@ const PARTS: StoreParts<Sdk, SNSClient> = {
 export interface SnsMessage {
   /** ASCII, fewer than 100 characters. */
   subject: string;
-  /** For mail. SNS passes the attributes on only without it. */
+  /** The body for email subscriptions. If it is set, SNS does not deliver the attributes. */
   text?: string;
-  /** For all other subscriptions. */
+  /** The body for all other subscriptions. */
   json: string;
   /** For the filter policies of subscriptions. */
   attributes: Record<string, string>;

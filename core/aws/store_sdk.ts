@@ -1,6 +1,7 @@
 /**
- * The client of a store, created on first use. Its calls are sent only once. A conditional write that is repeated after
- * it has succeeded unnoticed would find its own record and report a conflict, and a success must never look like that.
+ * The SDK client of an AWS service other than EC2 (S3, DynamoDB, Route 53, KMS, SNS, Secrets Manager), created on first
+ * use. It does not retry calls: if a conditional write succeeded but its response was lost, a retry would find its own
+ * record and report a conflict, and a success must never look like a conflict.
  *
  * @module
  */
@@ -15,35 +16,35 @@ import { type Connections, connections } from "./tunnel.ts";
 import type { AwsInstead, AwsWay } from "./proxy_settings.ts";
 import { UNCACHED_FILES, withCredentialReload } from "./credential_reload.ts";
 
-/** How to reach a store. */
+/** The settings for reaching a service. */
 export interface StoreSettings {
-  /** Absent: `AWS_REGION`, the shared AWS files, `AWS_DEFAULT_REGION`, the metadata service, in this order. */
+  /** Default: `AWS_REGION`, the shared AWS files, `AWS_DEFAULT_REGION`, the metadata service, in this order. */
   region?: string;
-  /** Absent: AWS's own, or the one in the SDK's environment variables. */
+  /** Default: AWS's own endpoint, or the one in the SDK's environment variables. */
   endpoint?: string;
   imds: Imds;
-  /** The route to AWS. Absent: as the environment says. */
+  /** The connection settings (proxy, CA bundle). Default: from the environment. */
   way?: AwsWay;
 }
 
-/** The part that all clients of the SDK have. */
+/** The part of an SDK client that this module uses. */
 export interface StoreClient extends RegionProbe, Limitable {
   config: { region(): Promise<string>; credentials(): Promise<unknown> };
 }
 
-/** The parts from which the client of one service is built. */
+/** Describes how to load and create the client of one service. */
 export interface StoreParts<Sdk, Client extends StoreClient> {
   service: AwsService;
   /** True when one endpoint serves all regions. */
   global?: boolean;
-  /** The name of its endpoint in an AWS that replaces the one of the environment. Absent: it has none. */
+  /** The key of the service's URL in `AwsInstead.endpoints`, which overrides AWS. Absent if it has none there. */
   instead?: "s3" | "route53";
   /** Imports the parts of the SDK. */
   load(): Promise<Sdk>;
   create(sdk: Sdk, settings: ClientSettings): Client;
 }
 
-/** The settings that all clients of stores have in common. */
+/** The constructor settings that the clients of all services have in common. */
 export interface ClientSettings {
   region?: string;
   endpoint?: string;
@@ -60,12 +61,11 @@ export interface LoadedStore<Sdk, Client> {
   endpoint: string;
 }
 
-/** The longest time for a call, whatever its signal allows, in milliseconds. */
+/** The time limit of a call, even if its signal allows more. */
 const CALL_MS = 30_000;
-/** The longest time for a connection to come up, in milliseconds. */
 const CONNECT_MS = 2_000;
 
-/** Holds the client. */
+/** Creates the client of one service on first use, and sends its calls. */
 export class StoreSdk<Sdk, Client extends StoreClient> {
   #loading?: Promise<LoadedStore<Sdk, Client>>;
 
@@ -126,11 +126,11 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
         ...(instead ? { credentials: instead.credentials } : {}),
         ...UNCACHED_FILES,
         maxAttempts: 1,
-        // A new connection for each call. Calls are few, and a pooled connection that has died unnoticed would leave
-        // the outcome of the write unknown that a failover waits for.
+        // A new connection for each call. Calls are rare, and on a pooled connection that has died unnoticed, the
+        // outcome of a write that a failover is waiting for would be unknown.
         requestHandler: connections(way, { connectMs: CONNECT_MS, keepAlive: false, maxSockets: 50 }),
       }));
-    // A signal of its own, because the calls that wait for the region may come and go.
+    // A separate signal, because this lookup is shared by calls that may be aborted independently.
     const region = this.settings.region ?? instead?.region ??
       await findRegion(create(undefined), imds, AbortSignal.timeout(CALL_MS), "`region` next to `type`");
     const own = `the ${this.parts.service.name} endpoint${this.parts.global ? "" : ` of ${region}`}`;
@@ -140,14 +140,14 @@ export class StoreSdk<Sdk, Client extends StoreClient> {
 }
 
 /**
- * Returns true when the request was refused for its date before anything was done, and the SDK has learned the offset
- * of our clock from the answer. This is the only case in which a repeated write can't meet its own record.
+ * Returns true if the request was rejected for clock skew before anything was done, and the SDK has corrected its clock
+ * offset from the response. This is the only case in which a retried write can't conflict with its own record.
  */
 function refusedForItsDate(error: unknown): boolean {
   return (error as { $metadata?: { clockSkewCorrected?: boolean } } | null)?.$metadata?.clockSkewCorrected === true;
 }
 
-/** Returns the fault of an answer that lacks a required field. The call may have been carried out. */
+/** Returns the fault for a response that lacks a required field. The call may have been executed. */
 export function strangeAnswer(call: AwsCall, missing: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, `the response to ${call.action} of ${call.subject} has no ${missing}`, {
     symptom: "answer-strange",

@@ -1,6 +1,7 @@
 /**
- * Connections to AWS: direct, or through an HTTP proxy that connects to the endpoint (CONNECT) and sees only its host
- * and port. Requests get their connections once they are up (`lease.ts`), which no proxy agent of a library allows.
+ * The HTTP agents for connections to AWS: direct, or tunnelled through an HTTP proxy (CONNECT), which sees only the
+ * endpoint's host and port. A request gets its socket only once that is connected, so that the group's lease can be
+ * checked right before the request is written (`lease.ts`). No library's proxy agent allows that.
  *
  * @module
  */
@@ -23,18 +24,21 @@ import {
 } from "./proxy_settings.ts";
 import { hostOf, lastGoodLookup as lookup } from "../base/resolver.ts";
 
-/** The connections of the SDK's clients. They have the time limit: the SDK's would outlive one that a proxy refuses. */
+/**
+ * The HTTP agents of an SDK client. They enforce the connect timeout, because the SDK's own timer would keep running
+ * after a proxy has refused the connection.
+ */
 export interface Connections {
   httpAgent: HttpAgent;
   httpsAgent: HttpsAgent;
 }
 
-/** The longest time for a proxy to answer, in milliseconds: it may have to look up the name first. */
+/** The time limit for a proxy's response. The proxy may have to resolve the host name first. */
 const PROXY_MS = 3_000;
-/** Most characters in the headers of a proxy's answer. */
+/** The maximum length of the headers in a proxy's response. */
 const MAX_HEAD = 16_384;
 
-/** Returns the connections of one client. Throws a `Fault` when a configured file or URL can't be used. */
+/** Returns the HTTP agents for one client. Throws a `Fault` when a configured file or URL can't be used. */
 export function connections(
   way: AwsWay | undefined,
   { connectMs, keepAlive, maxSockets }: { connectMs: number; keepAlive: boolean; maxSockets: number },
@@ -160,7 +164,8 @@ function secured(socket: Socket, options: object, host: string, connectMs: numbe
 }
 
 /**
- * Returns the socket. Ends it when it is not up within `ms`, with the SDK's error for a connection that never came up.
+ * Destroys the socket if it is not connected within `ms`, with the same error as the SDK's own connect timeout. Returns
+ * the socket.
  */
 function limited<Kind extends Socket>(socket: Kind, ms: number): Kind {
   const late = () =>
@@ -171,13 +176,16 @@ function limited<Kind extends Socket>(socket: Kind, ms: number): Kind {
   socket.setTimeout(ms, late);
   socket.once(eventOfUp(socket), () => {
     socket.setTimeout(0);
-    // Only this listener: the agent has its own for connections that it keeps.
+    // Remove only this listener: the HTTP agent has its own for idle connections.
     socket.removeListener("timeout", late);
   });
   return socket;
 }
 
-/** Opens a connection to `host` through the proxy. Reports it, or an error with the code `EPROXY`, exactly once. */
+/**
+ * Opens a connection to `host` through the proxy. Calls `callback` exactly once, with the socket or with an error whose
+ * code is `EPROXY`.
+ */
 function openTunnel(
   proxy: NamedProxy,
   ca: string[] | undefined,

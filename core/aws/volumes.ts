@@ -1,6 +1,6 @@
 /**
- * EBS volumes. Nothing here ever forces a volume off an instance: that would take a disk away under a system that still
- * writes to it.
+ * The EC2 calls for EBS volumes. Nothing here ever force-detaches a volume: that would remove a disk from a system that
+ * is still writing to it.
  *
  * @module
  */
@@ -11,23 +11,23 @@ import type { Ec2Calls } from "./ec2_calls.ts";
 import { classify } from "./failure.ts";
 import { withLastLook } from "./lease.ts";
 
-/** A volume and an instance that has it. */
+/** A volume and an instance that it is attached to. */
 export interface Holding {
   volumeId: string;
   instanceId: string;
 }
 
-/** A volume, the instance that gets it, and its name there. */
+/** A volume, the instance to attach it to, and its device name there. */
 export interface Attachment extends Holding {
   device: string;
 }
 
-/** A volume that is taken from an instance, and where it is to go. */
+/** A volume to detach from an instance. `heir` is the attachment that will follow. */
 export interface Taking extends Holding {
   heir?: Omit<Attachment, "volumeId">;
 }
 
-/** The refusals of a detachment that say that there is nothing to detach, or that it is on its way. */
+/** The error codes of DetachVolume that mean that the volume is already detached or detaching. */
 const GONE: ReadonlySet<string> = new Set(["IncorrectState", "InvalidAttachment.NotFound"]);
 
 /** Returns the state of a volume. */
@@ -57,7 +57,9 @@ export async function attachVolume(calls: Ec2Calls, target: Attachment, signal: 
   );
 }
 
-/** Asks EC2 to detach a volume from another server. Needs the lease, because that server may be the next carrier. */
+/**
+ * Asks EC2 to detach a volume from another server. Needs the lease, because that server may be the next active server.
+ */
 export async function detachVolume(calls: Ec2Calls, target: Taking, signal: AbortSignal): Promise<void> {
   const { volumeId: VolumeId, instanceId: InstanceId, heir } = target;
   if (heir !== undefined) {
@@ -92,7 +94,7 @@ export async function releaseVolume(calls: Ec2Calls, target: Holding, signal: Ab
   );
 }
 
-/** Begins a snapshot and returns its id. Needs the lease: a later carrier may have changed the data already. */
+/** Starts a snapshot and returns its ID. Needs the lease: a later active server may already have changed the data. */
 export async function createSnapshot(
   calls: Ec2Calls,
   VolumeId: string,
@@ -112,7 +114,7 @@ export async function createSnapshot(
   return answer.SnapshotId;
 }
 
-/** Waits for a detachment. That there is none to make is an answer, and not asked again. */
+/** Awaits a DetachVolume call. "Already detached" counts as success, and is not retried. */
 async function unlessGone(detached: Promise<unknown>): Promise<void> {
   try {
     await detached;
@@ -136,10 +138,10 @@ function ebsVolumeOf(volume: Volume): EbsVolume {
   };
 }
 
-// The names of EBS volumes in Linux. Nitro instances show a volume as an NVMe disk whose serial number is its id
-// without the dash.
+// The device paths of EBS volumes on Linux. Nitro instances show a volume as an NVMe disk whose serial number is the
+// volume ID without the dash.
 
-/** The beginning of the path of every volume. */
+/** The common prefix of the device paths of EBS volumes. */
 export const VOLUMES_BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_";
 
 /** Returns the path that udev gives to a volume, whatever the order of the disks is. */
