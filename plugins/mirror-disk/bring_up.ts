@@ -1,5 +1,7 @@
 /**
- * Brings a mirror up on its server, and looks at the copy there.
+ * The operations that the agent runs on each server's replica of a DRBD mirror, active or not: bringing DRBD up,
+ * reading the replica's state, marking it outdated, and resuming suspended writes. `core/plugin/mirrored.ts` describes
+ * the protocol.
  *
  * @module
  */
@@ -18,7 +20,7 @@ import { systemOf } from "./system_of.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-/** Brings the mirror up, and connects it. Does only what is missing, and never lets this server use the data. */
+/** Brings the mirror up and connects it. Idempotent, and never promotes this server. */
 export async function bringUp(context: Context): Promise<void> {
   await attachAndConnect(context);
   await systemOf(context).prepareShutdown?.(context);
@@ -26,18 +28,18 @@ export async function bringUp(context: Context): Promise<void> {
 
 async function attachAndConnect(context: Context): Promise<void> {
   const text = await writeFiles(context);
-  // A disk that has failed has the mirror's trust again when an operator says so.
+  // A failed disk is not used again until an operator runs `baton mirror recover`.
   if (await isMarked(context, DISK_FAILED_FILE)) return await abandon(context);
   const state = await readState(context);
   if (state?.role !== "Primary") await returned(context);
   const apart = await isMarked(context, TWO_HISTORIES_FILE);
   const isFollowed = followedIn(context).get(context.name) === text;
   if (state !== undefined && (apart || (isComplete(context, state) && isFollowed))) return;
-  // While the data is in use without a disk, its end is in flight: the disk must not come back before that.
+  // A primary without a disk is about to be demoted. The disk must not be reattached before that.
   if (state?.role === "Primary" && state.disk !== "UpToDate") return;
   await volumeOf(context, state === undefined || state.disk === "Diskless");
   if (disconnectedIn(context).has(context.name)) return;
-  // Only the connection is missing. `adjust` would also attach a disk that an emergency stop detaches meanwhile.
+  // Only the connection is missing. `adjust` would also reattach a disk that self-fencing detaches in the meantime.
   if (state?.role === "Primary" && isFollowed && hasAllVolumes(context, state)) {
     await reach(context, ["connect"], ({ peer }) => peer.connection !== "StandAlone", { from: state, tries: 1 });
     return;
@@ -46,14 +48,17 @@ async function attachAndConnect(context: Context): Promise<void> {
   followedIn(context).set(context.name, text);
 }
 
-/** Lets writes fail that wait for the sake of a sound volume beside a failed one. On Linux the handler has done it. */
+/**
+ * After one volume has failed, fails the writes that DRBD still suspends for the healthy volumes. Only for Windows: on
+ * Linux, the handler has done it.
+ */
 async function abandon(context: Context): Promise<void> {
   const state = context.os.name === "windows" ? await readState(context) : undefined;
   if (!state?.volumes || state.role !== "Primary" || state.suspended.length === 0) return;
   await context.exec(systemOf(context).wayOut(context, "emergency-stop"));
 }
 
-/** Resource -> the text of its file that the kernel follows, as far as this process has seen. */
+/** Memory key. Maps a resource to the text of the DRBD resource file that this process last applied to the kernel. */
 const FOLLOWED = {};
 
 function followedIn({ memory }: Context): Map<string, string> {
@@ -62,7 +67,7 @@ function followedIn({ memory }: Context): Map<string, string> {
   return known;
 }
 
-/** The resources that `bringUp` must not connect now. */
+/** Memory key for the resources that `bringUp` must not connect at the moment. */
 const DISCONNECTED = {};
 
 function disconnectedIn({ memory }: Context): Set<string> {
@@ -83,11 +88,11 @@ export async function withoutReconnecting<Result>(context: Context, work: () => 
   }
 }
 
-/** DRBD's errors when the agent and `baton mirror` attach the same disk at once: it is busy, or attached already. */
+/** DRBD's errors when the agent and `baton mirror` attach the same disk at once: it is busy, or already attached. */
 const COLLISION = /Failure: \((?:104|124)\)|Device or resource busy/;
 const ADJUST_TRIES = 3;
 
-/** Lets the kernel do what the file of the mirror says. Throws if something is still to be done. */
+/** Applies the DRBD resource file to the kernel. Throws if the kernel's state still differs afterwards. */
 async function adjust(context: Context, inUse: boolean): Promise<void> {
   const { name, exec, log } = context;
   const args = ["adjust"];
@@ -113,22 +118,24 @@ async function adjust(context: Context, inUse: boolean): Promise<void> {
   log.info(`the mirror "${name}" is running (disk ${state.disk}, connection ${state.peer.connection})`);
 }
 
-/** Notes that this server uses its disk again, also if the last way out was interrupted. */
+/**
+ * Removes the marker of a demotion, which an interrupted one may have left, because this server uses its disk again.
+ */
 export async function returned(context: Context): Promise<void> {
   await forget(context, LEAVING_FILE);
 }
 
-/** Returns whether nothing is missing but the other server. */
+/** Returns whether the mirror is fully up on this server, whether or not the peer is connected. */
 function isComplete(context: Context, state: MirrorState): boolean {
   return hasAllVolumes(context, state) && state.disk !== "Diskless" && state.peer.connection !== "StandAlone";
 }
 
-/** DRBD gets its volumes one after the other, and says nothing of those that it has not got yet. */
+/** Returns whether DRBD has all volumes. It adds them one at a time, and does not list those that it still lacks. */
 export function hasAllVolumes({ options }: Context, { volumes }: MirrorState): boolean {
   return (volumes?.length ?? 1) === volumesIn(options).length;
 }
 
-/** Writes what DRBD reads and runs, and loads its module. Returns the text of its file. */
+/** Writes DRBD's resource file and handler scripts, and loads its module. Returns the text of the resource file. */
 export async function writeFiles(context: Context): Promise<string> {
   const { files, name, server } = context;
   const { path, ...installed } = await systemOf(context).install(context);
@@ -139,7 +146,7 @@ export async function writeFiles(context: Context): Promise<string> {
       remedy: "move the file elsewhere, or rename the resource",
     });
   }
-  // A copy that has had one number does not run with another, whatever the order of the servers is now.
+  // A replica can't change its node ID, so keep the existing one even if the order of the servers has changed.
   const nodeId = installed.version === 8 ? undefined : context.options.nodeId ??
     nodeIdIn(present ?? "", installed.hostname) ?? await systemOf(context).nodeId(eachVolume(context)[0]!);
   const text = resourceFile({ name, server, home: homeOf(context), nodeId, ...installed });
@@ -147,12 +154,12 @@ export async function writeFiles(context: Context): Promise<string> {
   return text;
 }
 
-/** Reads the state of the copy on this server. */
+/** Reads the state of this server's replica. */
 export async function look(context: Context): Promise<CopyLook> {
   const { options, server } = context;
   const { servers } = homeOf(context);
   const failed = await isMarked(context, DISK_FAILED_FILE);
-  // In this order, a copy that is being made anew never has its former name with its new state.
+  // Read in this order, so that a replica that is being recreated is never reported with its old ID and new state.
   const state = await readState(context);
   const volume = await volumeOf(context);
   if (await areApart(context, state)) apartIn(context.memory).add(context.name);
@@ -160,7 +167,7 @@ export async function look(context: Context): Promise<CopyLook> {
   if (state === undefined || !hasAllVolumes(context, state)) {
     return { volume, state: failed ? "diskless" : "unknown", together: [], frozen: false };
   }
-  // In asynchronous mode, the other copy may lack the last writes for as long as somebody writes.
+  // In asynchronous mode, the peer may lack the latest writes for as long as either server is primary.
   const certain = (options.mode === "sync" && await isSynchronous(context, state)) ||
     (state.role !== "Primary" && state.peer.role !== "Primary");
   return {
@@ -174,18 +181,21 @@ export async function look(context: Context): Promise<CopyLook> {
 }
 
 /**
- * Returns whether the kernel confirms a write only when both copies have it. A changed file does not reach it at once.
+ * Returns whether the kernel acknowledges a write only when both replicas have it (protocol C). The configuration is no
+ * proof, because a change does not reach the kernel at once.
  */
 async function isSynchronous(context: Context, { minor }: MirrorState): Promise<boolean> {
   const { exec, name } = context;
   const lines = (await procText(context)).split("\n").map((line) => line.trim());
   const own = lines.find((line) => line.startsWith(`${minor}: `));
   if (own !== undefined) return / ds:\S+ C /.test(own);
-  // Version 9 says no more than its number there, and leaves out what is the default.
+  // In DRBD 9, /proc/drbd shows only the version. `drbdsetup show` omits the default, which is protocol C.
   return !/^\s*protocol\s+[AB];/m.test((await exec(["drbdsetup", "show", name])).stdout);
 }
 
-/** Returns whether each copy has writes that the other one lacks. This is over when they are connected again. */
+/**
+ * Returns whether a split brain has left each replica with writes that the other lacks. It ends when they reconnect.
+ */
 export async function areApart(context: Context, state: MirrorState | undefined): Promise<boolean> {
   if (!await isMarked(context, TWO_HISTORIES_FILE)) return false;
   if (state?.peer.connection !== "Connected") return true;
@@ -196,7 +206,8 @@ export async function areApart(context: Context, state: MirrorState | undefined)
 function copyState(disk: string): CopyLook["state"] {
   switch (disk) {
     case "UpToDate":
-    // After a start, DRBD does not know whether the other copy is later. The votes do.
+    // After a start, DRBD does not know whether the peer has newer data. The voters' record of current replicas
+    // decides.
     case "Consistent":
       return "up-to-date";
     case "Outdated":
@@ -211,26 +222,27 @@ function copyState(disk: string): CopyLook["state"] {
   }
 }
 
-/** Marks the copy of this server as older than others. A connected one is brought up to date, so it needs no mark. */
+/** Marks this server's replica as outdated. A connected replica is resynchronized instead, so it needs no mark. */
 export async function outdate(context: Context): Promise<void> {
   const state = await readState(context);
   if (state === undefined || state.role === "Primary" || state.peer.connection === "Connected") return;
   if (state.disk !== "UpToDate" && state.disk !== "Consistent") return;
-  // The other server may connect meanwhile, and begin to copy.
+  // The peer may connect in the meantime, and start a resynchronization.
   await reach(context, ["outdate"], ({ disk, peer }) => disk === "Outdated" || peer.connection === "Connected");
 }
 
 /**
- * Lets writes go on that the mirror holds back. A second try could meet another loss, which the votes do not know yet.
+ * Resumes the writes that DRBD has suspended after losing its peer. It tries only once: a retry could resume writes
+ * after a second loss of the peer, which the voters have not recorded yet.
  *
- * DRBD must not be connecting meanwhile, as it is just after a network outage. If its handshake has found the copies
- * equal, `resume-io` would complete the held writes without sending them, and no resynchronization would follow.
+ * DRBD must not be connecting meanwhile, as it is just after a network outage. If its handshake has found the replicas
+ * equal, `resume-io` would complete the suspended writes without sending them, and no resynchronization would follow.
  */
 export async function resumeWrites(context: Context): Promise<void> {
   const flows = ({ suspended }: MirrorState) => suspended.length === 0;
   const isAlone = ({ peer }: MirrorState) => peer.connection === "StandAlone";
   const before = await readState(context);
-  // A connection releases the writes by itself. The agent asks again while they are held.
+  // A connection resumes the writes by itself. The agent calls this again for as long as they stay suspended.
   if (before === undefined || flows(before) || before.peer.connection === "Connected") return;
   await withoutReconnecting(context, async () => {
     const from = await reach(context, ["disconnect", "--force"], isAlone, { from: before, tries: 1 });
@@ -243,16 +255,18 @@ export async function resumeWrites(context: Context): Promise<void> {
   });
 }
 
-/** Resource -> the name of its volume, and the text of its mark `created` when that was read. */
+/**
+ * Memory key. Maps a resource to its volume ID, and to the content of its marker file `created` when the ID was read.
+ */
 const VOLUMES = {};
-/** The most characters of a name. */
+/** The maximum length of a volume ID. */
 const LONGEST = 200;
 
 /**
- * Returns the name of the volume with the data: the id that `create` has given the copy, the serial numbers of its disks
- * (on EC2, the id of the EBS volume) and the id of its partition. A volume that was restored from a snapshot, or made
- * anew, has another one. `unnamed` if the system knows none. The disk is asked until it has a name, after each
- * `create`, and `anew` if that is wanted.
+ * Returns an ID of the volume that holds the data. It consists of the ID that `baton mirror create` gave the replica,
+ * the serial numbers of its disks (on EC2, the EBS volume ID) and the partition ID, so it changes if the volume is
+ * restored from a snapshot or recreated. Returns `unnamed` if the system knows none of these. The ID is cached once it
+ * is known, and read again after each `create` or with `refresh`.
  */
 export async function volumeOf(context: MirrorContext, anew = false): Promise<string> {
   const { name, memory, files } = context;
@@ -261,7 +275,7 @@ export async function volumeOf(context: MirrorContext, anew = false): Promise<st
   const created = await files.read(`${homeOf(context).folder}/${CREATED_FILE}`);
   const before = known.get(name);
   if (!anew && before?.volume && before.created === created) return before.volume;
-  // Early after the start of the system, it may not know the disk yet.
+  // Early after boot, the system may not know the disk yet.
   const volumes = eachVolume(context);
   const words: string[] = [];
   let certain = true;
@@ -272,7 +286,7 @@ export async function volumeOf(context: MirrorContext, anew = false): Promise<st
     certain &&= id !== undefined && (serials.length > 0 || id !== null);
   }
   const whole = words.join(" ");
-  // The last of several volumes must count as much as the first.
+  // Hash a long ID instead of just truncating it, so that a change of the last volume changes the ID too.
   const volume = whole.length <= LONGEST || volumes.length === 1
     ? whole.slice(0, LONGEST)
     : `${whole.slice(0, LONGEST - 17)} ${createHash("sha256").update(whole).digest("hex").slice(0, 16)}`;

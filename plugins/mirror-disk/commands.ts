@@ -1,6 +1,6 @@
 /**
- * Commands to DRBD. Their exit statuses are not believed, because some report success when nothing was done: the state
- * is read back.
+ * Runs DRBD commands for a mirror disk, and reads and caches its state. Exit statuses are not trusted, because some
+ * commands report success when they did nothing; the state is read back instead.
  *
  * @module
  */
@@ -14,18 +14,17 @@ import { combined, minorsOf, type MirrorState, parseState } from "./state.ts";
 /** The parts of a context that commands need. */
 export type Running = Pick<PluginContext, "name" | "exec" | "files" | "signal" | "memory">;
 
-/** Resource -> its latest state, so that a monitor need not start a program of its own. */
+/** Memory key. Maps a resource to its latest state, so that a monitor need not run a program itself. */
 const LATEST = {};
-/** The resources whose copies stay apart, because each has writes that the other one lacks. */
+/** Memory key for the resources in split brain: each replica has writes that the other lacks. */
 const APART = {};
 
-/** The pause before a command is repeated, in milliseconds. */
 const AGAIN_MS = 250;
 
-/** For so long after `drbdsetup` has said it, a device is taken to be that of the mirror. In milliseconds. */
+/** How long the device numbers that `drbdsetup` has reported for a mirror are assumed to stay valid. */
 const SAME_DEVICE_MS = 60_000;
 
-/** A state, when it was read, and when `drbdsetup` was last asked. */
+/** A state, the time when it was read, and the time when `drbdsetup` was last run. */
 interface Reading {
   state: MirrorState | undefined;
   atMs: number;
@@ -56,7 +55,7 @@ async function readAtRest(running: Running, { state, askedMs }: Reading): Promis
   return combined(volumes);
 }
 
-/** Returns the text of `/proc/drbd`. On Windows that would be a file which any account can create. */
+/** Returns the text of `/proc/drbd`. Empty on Windows, where any account could create a file at that path. */
 export async function procText({ files }: Running): Promise<string> {
   return Deno.build.os === "windows" ? "" : await files.read("/proc/drbd") ?? "";
 }
@@ -66,7 +65,7 @@ async function askState(running: Running): Promise<MirrorState | undefined> {
   return parseState(events?.stdout ?? "");
 }
 
-/** Returns the answer of a program, or undefined if this server does not have it. */
+/** Runs a program and returns its result, or undefined if it is not installed. */
 export async function said({ exec }: Running, command: [string, ...string[]]) {
   try {
     return await exec(command);
@@ -76,7 +75,7 @@ export async function said({ exec }: Running, command: [string, ...string[]]) {
   }
 }
 
-/** Returns the set of resources whose copies have two histories, as far as the agent has seen. */
+/** Returns the set of resources that are in split brain, as far as the agent has seen. */
 export function apartIn(memory: PluginMemory): Set<string> {
   const known = memory.get(APART) as Set<string> | undefined ?? new Set();
   memory.set(APART, known);
@@ -96,8 +95,8 @@ function latestIn(memory: PluginMemory): Map<string, Reading> {
 }
 
 /**
- * Runs `drbdadm` with `args` and the name of the mirror until `wanted` is true of the state. Returns that state. Throws
- * after `tries`, with what DRBD has said. `from`: the state, if the caller has only just read it.
+ * Runs `drbdadm` with `args` and the name of the mirror until the state satisfies `wanted`, and returns that state.
+ * Throws after `tries` attempts, with DRBD's output. `from` is the current state, if the caller has just read it.
  */
 export async function reach(
   running: Running,
@@ -109,7 +108,7 @@ export async function reach(
   let state = from ?? await readState(running);
   for (let time = 0; state === undefined || !wanted(state); time++) {
     if (time === tries) throw commandFault(args, running.name, said, state);
-    // DRBD has no wait that ends with the signal, so each try is short.
+    // DRBD's own waits can't be aborted by the signal, so each attempt is short.
     if (time > 0) await pause(AGAIN_MS, running.signal);
     said = await running.exec(["drbdadm", ...args, running.name]);
     state = await readState(running);
@@ -137,21 +136,23 @@ export function commandFault(
   );
 }
 
-// Reads the state of a mirror from `/proc/drbd`, where version 8 of DRBD has it. That starts no program, which counts
-// while clients wait for a failover. The file does not say why writes or copies wait, and has other words for the
-// states in between. So only states of rest are read here, and `drbdsetup` is asked for all others.
+// The fast path: reads the state from `/proc/drbd`, where DRBD 8 has it. That starts no program, which matters while
+// clients wait for a failover. The file does not show why writes or a resynchronization are suspended, and it names the
+// transitional states differently. So only stable states are read here, and `drbdsetup` is run for all others.
 
-/** The word in the file -> those of `drbdsetup` for the connection and the replication. */
+/** Maps each stable state in `/proc/drbd` to the connection and replication states of `drbdsetup`. */
 const AT_REST: Readonly<Record<string, readonly [string, string]>> = {
   Connected: ["Connected", "Established"],
   WFConnection: ["Connecting", "Off"],
   StandAlone: ["StandAlone", "Off"],
 };
 
-/** The two lines of a device. Its flags begin with `r---` if writes go on and nobody has paused copies. */
+/** The two lines of a device. Its flags begin with `r---` if neither writes nor resynchronization are suspended. */
 const DEVICE = /^ *(\d+): cs:(\w+) ro:(\w+)\/(\w+) ds:(\w+)\/(\w+) . r---.*\n.* oos:(\d+)$/gm;
 
-/** Returns the state of the device `minor` in the text of the file, or undefined if it is not at rest. */
+/**
+ * Parses the state of the device `minor` from the text of `/proc/drbd`. Returns undefined if the state is not stable.
+ */
 export function parseProcState(text: string, minor: number): Omit<MirrorState, "sizeKiB"> | undefined {
   const found = [...text.matchAll(DEVICE)].find(([, number]) => Number(number) === minor);
   const [, , word = "", role = "", peerRole = "", disk = "", peerDisk = "", differing] = found ?? [];

@@ -1,5 +1,5 @@
 /**
- * Creates a mirror from two partitions. Nothing of it runs by itself: an operator asks for it (`baton mirror create`).
+ * Creates a DRBD mirror from two partitions. This runs only on an operator's request (`baton mirror create`).
  *
  * @module
  */
@@ -21,8 +21,8 @@ const NO_ROOM = "the existing data is unchanged. DRBD needs 32 MiB per TiB plus 
   "separate partition for the metadata";
 
 /**
- * Makes a partition of this server a copy. Whatever it had is lost, unless `keepData` makes it the data of the mirror.
- * The caller has asked `guard.ts`.
+ * Turns this server's partition into a replica. Its content is lost, unless `keepData` makes it the data of the mirror.
+ * The caller must have run the checks in `guard.ts`.
  */
 export async function constructCopy(context: Context, keepData = false): Promise<void> {
   const { name, exec, files } = context;
@@ -36,7 +36,8 @@ export async function constructCopy(context: Context, keepData = false): Promise
     throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed", remedy });
   };
   await writeFiles(context);
-  // The agent leaves a copy alone whose disk has failed. Data without its generation would be taken for a blank copy.
+  // This marker keeps the agent from bringing the replica up in the meantime. Until its generation is set below, kept
+  // data would be mistaken for a blank replica.
   await files.write(`${folder}/${DISK_FAILED_FILE}`, "");
   if (await readState(context) !== undefined) await drbdadm(["down"]);
   const named = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
@@ -50,7 +51,7 @@ export async function constructCopy(context: Context, keepData = false): Promise
   const id = newCopyId();
   for (const [index, volume] of volumes.entries()) {
     await systemOf(context).nameCopy(volume, id);
-    // A generation, and the flags "consistent" and "up to date". A blank copy gets all blocks from it.
+    // Sets a data generation and the flags "consistent" and "up to date", so that a blank peer gets a full resync.
     if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], named(index));
   }
   await files.write(`${folder}/${CREATED_FILE}`, id);
@@ -59,8 +60,8 @@ export async function constructCopy(context: Context, keepData = false): Promise
 }
 
 /**
- * Makes one mirror of the two new copies, with an empty file system. Refuses if one of them has data that counts. This
- * is the only place that makes a copy the latest one by force.
+ * Initializes the mirror from two new replicas, with an empty file system. Refuses if either has valid data. This is
+ * the only place that forces a replica to become the current one.
  */
 export async function joinCopies(context: Context): Promise<void> {
   const { name, options: { initialCopy }, exec } = context;
@@ -78,7 +79,7 @@ export async function joinCopies(context: Context): Promise<void> {
       },
     );
   }
-  // Nothing is copied then. It wants the number of the volume with the name.
+  // Skips the initial resynchronization. This command needs the volume number after the name.
   for (const { options: { volume } } of initialCopy ? [] : eachVolume(context)) {
     await exec(["drbdadm", "new-current-uuid", "--clear-bitmap", `${name}/${volume}`]);
   }
@@ -90,7 +91,7 @@ export async function joinCopies(context: Context): Promise<void> {
   }
 }
 
-/** Returns whether neither copy has any data that counts. */
+/** Returns whether both replicas are new: connected, and without valid data. */
 export function isNew({ role, disk, volumes = [], peer }: MirrorState): boolean {
   return role === "Secondary" && [{ disk }, ...volumes].every(({ disk }) => disk === "Inconsistent") &&
     peer.connection === "Connected" &&

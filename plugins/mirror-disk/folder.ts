@@ -1,5 +1,6 @@
 /**
- * The folder of a mirror, and the marks in it: small files that outlive the agent and a restart of the server.
+ * Accesses a mirror's directory on this server, and the marker files in it, which persist across restarts of the agent
+ * and of the server. `metadata.ts` lists the markers.
  *
  * @module
  */
@@ -9,18 +10,18 @@ import type { MirrorHome } from "../../core/plugin/mirrored.ts";
 
 type Context = Pick<PluginContext, "mirror" | "name" | "files" | "exec" | "os">;
 
-/** Returns the part of the context that only mirrors have. */
+/** Returns the cluster settings of a mirror (directory, servers, timing), which only a mirror's context has. */
 export function homeOf({ mirror, name }: Pick<PluginContext, "mirror" | "name">): MirrorHome {
   if (mirror === undefined) throw new Error(`internal error: the resource ${name} has no mirror settings`);
   return mirror;
 }
 
-/** Returns whether the folder has this mark. */
+/** Returns whether the marker file exists. */
 export async function isMarked(context: Context, mark: string): Promise<boolean> {
   return await context.files.stat(`${homeOf(context).folder}/${mark}`) !== null;
 }
 
-/** Gives a file in the folder this text, unless it has it. Returns its former text, or null. */
+/** Writes a file in the directory, unless it already has this text. Returns its previous text, or null. */
 export async function keepFile(context: Context, name: string, text: string): Promise<string | null> {
   const path = `${homeOf(context).folder}/${name}`;
   const before = await context.files.read(path);
@@ -28,7 +29,7 @@ export async function keepFile(context: Context, name: string, text: string): Pr
   return before;
 }
 
-/** Removes a mark. Throws a {@linkcode Fault} if it can't be removed. */
+/** Removes a marker file. Throws a {@linkcode Fault} if it can't be removed. */
 export async function forget(context: Context, mark: string): Promise<void> {
   if (!await isMarked(context, mark)) return;
   const path = `${homeOf(context).folder}/${mark}`;

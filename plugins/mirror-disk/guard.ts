@@ -1,6 +1,7 @@
 /**
- * The guard before a partition is overwritten. It believes only the disk and the votes: no mark in a folder, which a new
- * instance lacks, and no name of a device, which EC2 may give to another volume at the next boot.
+ * The safety checks before `baton mirror create` overwrites a partition. They trust only the disk itself and the
+ * voters' record of which replicas are current. They use no marker file, which a new instance would lack, and no device
+ * name, which EC2 may give to another volume at the next boot.
  *
  * @module
  */
@@ -8,23 +9,25 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type Disks, eachVolume, type MirrorContext, type Partition, type VolumeContext } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
-/** The operator's words for `create`. */
+/** What the operator has allowed `baton mirror create` to do. */
 export interface Consent {
   /** The file system on the data partition becomes the data of the mirror. */
   keepData?: boolean;
   /** Whatever the partitions hold may be lost. */
   overwrite?: boolean;
-  /** Returns whether the votes know that the other server has every confirmed write. */
+  /** Returns whether the voters have recorded that the other server has every acknowledged write. */
   otherHasAll?(): Promise<boolean>;
 }
 
-/** File systems whose end `drbdmeta` knows, so that it puts no metadata over them. */
+/** The file systems whose size `drbdmeta` can determine, so that it does not overwrite their end with metadata. */
 const MEASURED = /^(?:ext[234]|xfs)$/;
 
-/** Returns what `create` will do, for people. Throws a {@linkcode Fault} if it would destroy what nobody has given up. */
+/**
+ * Returns a description of what `create` will do. Throws a {@linkcode Fault} if it would destroy data without consent.
+ */
 export async function guard(context: MirrorContext, consent: Consent): Promise<string> {
   const sentences: string[] = [];
-  // All are judged before one is touched.
+  // All volumes are checked before any is changed.
   for (const volume of eachVolume(context)) sentences.push(...await guardVolume(volume, consent));
   return [
     ...sentences,
@@ -76,7 +79,7 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
   ];
 }
 
-/** A copy that was in use may be the only one with the latest writes. */
+/** Checks before an existing replica is overwritten: it may be the only one with the latest writes. */
 async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;

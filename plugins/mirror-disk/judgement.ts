@@ -1,31 +1,32 @@
 /**
- * Judges a mirror in the words and colours of the guide.
+ * Summarizes the DRBD state of a mirror as a status, and a colour for each replica. The terms and colours are those of
+ * EXPRESSCLUSTER.
  *
  * @module
  */
 import { isCopying, type MirrorState } from "./state.ts";
 
-/** The state of a mirror, as the guide names it. */
+/** The overall status of a mirror. */
 export type MirrorStatus = "normal" | "recovering" | "suspended" | "abnormal" | "unknown" | "not constructed";
 
-/** The state of one copy. Green: the latest; yellow: being copied; red: old or broken; gray: unknown. */
+/** The state of one replica. Green: current; yellow: resynchronizing; red: outdated or broken; gray: unknown. */
 export type CopyColour = "green" | "yellow" | "red" | "gray";
 
-/** The judgement about a mirror, as one server sees it. */
+/** The health of a mirror, as one server sees it. */
 export interface Judgement {
   status: MirrorStatus;
-  /** The copy of this server, as far as it knows: another one may have later writes. */
+  /** This server's replica, as far as this server knows: the other one may have newer writes. */
   own: CopyColour;
   other: CopyColour;
-  /** One clause without a full stop. */
+  /** Explains the status, as a clause without a full stop. */
   message: string;
-  /** The amount that is still missing in the copy. */
+  /** The amount that remains to be resynchronized. */
   remainingKiB: number;
-  /** How much of the volume is the same on both servers, from 0 to 100. */
+  /** The share of the volume that is in sync, from 0 to 100. */
   samePercent: number;
 }
 
-/** Judges what DRBD says. `undefined`: the mirror does not run on this server. */
+/** Assesses a DRBD state. `state` is undefined if the mirror is not running on this server. */
 export function judge(state: MirrorState | undefined, twoHistories = false): Judgement {
   if (state === undefined) {
     const message = "the mirror is not running on this server, or was never created";
@@ -51,7 +52,7 @@ const TWO_HISTORIES: [MirrorStatus, string] = [
   "discard one server's writes",
 ];
 
-/** Returns the state with what is to be said of it. */
+/** Returns the status and its message. */
 function saidOf(state: MirrorState): [MirrorStatus, string] {
   const { disk, peer } = state;
   const missing = `${peer.differingKiB} KiB remaining`;

@@ -1,32 +1,33 @@
 /**
- * The superblock of DRBD's metadata. `drbdmeta` reads only the format that it is asked for, and calls the other one
- * "no valid meta data", like a blank disk.
+ * Parses the superblock of DRBD's on-disk metadata, and names a mirror's marker files. `drbdmeta` can't be used for
+ * parsing: it reads only the format (8 or 9) that it is given, and reports the other one as "no valid meta data", like
+ * a blank disk.
  *
  * @module
  */
 
-/** The facts in it. */
+/** The fields of the superblock that Baton uses. */
 export interface Metadata {
   /** The version of DRBD that has this format. */
   version: 8 | 9;
-  /** False from its creation until it has data, or begins to get some. */
+  /** False from its creation until the replica has data, or starts to receive some. */
   isUsed: boolean;
-  /** The id that `baton mirror create` has given this copy; undefined if 0.1.0 or somebody else has made it. */
+  /** The ID that `baton mirror create` gave this replica; undefined if Baton 0.1.0 or another tool created it. */
   copyId: string | undefined;
-  /** The number of its server. Version 9 writes it when it first uses the disk, and then accepts no other. */
+  /** The DRBD node ID. Version 9 writes it when it first uses the disk, and then accepts no other. */
   nodeId?: number;
 }
 
-/** DRBD's numbers for the formats. 8.4 has a second one for a disk that was not closed in order. */
+/** The magic numbers of the formats. DRBD 8.4 has a second one for a disk that was not closed cleanly. */
 const VERSIONS = new Map<number, 8 | 9>([[0x8374026b, 8], [0x8374026c, 8], [0x8374026d, 9]]);
-/** The places of the fields, in bytes. */
+/** The byte offsets of the fields. */
 const AT = { generation: 8, deviceId: { 8: 40, 9: 48 }, magic: 60, nodeId: 92 } as const;
-/** The generation of new metadata. Its lowest bit is the role. */
+/** The data generation (UUID) of new metadata. Its lowest bit is the role. */
 const JUST_CREATED = 4n;
-/** DRBD keeps a random id for each device. Those that begin like this are Baton's. */
+/** DRBD stores a random ID for each device. Baton's replica IDs have this prefix. */
 const COPY_ID = "ba70ba";
 
-/** Reads a superblock. Returns null if it is none. */
+/** Parses a superblock. Returns null if the bytes are not one. */
 export function metadataIn(bytes: Uint8Array): Metadata | null {
   const view = new DataView(bytes.buffer, bytes.byteOffset);
   const version = VERSIONS.get(view.getUint32(AT.magic));
@@ -41,28 +42,28 @@ export function metadataIn(bytes: Uint8Array): Metadata | null {
   };
 }
 
-/** Returns the id for a new copy. */
+/** Returns the ID for a new replica. */
 export function newCopyId(): string {
   return COPY_ID + crypto.getRandomValues(new Uint8Array(5)).toHex();
 }
 
-// The names of the marks in the folder of a mirror.
+// The marker files in a mirror's directory.
 
-/** Exists while both copies have writes that the other one lacks. */
+/** Exists during a split brain: each replica has writes that the other lacks. */
 export const TWO_HISTORIES_FILE = "two-histories";
-/** Exists while this server's copy is out of use because its disk has failed. */
+/** Exists while this server's replica is out of use because its disk has failed. */
 export const DISK_FAILED_FILE = "disk-failed";
 
-/** Gets another text with each `baton mirror create`, so that the agent asks the disk for its name again. */
+/** Its content changes with each `baton mirror create`, so that the agent reads the volume's ID from the disk again. */
 export const CREATED_FILE = "created";
 
-/** Exists while the data is taken from this server. A disk that is detached for that has not failed. */
+/** Exists during a forced demotion, to show that the disk was detached on purpose and has not failed. */
 export const LEAVING_FILE = "leaving";
 
-/** Has the name of the partition of this copy. */
+/** Contains the name of this replica's partition. */
 export const PARTITION_FILE = "partition";
-/** Has the name that Windows gave a volume on the mirror. */
+/** Contains the name that Windows gave to a volume of the mirror. */
 export const volumeFile = (volume: number): string => volume > 0 ? `volume.${volume}` : "volume";
 
-/** The marks that belong to the copy, whatever the name of its mirror is. */
+/** The markers that describe the replica itself, and so follow it when its mirror is renamed. */
 export const COPY_MARKS = [CREATED_FILE, DISK_FAILED_FILE, TWO_HISTORIES_FILE] as const;

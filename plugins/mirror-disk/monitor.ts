@@ -1,9 +1,9 @@
 /**
- * Checks a mirror disk on both servers, in the words of the guide: normal, recovering, suspended, abnormal, unknown,
- * not constructed.
+ * The `mirror-disk` monitor, which runs on both servers. It reports the status of a DRBD mirror in EXPRESSCLUSTER's
+ * terms: normal, recovering, suspended, abnormal, unknown, not constructed.
  *
- * Only a server that uses the data and can't write it has an error, so that its group goes to the other server.
- * Everything else is a warning: another server could do no better.
+ * Only a primary that can't write the data reports an error, so that its group fails over. Everything else is a
+ * warning, because the other server could do no better.
  *
  * @module
  */
@@ -18,19 +18,19 @@ import { judge, type Judgement } from "./judgement.ts";
 import { stalledMs } from "./progress.ts";
 import { minorsOf } from "./state.ts";
 
-/** Options of the monitor `mirror`. */
+/** Options of the `mirror-disk` monitor. */
 export interface MirrorOptions {
   mirror: string;
 }
 
-/** The agent reads the state more often than that. In milliseconds. */
+/** The maximum age of a cached state. The agent reads the state more often than that. */
 const RECENT_MS = 10_000;
-/** A copy without any progress for so long has stalled. In milliseconds. */
+/** A resynchronization without progress for this long has stalled. */
 const STALLED_MS = 30_000;
-/** A write for which nothing was done for so long is stuck. In milliseconds. */
+/** A write without progress for this long is stuck. */
 const STUCK_MS = 60_000;
 
-/** The colour of a copy as a measurement. */
+/** Encodes the colour of a replica as a measurement. */
 const COLOUR_NUMBERS = { gray: 0, red: 1, yellow: 2, green: 3 } as const;
 
 /** The meaning of a colour, for messages. */
@@ -48,7 +48,7 @@ const mirror: MonitorPlugin<MirrorOptions> = {
   options: {
     mirror: { type: "string", required: true, description: "name of the mirror-disk resource to monitor" },
   },
-  // A check only judges the state that the agent has read, which it does at once after each event of DRBD.
+  // A check is cheap: it uses the state that the agent has cached, and refreshes right after each DRBD event.
   defaults: { intervalMs: 1_000, timeoutMs: 10_000, retries: 0, startDelayMs: 0, timing: "always" },
 
   async check(context) {
@@ -99,30 +99,30 @@ const SYMPTOMS: Readonly<Record<Exclude<Judgement["status"], "normal">, Symptom>
   "not constructed": "mirror-down",
 };
 
-// Notices a write that DRBD 8.4 has lost track of.
+// Detects a write that DRBD 8.4 has lost track of.
 //
 // A flush without data is not in DRBD's list of requests (`drbd_req.c`, "transfer log"). If it is on its way to the
-// disk in the moment in which DRBD begins to hold writes back, nothing ever lets it go on. The program waits for ever,
-// the device can't be given up, and only a restart of the server helps. No confirmed write is lost.
+// disk just when DRBD suspends writes, nothing ever resumes it. The process waits forever, the device can't be
+// released, and only a reboot helps. No acknowledged write is lost.
 
-/** A request that waits: the counters of the disk at the latest look, and the times of the first and that look. */
+/** A pending request: the disk's I/O counters at the latest check, and the times of the first and the latest check. */
 interface Waiting {
   moved: string;
   sinceMs: number;
   seenMs: number;
 }
 
-/** Device -> its {@linkcode Waiting}. */
+/** Memory key. Maps a device to its {@linkcode PendingRequest}. */
 const WAITING = {};
-/** After a longer time without a look, the request may be another one. In milliseconds. */
+/** After a longer gap between two checks, the pending request may be a different one. */
 const GAP_MS = 30_000;
 
-/** A device whose writes are not held back. The counters are those of "/proc/drbd" in the guide of DRBD 8.4. */
+/** Matches a device whose writes are not suspended. The DRBD 8.4 User's Guide describes the counters ("/proc/drbd"). */
 const DEVICE = /^ *(\d+): cs:.* r\S+\n.* (dw:\d+ dr:\d+) .* lo:(\d+) pe:(\d+) ua:\d+ ap:(\d+) /gm;
 
 /**
- * Returns for how long each look has found a request that waits although nothing is being done for it, in milliseconds.
- * `text`: the content of `/proc/drbd`.
+ * Returns for how many milliseconds consecutive checks have found a pending request that makes no progress. `text` is
+ * the content of `/proc/drbd`.
  */
 export function stuckMs(memory: PluginMemory, minor: number, text: string, nowMs: number): number {
   const waiting = memory.get(WAITING) as Map<number, Waiting> | undefined ?? new Map<number, Waiting>();

@@ -1,5 +1,6 @@
 /**
- * The options of `mirror-disk`, in the words of the guide.
+ * The options of the `mirror-disk` resource, a volume that DRBD replicates between two servers. Their names follow
+ * EXPRESSCLUSTER: its "cluster partition" is the partition for the metadata.
  *
  * @module
  */
@@ -33,10 +34,10 @@ export interface VolumeOptions extends MirrorDiskOptions {
   mountPoint: string;
 }
 
-/** The most volumes of a mirror: all of them have to be unmounted within one emergency stop. */
+/** The maximum number of volumes in a mirror: self-fencing has to unmount all of them within its time limit. */
 export const MAX_VOLUMES = 8;
 
-/** A device file; on Windows the GUID of a volume, or a drive letter. Nothing in it means anything to DRBD's parser. */
+/** A device file; on Windows, a volume GUID or a drive letter. Allows no character that is special to DRBD's parser. */
 const PARTITION = {
   test: /^(?:\/[\w./:@+=-]+|[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}|[A-Z]:)$/,
   expected: "an absolute path that contains only letters, digits and the characters `./:@+=_-`. " +
@@ -136,7 +137,7 @@ export const MIRROR_DISK_OPTIONS: OptionSpecs = {
 
 /** Returns whether these are the options of a Windows server. */
 export function isForWindows({ dataPartition }: MirrorDiskOptions): boolean {
-  // It is missing in a configuration that is being refused.
+  // `dataPartition` may be missing in an invalid configuration.
   return [dataPartition].flat()[0]?.startsWith("/") === false;
 }
 
@@ -163,13 +164,13 @@ export function volumesIn(options: MirrorDiskOptions): VolumeOptions[] {
   }));
 }
 
-/** Returns whether a volume is mounted on a folder of another one. */
+/** Returns whether a volume is mounted on a directory inside another one. */
 export function isInside(inner: VolumeOptions, outer: VolumeOptions): boolean {
   const folder = ({ mountPoint }: VolumeOptions) => `${mountPoint.replaceAll("\\", "/").replace(/\/+$/, "")}/`;
   return !isRaw(inner) && inner.volume !== outer.volume && folder(inner).startsWith(folder(outer));
 }
 
-/** Returns a sentence for each option that does not fit the others. */
+/** Returns an error message for each inconsistency between the options. */
 export function optionProblems(options: MirrorDiskOptions): string[] {
   const volumes = volumesIn(options);
   if (volumes.length > MAX_VOLUMES) return [`a mirror can have at most ${MAX_VOLUMES} volumes, not ${volumes.length}`];

@@ -1,5 +1,5 @@
 /**
- * The progress of a copy or a verification.
+ * Waits for a DRBD mirror to connect, and tracks the progress of a resynchronization or a verification.
  *
  * @module
  */
@@ -8,22 +8,18 @@ import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { readState, type Running } from "./commands.ts";
 import { isCopying, type MirrorState } from "./state.ts";
 
-/**
- * The longest wait for the other copy, in milliseconds: the two look for each other every 2 s or so, and at least
- * every 10 s.
- */
+/** The longest wait for the peer. DRBD tries to connect about every 2 s, and at least every 10 s. */
 const MEET_MS = 15_000;
-/** The pause between two looks, in milliseconds. */
 const LOOK_MS = 500;
 
-/** Resource -> the amount that was missing at the latest look, and since when. */
+/** Memory key. Maps a resource to the amount that was out of sync at the latest check, and when that last changed. */
 const MOVED = {};
 
-/** Returns the state when the other copy is known, or when it was not found in time. */
+/** Returns the state once the peer's replica is known, or when the wait times out. */
 export async function connectedState(running: Running): Promise<MirrorState | undefined> {
   const untilMs = performance.now() + MEET_MS;
   let state = await readState(running);
-  // DRBD says "Connected" before it knows the other copy.
+  // DRBD reports "Connected" before it knows the state of the peer's replica.
   while (state?.peer.replication === "Off" || state?.peer.disk === "DUnknown") {
     if (performance.now() >= untilMs) break;
     await pause(LOOK_MS, running.signal);
@@ -32,7 +28,7 @@ export async function connectedState(running: Running): Promise<MirrorState | un
   return state;
 }
 
-/** Returns whether DRBD, which looks for the other copy, has found it and given it up. */
+/** Waits for the outcome of DRBD's attempt to connect. Returns true if it has reached the peer and then given up. */
 export async function isTurnedAway(running: Running): Promise<boolean> {
   for (const untilMs = performance.now() + MEET_MS; performance.now() < untilMs; await pause(LOOK_MS, running.signal)) {
     const peer = (await readState(running))?.peer;
@@ -42,7 +38,7 @@ export async function isTurnedAway(running: Running): Promise<boolean> {
   return false;
 }
 
-/** Calls `seen` with each state while the mirror copies or verifies. Resolves when it does neither any more. */
+/** Calls `onState` with each polled state, until the mirror is neither resynchronizing nor verifying. */
 export async function follow(running: Running, seen: (state: MirrorState) => void): Promise<void> {
   for (
     let state = await connectedState(running);
@@ -58,7 +54,7 @@ function isBusy(state: MirrorState): boolean {
   return (isCopying(state) && !state.peer.paused) || state.peer.replication.startsWith("Verify");
 }
 
-/** Returns for how long a copy has made no progress, in milliseconds; 0 if none should make any. */
+/** Returns for how many milliseconds a resynchronization has made no progress; 0 if none is running. */
 export function stalledMs(memory: PluginMemory, name: string, state: MirrorState | undefined, nowMs: number): number {
   const moved = memory.get(MOVED) as Map<string, { missingKiB: number; atMs: number }> | undefined ?? new Map();
   memory.set(MOVED, moved);

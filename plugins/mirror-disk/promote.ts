@@ -1,9 +1,10 @@
 /**
- * Lets this server use the mirrored data: checks its copy, promotes it, and mounts the file system.
+ * Activates a `mirror-disk` resource: checks this server's replica, promotes it to DRBD primary, and mounts the file
+ * system.
  *
- * DRBD promotes more than is safe. A copy that is still being made is promoted as long as the other server serves its
- * missing parts. With `--force` any copy is. So the copy is judged here first, and force is used only if an operator
- * has given up the writes of the other server.
+ * DRBD allows more promotions than are safe. It promotes a replica that is still resynchronizing, as long as the peer
+ * serves the missing blocks, and with `--force` it promotes any replica. So the replica is checked here first, and
+ * force is used only if an operator has chosen to discard the writes of the other server.
  *
  * @module
  */
@@ -19,10 +20,10 @@ import { isCopying, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
-/** The pause between two looks at a server that is still giving the data up, in milliseconds. */
+/** The interval between polls while the peer is still being demoted. */
 const LOOK_MS = 200;
 
-/** Promotes the copy of this server and mounts it. Does only what is missing. */
+/** Promotes this server's replica and mounts it. Idempotent. */
 export async function promote(context: ActivateContext<MirrorDiskOptions>): Promise<void> {
   const { log, name } = context;
   const before = await readState(context);
@@ -32,16 +33,16 @@ export async function promote(context: ActivateContext<MirrorDiskOptions>): Prom
       remedy: "run baton mirror status; if the mirror was never created, run baton mirror create",
     });
   }
-  // A paused primary on the other server would accept a new connection, and DRBD would then refuse the promotion.
+  // Prevent reconnection: a peer that has paused its group is still primary, and DRBD would refuse the promotion.
   const state = before.role === "Primary"
     ? before
     : await withoutReconnecting(context, () => becomePrimary(context, before));
   if (!inUse(state)) refuseBad(state, name);
-  // Version 8 promotes one volume after the other, and an earlier try may have ended between them.
+  // DRBD 8 promotes one volume at a time, and an earlier attempt may have been interrupted between two.
   if (before.role === "Primary" && before.volumes) await context.exec(["drbdadm", "primary", name]);
   for (const volume of eachVolume(context)) await systemOf(context).mount(volume);
   if (state.peer.connection !== "StandAlone" || await isMarked(context, TWO_HISTORIES_FILE)) return;
-  // The connection was cut for this. Clients wait meanwhile, so the result is left to the agent's next `bringUp`.
+  // The connection was cut for the promotion. Clients are waiting, so the agent's next `bringUp` verifies the result.
   const { status, stderr } = await context.exec(["drbdadm", "connect", name]);
   if (status !== 0) {
     log.warn(
@@ -59,7 +60,7 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
   const from = await cutOff(context, free);
   const force = mayForce(from, discards);
   if (!force) refuseBad(from, name);
-  // Force is for the copy that was judged, so it gets no second try.
+  // Force applies only to the state that was just checked, so it is not retried.
   const up = force
     ? await reach(context, ["primary", "--force"], inUse, { from, tries: 1 })
     : await reach(context, ["primary"], inUse, { from });
@@ -70,8 +71,9 @@ async function becomePrimary(context: ActivateContext<MirrorDiskOptions>, before
 }
 
 /**
- * Ends the search for a server that is not connected. DRBD may have been told to give up this copy's writes when it
- * finds that server, and would do so even after the copy was used again. A new search does not know that.
+ * Cancels a pending attempt to connect to the peer. It may have been started with `--discard-my-data`, and DRBD would
+ * then discard this replica's writes on connecting, even after the replica was used again. A new attempt does not have
+ * that flag.
  */
 async function cutOff(context: ActivateContext<MirrorDiskOptions>, state: MirrorState): Promise<MirrorState> {
   if (state.peer.connection === "Connected") return state;
@@ -85,9 +87,9 @@ function inUse({ role, disk }: MirrorState): boolean {
 }
 
 /**
- * Waits until the other server has given the data up. If that server was lost, it is fenced but may be primary, so the
- * connection is cut: the mirror then asks the votes (`handler.ts`). A dead server is not connected any more, because
- * its loss is noticed within the detection time (`times.ts`).
+ * Waits until the peer is no longer primary. If that server was lost, it is fenced but may still be primary, so the
+ * connection is cut; DRBD's handler then consults the voters (`linux/handler.ts`). A dead server is no longer
+ * connected, because DRBD notices its loss within the detection time (`times.ts`).
  */
 async function released(context: ActivateContext<MirrorDiskOptions>, before: MirrorState): Promise<MirrorState> {
   let state = before;
@@ -102,8 +104,8 @@ async function released(context: ActivateContext<MirrorDiskOptions>, before: Mir
 }
 
 /**
- * Returns whether a copy that is known to be old may be used. A copy with parts of two different times is no data, so
- * nobody can consent to it.
+ * Returns whether an outdated replica may be promoted by force. An inconsistent one never may, whatever an operator
+ * allows: it mixes blocks from different points in time.
  */
 function mayForce({ disk, peer }: MirrorState, discards: readonly string[]): boolean {
   return discards.length > 0 && disk === "Outdated" && peer.connection !== "Connected";

@@ -1,6 +1,7 @@
 /**
- * A mirror disk: a volume with a copy on each server, which DRBD keeps the same. Only the server that carries the group
- * can use the data. Baton decides by votes which copies have every confirmed write, and no other copy is ever used.
+ * The `mirror-disk` resource: a volume with a replica on each of two servers, which DRBD keeps in sync. Only the active
+ * server can use the data. A majority of the voters records which replicas have every acknowledged write, and no other
+ * replica is ever used.
  *
  * @module
  */
@@ -70,7 +71,7 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
     return Promise.resolve({ stop: [system.wayOut(context, "emergency-stop")], kill: system.killUsers(context) });
   },
 
-  // A server without its disk can't use the data again, so its group moves at once.
+  // A server that has lost its disk can't use the data again, so its group fails over without local restarts.
   companion: (_, name) => ({ type: "mirror-disk", everywhere: true, reactivations: 0, options: { mirror: name } }),
 
   mirrored: {
@@ -87,7 +88,7 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
 
 export default mirrorDisk;
 
-/** Checks whether this server could use the mirrored data: programs, partition, folder, and the copy itself. */
+/** Checks whether this server could use the mirrored data: programs, partition, mount point, and the replica itself. */
 export async function mirrorPreflight(context: PreflightContext<MirrorDiskOptions>): Promise<Finding[]> {
   const { name, options, signal } = context;
   const findings: Finding[] = [];
@@ -122,7 +123,9 @@ export async function mirrorPreflight(context: PreflightContext<MirrorDiskOption
   }
 }
 
-/** Takes the data from this server. The mirror goes on, so that this copy gets the writes of the next carrier. */
+/**
+ * Unmounts and demotes the mirror. DRBD keeps running, so that this replica receives the next active server's writes.
+ */
 export async function takeDown(context: DeactivateContext<MirrorDiskOptions>): Promise<void> {
   const { name, reason, exec, log } = context;
   const system = systemOf(context);

@@ -1,5 +1,5 @@
 /**
- * The file in which DRBD reads how a mirror is made. It is the same on both servers but for the names of the hosts.
+ * Generates DRBD's resource file (`.res`) for a mirror. It is the same on both servers, except for the host names.
  *
  * @module
  */
@@ -11,16 +11,16 @@ import { drbdTimes } from "./times.ts";
 /** The first line of every file that Baton has written, and may replace. */
 export const WRITTEN_BY_BATON = "# Written by Baton. Changes are lost.";
 
-/** The values in the text. */
+/** The inputs for a resource file. */
 export interface ResourceFileParts extends Omit<Installation, "path"> {
   name: string;
   server: string;
   home: MirrorHome;
-  /** The number that the copy of this server has already. */
+  /** The DRBD node ID that this server's replica already has. */
   nodeId?: number | undefined;
 }
 
-/** Returns the number of a host in a text of Baton's for version 9. */
+/** Returns the node ID of a host in a resource file that Baton wrote for DRBD 9. */
 export function nodeIdIn(text: string, hostname: string): number | undefined {
   const number = text.split(`\n  on ${hostname} {\n    node-id `)[1]?.[0];
   return number === undefined ? undefined : Number(number);
@@ -32,18 +32,19 @@ export function isOurs(text: string): boolean {
 }
 
 /**
- * Returns the text. Throws a `RangeError` if a server has no such path in its interconnect, or an impossible host name.
+ * Returns the text of the resource file. Throws a `RangeError` if a server lacks the configured interconnect address,
+ * or has an invalid host name.
  */
 export function resourceFile(parts: ResourceFileParts): string {
   const { name, server, home, version, handler } = parts;
   const { mode } = optionsOf(home.servers.find((each) => each.name === server)!);
   const times = drbdTimes(home.timing);
-  // In asynchronous mode no write waits for the other copy, so DRBD refuses to hold writes back after its loss.
+  // In asynchronous mode no write waits for the peer, so DRBD does not allow suspending writes when the peer is lost.
   const fencing = mode === "sync" ? "fencing resource-and-stonith;" : "fencing resource-only;";
   return [
     WRITTEN_BY_BATON,
     `resource ${name} {`,
-    // What this file leaves out comes from the section "common" of others. So it says all on which Baton relies.
+    // Omitted settings are inherited from a "common" section in other files, so everything that Baton relies on is set.
     `  options { ${version === 9 ? "auto-promote no; quorum off; " : ""}on-no-data-accessible io-error; }`,
     "  net {",
     "    allow-two-primaries no;",
@@ -53,7 +54,7 @@ export function resourceFile(parts: ResourceFileParts): string {
     `    timeout ${times.timeoutTenths};`,
     `    ko-count ${times.silentWrites};`,
     `    connect-int ${times.connectIntervalS};`,
-    // An operator must judge two histories, also if one copy is in use.
+    // No automatic split brain recovery: an operator must decide, even if one replica is in use.
     "    after-sb-0pri disconnect;",
     "    after-sb-1pri disconnect;",
     "    after-sb-2pri disconnect;",
@@ -64,7 +65,7 @@ export function resourceFile(parts: ResourceFileParts): string {
     "  }",
     "  disk {",
     "    on-io-error call-local-io-error;",
-    // DRBD treats it like an error of the disk, and starts the same program.
+    // DRBD treats this timeout like a disk error, and runs the same handler.
     `    disk-timeout ${times.diskTimeoutTenths};`,
     "    disk-flushes yes;",
     "    md-flushes yes;",

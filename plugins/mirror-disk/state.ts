@@ -1,17 +1,17 @@
 /**
- * Reads what DRBD says of a mirror: the output of `drbdsetup events2 --now --statistics`, which versions 8.4 and 9 write
- * in the same form.
+ * Parses the state of a DRBD mirror from the output of `drbdsetup events2 --now --statistics`, which has the same
+ * format in versions 8.4 and 9.
  *
- * DRBD has a state for each volume. A copy is only as good as its worst volume, so the others see one state.
+ * DRBD has a state for each volume. A replica is only as good as its worst volume, so they are combined into one state.
  *
  * @module
  */
 
-/** The state of a mirror on one server, in the words of DRBD. */
+/** The state of a mirror on one server, in DRBD's terms. */
 export interface MirrorState {
   /** `Primary` or `Secondary`. */
   role: string;
-  /** Why writes are held back: `fencing`, `quorum`, `no-data`, `user`. Empty: they are not. */
+  /** Why writes are suspended: `fencing`, `quorum`, `no-data`, `user`. Empty if they are not. */
   suspended: readonly string[];
   /** `UpToDate`, `Outdated`, `Inconsistent`, `Consistent`, `Diskless` and others. */
   disk: string;
@@ -23,7 +23,7 @@ export interface MirrorState {
   peer: PeerState;
 }
 
-/** The state of the other copy, as this server sees it. */
+/** The state of the other replica, as this server sees it. */
 export interface PeerState {
   /** `Connected`, `Connecting`, `StandAlone` and others. */
   connection: string;
@@ -31,9 +31,9 @@ export interface PeerState {
   disk: string;
   /** `Established`, `SyncSource`, `SyncTarget` and others; `Off` without a connection. */
   replication: string;
-  /** True if something keeps the copy from going on. */
+  /** True if resynchronization is suspended. */
   paused: boolean;
-  /** How much of the two copies differs, as far as this server knows. */
+  /** The amount that is out of sync, as far as this server knows. */
   differingKiB: number;
 }
 
@@ -47,8 +47,8 @@ const NOBODY: PeerState = {
 };
 
 /**
- * Returns the state in the output of `events2`, or undefined if the mirror does not run. Parts that are not said keep
- * the value that promises least.
+ * Returns the state in the output of `events2`, or undefined if the mirror is not running. Missing fields get the most
+ * pessimistic value.
  */
 export function parseState(events: string): MirrorState | undefined {
   const lines = events.split("\n");
@@ -58,12 +58,14 @@ export function parseState(events: string): MirrorState | undefined {
   return combined(volumes.map((one) => parseVolume(lines.filter((line) => (volumeOf(line) ?? one) === one))!));
 }
 
-/** The states of a disk, the worst first. One that is not here is the worst. */
+/** The disk states, from worst to best. An unlisted state ranks worst. */
 const DISKS = [
   ...["Diskless", "Failed", "Detaching", "Attaching", "Negotiating"],
   ...["Inconsistent", "DUnknown", "Outdated", "Consistent", "UpToDate"],
 ];
-/** The states of replication, by how much they say of the whole mirror. One that is not here comes first. */
+/**
+ * The replication states, in order of precedence for the combined state. An unlisted state takes precedence over all.
+ */
 const REPLICATIONS = ["Off", "VerifyS", "VerifyT", "Established"];
 
 /** Returns the state of a mirror from those of its volumes. */
@@ -75,7 +77,7 @@ export function combined(volumes: readonly MirrorState[]): MirrorState {
   const sum = (numbers: number[]) => numbers.reduce((a, b) => a + b);
   const peers = volumes.map(({ peer }) => peer);
   const disks = volumes.map(({ disk }) => disk);
-  // Data of one time with a log of another is no older copy that somebody could consent to.
+  // Volumes from different points in time (say, data and its log) are not a usable older state, so can't be forced.
   const mixed = disks.includes("Outdated") && disks.includes("UpToDate") ? ["Inconsistent"] : [];
   return {
     ...first,
@@ -140,12 +142,12 @@ function parseVolume(lines: readonly string[]): MirrorState | undefined {
   return state;
 }
 
-/** Returns whether one copy is being brought up to date from the other, or is about to be. */
+/** Returns whether one replica is being resynchronized from the other, or is about to be. */
 export function isCopying({ peer: { replication } }: MirrorState): boolean {
   return /^(?:Paused)?Sync|^WF(?:BitMap|SyncUUID)|^StartingSync/.test(replication);
 }
 
-/** Returns whether both copies are connected and have every write. */
+/** Returns whether both replicas are connected and have every write. */
 export function isTogether(state: MirrorState): boolean {
   const { disk, peer } = state;
   return disk === "UpToDate" && peer.connection === "Connected" && peer.disk === "UpToDate" &&

@@ -1,5 +1,6 @@
 /**
- * The differences between DRBD on Linux and WinDRBD. Both have the same commands and states.
+ * The interface for the OS-specific part of the `mirror-disk` resource: DRBD on Linux, and WinDRBD. Both have the same
+ * commands and states.
  *
  * @module
  */
@@ -23,30 +24,35 @@ export function eachVolume(context: MirrorContext): VolumeContext[] {
 export interface Installation {
   /** The path of the mirror's `.res` file. */
   path: string;
-  /** The host name of this machine, by which DRBD finds its own part of the file. */
+  /** The host name of this machine, by which DRBD finds its own section in the resource file. */
   hostname: string;
-  /** The version in the kernel. Version 9 has settings that version 8 refuses. */
+  /** The major version in the kernel. Version 9 has settings that version 8 rejects. */
   version: 8 | 9;
-  /** The command that DRBD starts with the name of an event, as it stands between the quotes in the file. */
+  /**
+   * The handler command, which DRBD runs with the name of an event, as written between the quotes in the resource file.
+   */
   handler: string;
-  /** False if the kernel has no algorithm with which the servers could prove the secret. */
+  /** False if the kernel has no HMAC algorithm with which the servers could authenticate each other. */
   authenticates: boolean;
-  /** The names by which DRBD opens the data partitions here. Absent: as the configuration has them. */
+  /** The names by which DRBD opens the data partitions here. Default: the names in the configuration. */
   partitions?: string[];
 }
 
-/** A partition, as the disk itself has it. */
+/** A partition, as read from the disk. */
 export interface Partition {
   path: string;
   serials: string[];
   sizeKiB: number;
   /** File systems, partition tables and the like; not DRBD's own. */
   signatures: string[];
-  /** A clause for each mount, and for each device that is built on it. */
+  /** Describes each mount, and each device that is stacked on it. */
   users: string[];
 }
 
-/** The partitions of a mirror on this server, and DRBD's metadata on them; null if there is none. */
+/**
+ * The partitions of a mirror on this server. `cluster` is the separate metadata partition; `metadata` is null if there
+ * is no DRBD metadata.
+ */
 export interface Disks {
   data: Partition;
   cluster: Partition | undefined;
@@ -55,25 +61,27 @@ export interface Disks {
 
 /** DRBD on one operating system. Failures are `Fault`s. */
 export interface DrbdSystem {
-  /** Writes the programs of the mirror into its folder, and loads DRBD. */
+  /** Writes the mirror's scripts into its directory, and loads DRBD. */
   install(context: MirrorContext): Promise<Installation>;
   /** Arranges for a standby to close its mirror connection when the machine shuts down. */
   prepareShutdown?(context: MirrorContext): Promise<void>;
-  /** Looks at the partitions. Throws if they can't be read. */
+  /** Inspects the partitions. Throws if they can't be read. */
   inspect(context: VolumeContext): Promise<Disks>;
-  /** Returns the serial numbers and ids of the data partition and its disks; none if the system knows none yet. */
+  /**
+   * Returns the serial numbers and ids of the data partition and its disks; empty if the system does not know them yet.
+   */
   identify(context: VolumeContext): Promise<string[]>;
-  /** Returns the id that `nameCopy` has written; null if there is none, undefined if the disk can't be read. */
+  /** Returns the id that `writeReplicaId` has written; null if there is none, undefined if the disk can't be read. */
   copyId(context: VolumeContext): Promise<string | null | undefined>;
-  /** Returns the number that DRBD 9 has written into the copy, on systems that can read it. */
+  /** Returns the node ID that DRBD 9 has written into the metadata, on systems that can read it. */
   nodeId(context: VolumeContext): Promise<number | undefined>;
-  /** Returns the size of the data partition, or 0 if the system does not say it. */
+  /** Returns the size of the data partition, or 0 if the system does not report it. */
   partitionKiB(context: VolumeContext): Promise<number>;
-  /** Throws if `format` could not work, before anything is lost. */
+  /** Throws if `format` would fail. Called before any data is erased. */
   checkFormat(context: MirrorContext): Promise<void>;
   /** Removes the signatures from the partitions, so that nothing takes them for data. */
   erase(context: VolumeContext): Promise<void>;
-  /** Writes the id of a new copy into its metadata, on systems that can read it back. */
+  /** Writes the id of a new replica into its metadata, on systems that can read it back. */
   nameCopy(context: VolumeContext, id: string): Promise<void>;
   /** Makes an empty file system on the promoted mirror. */
   format(context: VolumeContext): Promise<void>;
@@ -81,14 +89,16 @@ export interface DrbdSystem {
   mountedAt(context: VolumeContext): Promise<string | undefined>;
   /** Mounts the promoted mirror, unless it is mounted. */
   mount(context: VolumeContext): Promise<void>;
-  /** Returns the command that takes the data from this server. It needs no agent. */
+  /** Returns the command that unmounts and demotes the mirror. It works without the agent. */
   wayOut(context: MirrorContext, reason: DeactivationReason): [string, ...string[]];
-  /** Returns the commands that kill the users of the data, and fail the held writes that keep them from exiting. */
+  /**
+   * Returns the commands that kill the users of the data, and fail the suspended writes that keep them from exiting.
+   */
   killUsers(context: MirrorContext): [string, ...string[]][];
-  /** Says how an operator finds these users. */
+  /** Returns a hint for operators on how to find these users. */
   findUsers(context: MirrorContext): string;
-  /** Returns what this server lacks, each with its remedy. */
+  /** Returns the prerequisites that this server lacks, each with its remedy. */
   lacks(context: MirrorContext): Promise<[message: string, remedy: string][]>;
-  /** Returns a warning for each program that would take the devices before Baton. */
+  /** Returns warnings about this server's setup, such as programs that would claim the devices before Baton. */
   otherUsers(context: MirrorContext): Promise<Finding[]>;
 }

@@ -1,5 +1,6 @@
 /**
- * The tasks of a mirror for operators. Each task does the part of the server on which it runs.
+ * The operator's tasks on a DRBD mirror, behind the `baton mirror` commands. Each task does only the part of the server
+ * on which it runs.
  *
  * @module
  */
@@ -19,14 +20,14 @@ import { systemOf } from "./system_of.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-/** A task: what it will do, in one sentence for people, and the work. */
+/** A task. `will` describes to the operator what it is about to do, and `run` does it. */
 export interface MirrorTask {
   will(context: Context, consent: Consent): string | Promise<string>;
-  /** Returns what has become of it, in one clause. */
+  /** Returns the outcome, as a clause. */
   run(context: Context, consent?: Consent): Promise<string>;
 }
 
-/** The tasks, by their names. */
+/** The tasks, by name. */
 export const MIRROR_TASKS: Readonly<
   Record<"create" | "recover" | "verify" | "pause" | "resume" | "resize", MirrorTask>
 > = {
@@ -39,7 +40,7 @@ export const MIRROR_TASKS: Readonly<
     async run(context, consent = {}) {
       if (await makesCopy(context, consent)) {
         await guard(context, consent);
-        // A program that is missing is found before anything is lost.
+        // Detect a missing program before any data is erased.
         if (!consent.keepData) await systemOf(context).checkFormat(context);
         await constructCopy(context, consent.keepData);
       }
@@ -55,7 +56,7 @@ export const MIRROR_TASKS: Readonly<
       }
       if (!state || !isNew(state)) return "this replica is ready; now run the same command on the other server";
       await refuseHalfCopy(context);
-      // The agent leaves a copy alone whose disk has failed. Otherwise it could mount what has no file system yet.
+      // This marker keeps the agent away from the replica, which it could otherwise mount before it has a file system.
       await context.files.write(`${homeOf(context).folder}/${DISK_FAILED_FILE}`, "");
       try {
         await joinCopies(context);
@@ -116,7 +117,8 @@ export const MIRROR_TASKS: Readonly<
 };
 
 /**
- * Gives up the writes that only the copy of `victim` has. Run it there first, then on the other server.
+ * Resolves a split brain by discarding the writes that only the replica of `victim` has. Must run there first, then on
+ * the other server.
  */
 export async function discard(context: Context, victim: string): Promise<string> {
   const state = await readState(context);
@@ -153,7 +155,7 @@ export async function discard(context: Context, victim: string): Promise<string>
     await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection === "StandAlone");
   }
   await reach(context, ["connect", "--discard-my-data"], ({ peer }) => peer.connection !== "StandAlone");
-  // The agent leaves the mirror alone for as long as the file exists.
+  // The agent does not reconnect the mirror for as long as this marker exists.
   await forget(context, TWO_HISTORIES_FILE);
   const peer = context.mirror?.servers.find(({ name }) => name !== victim)?.name ?? `the mirror peer of ${victim}`;
   return `the writes that only ${victim} had will be discarded; now run the same command on ${peer}`;
@@ -176,7 +178,7 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
       },
     );
   }
-  // Version 9 copies nothing when the copies meet anew. Since 9.0.29 it has a command for the marked blocks.
+  // DRBD 9 resynchronizes nothing on a reconnect. Since 9.0.29 it has a command for the out-of-sync blocks.
   if (!/^version: 8/.test(await procText(context))) {
     const command = role === "Primary" ? "invalidate-remote" : "invalidate";
     if ((await context.exec(["drbdadm", command, "--reset-bitmap=no", context.name])).status === 0) return;
@@ -184,7 +186,7 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
   await reach(context, ["disconnect"], (state) => state.peer.connection === "StandAlone");
 }
 
-/** Returns whether `create` has to make the copy of this server. Throws if it may not, because the data is in use. */
+/** Returns whether `create` has to create this server's replica. Throws if it may not, because the data is in use. */
 async function makesCopy(context: Context, { keepData, overwrite }: Consent): Promise<boolean> {
   const state = await readState(context);
   if (state?.role === "Primary" && (keepData || overwrite || state.disk === "Diskless")) {
@@ -194,14 +196,14 @@ async function makesCopy(context: Context, { keepData, overwrite }: Consent): Pr
     });
   }
   const makes = state === undefined || state.disk === "Diskless" || keepData === true || overwrite === true;
-  // WinDRBD's tools find the disk by this file.
+  // WinDRBD's tools find the disk through the resource file.
   if (makes && context.os.name === "windows") await writeFiles(context);
   return makes;
 }
 
-/** Half a copy looks like a new one, but a specialist may still get something out of it. */
+/** Throws if a partition has data. A partly synchronized replica looks like a new one, but may still be salvageable. */
 async function refuseHalfCopy(context: Context): Promise<void> {
-  // The tools of Windows don't read the metadata of a running mirror.
+  // WinDRBD's tools can't read the metadata of a running mirror.
   if (context.os.name === "windows") return;
   for (const volume of eachVolume(context)) {
     const { data, metadata } = await systemOf(context).inspect(volume);

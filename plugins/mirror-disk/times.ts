@@ -1,18 +1,18 @@
 /**
- * The times of a mirror, which follow from the detection time of the cluster.
+ * Derives DRBD's timeouts from the cluster's detection time.
  *
- * A mirror that waits for a lost server confirms no write. So it must notice the loss soon, and a server that takes the
- * data over must not still wait for the lost one:
+ * A mirror that waits for a lost peer acknowledges no write. So it must notice the loss soon, and a server that takes
+ * over the data must not still be waiting for the lost one:
  *
  *     ping interval + ping timeout < detection time
  *
- * A machine that stands still for as long as an agent may (`pauseMs`) is not lost.
+ * A machine that stalls for no longer than the agent's tolerated stall (`pauseMs`) does not count as lost.
  *
- * A disk may also hang without an error. DRBD then gives up the requests that are in flight, which frees their memory.
- * A disk that answers one of them later may have written into memory that others use by then, so DRBD ends the kernel
- * at once (a panic). That is sound, because the other server has the data by then, but it must not happen for a disk
- * that only stands still for some seconds. So this time is long. Writes that wait for a disk of the *other* server need
- * no such care: the connection is cut, and nothing is given up there.
+ * A disk may also hang without an error. After the disk timeout, DRBD aborts the requests that are in flight, which
+ * frees their memory. A disk that completes one of them later may have written into memory that has been reused, so
+ * DRBD then panics the kernel. That is safe, because the other server has the data by then, but it must not happen for
+ * a disk that only stalls for a few seconds. So the disk timeout is long. Writes that wait for the disk of the *other*
+ * server need no such care: the connection is cut, and no request is aborted there.
  *
  * @module
  */
@@ -20,7 +20,7 @@ import { duration } from "../../core/base/durations.ts";
 import type { DeactivationReason } from "../../core/plugin/contract.ts";
 import type { MirrorTiming } from "../../core/plugin/mirrored.ts";
 
-/** The settings of DRBD, in its own units: seconds, and tenths of them. */
+/** DRBD's timeouts, in its own units: seconds and tenths of a second. */
 export interface DrbdTimes {
   pingIntervalS: number;
   pingTimeoutTenths: number;
@@ -28,24 +28,24 @@ export interface DrbdTimes {
   connectIntervalS: number;
   /** The longest time after which the loss of the other server is noticed, in milliseconds. */
   noticedMs: number;
-  /** The time in which the votes must let writes go on. On Linux, a primary keeps asking after that. */
+  /** The time within which the voters must allow writes to resume. On Linux, a primary keeps waiting after that. */
   answerS: number;
-  /** The number of timeouts in a row after which the other server is lost, if it is there but confirms no write. */
+  /**
+   * DRBD's `ko-count`: the number of consecutive timeouts after which a connected peer that acknowledges no write is
+   * dropped.
+   */
   silentWrites: number;
-  /** The time after which a disk of this server that does not answer has failed. */
+  /** The time after which an unresponsive local disk counts as failed. */
   diskTimeoutTenths: number;
 }
 
-/** The longest ping interval, in seconds: nobody wants writes to wait longer for a dead server. */
+/** The longest ping interval, in seconds, which limits how long writes wait for a dead server. */
 const MAX_PING_S = 10;
-/** The shortest ping timeout, in tenths of a second: less would take a busy processor for a lost server. */
+/** The shortest ping timeout, in tenths of a second: with less, a busy CPU would be mistaken for a lost server. */
 const MIN_PING_TIMEOUT = 4;
-/** The default of DRBD. */
+/** DRBD's default. */
 const SILENT_WRITES = 7;
-/**
- * The shortest and the longest time for a disk, in tenths of a second: that of Linux for its own disks, and DRBD's
- * limit.
- */
+/** The range of the disk timeout, in tenths of a second: from Linux's own disk timeout to DRBD's maximum. */
 const DISK_TIMEOUT = { min: 300, max: 6_000 } as const;
 
 /** Returns the times of a mirror in a cluster with this timing. */
@@ -55,7 +55,7 @@ export function drbdTimes({ detectionMs, pauseMs }: MirrorTiming): DrbdTimes {
   return {
     pingIntervalS,
     pingTimeoutTenths,
-    // DRBD wants it to be shorter than the ping interval.
+    // DRBD requires it to be shorter than the ping interval.
     timeoutTenths: 10 * pingIntervalS - 1,
     connectIntervalS: pingIntervalS,
     noticedMs: 1_000 * pingIntervalS + 100 * pingTimeoutTenths,
@@ -65,7 +65,7 @@ export function drbdTimes({ detectionMs, pauseMs }: MirrorTiming): DrbdTimes {
   };
 }
 
-/** Returns the sentences that `check` prints. */
+/** Returns the descriptions of the timeouts that `baton check` prints. */
 export function describeTimes(timing: MirrorTiming): string[] {
   const { pingIntervalS, pingTimeoutTenths, noticedMs, answerS, ...times } = drbdTimes(timing);
   return [
@@ -79,23 +79,23 @@ export function describeTimes(timing: MirrorTiming): string[] {
   ];
 }
 
-/** The time for which an orderly stop waits for writes that are held back, in milliseconds. */
+/** How long a graceful stop waits for suspended writes. */
 const PATIENCE_MS = 60_000;
-/** The shortest and the longest wait in an emergency, in milliseconds. */
+/** The range of that wait on a server without a lease. */
 const HURRY_MS = { min: 100, max: 500 } as const;
-/** The longest wait for DRBD to close a disk, in milliseconds. It starts two programs before that. */
+/** The longest wait for DRBD to close a disk. DRBD runs two programs before it does. */
 const CLOSING_MS = 10_000;
 
 /**
- * Returns how long a stop waits for writes before it uses force, and then for DRBD to close the disk. Only an emergency
- * also gives up writes that the mirror does not hold back.
+ * Returns how long a stop waits for writes before it uses force (`patienceMs`), and then for DRBD to close the disk
+ * (`closingMs`). Only self-fencing (`emergency`) also fails writes that DRBD has not suspended.
  */
 export function leavingTimes({ detectionMs }: MirrorTiming, reason: DeactivationReason) {
   const emergency = reason === "emergency-stop";
-  // A server that sweeps has no lease either, so no vote will ever let its writes go on.
+  // In startup cleanup (`sweep`) the server has no lease either, so the voters will never let its writes resume.
   const hopeless = emergency || reason === "sweep";
   const patienceMs = hopeless ? Math.min(HURRY_MS.max, Math.max(HURRY_MS.min, detectionMs / 50)) : PATIENCE_MS;
-  // Half of the time for an emergency stop.
+  // In self-fencing, half of its time limit.
   const closingMs = emergency ? Math.min(CLOSING_MS, detectionMs / 5) : CLOSING_MS;
   return { patienceMs, closingMs, emergency };
 }

@@ -1,8 +1,11 @@
 # shellcheck shell=sh
-# Unmounts and demotes a mirror; demote.ts explains the steps and the modes. The times are tenths of a second:
-# `patience` before it uses force, `closing` for a detached disk to close, and `limit` for everything.
+# Unmounts and demotes a DRBD mirror. If DRBD has suspended writes, it uses force: it kills the processes that use the
+# data, detaches the disk and fails the writes. demote.ts explains why, and the modes. Times are in tenths of a second:
+# `patience` is the wait before force is used, `closing` the wait for a detached disk to close, and `limit` the total.
+# `leaving` is a marker file, by which DRBD's handler knows that the disk was detached on purpose.
 name=$1 devices=$2 leaving=$3 patience=$4 closing=$5 limit=$6 mode=$7 raw=${8-}
 folder=${leaving%/*}
+# unleased: the server has lost its lease. hurried: it also uses force on a slow unmount.
 case $mode in
   deadline) unleased=1 hurried=1 ;;
   fenced) unleased=1 hurried= ;;
@@ -10,7 +13,7 @@ case $mode in
 esac
 minors=
 for device in $devices; do minors="$minors ${device#/dev/drbd}"; done
-# Finds the latest mount, because it may lie on an earlier one.
+# Sets `at` to the mirror's latest mount point, which may be inside an earlier one. Fails if nothing is mounted.
 where() {
   at=
   while read -r what place _; do
@@ -18,10 +21,11 @@ where() {
   done </proc/self/mounts
   [ -n "$at" ]
 }
+# Reads DRBD's state into variables. primary: this server is primary. held: writes are suspended.
 # attached: the volumes that can still write to their disks. open: DRBD has not closed all disks yet.
 look() {
   primary='' held='' attached='' open='' seen=
-  # Version 8 says it all in a file. Each program that need not start counts when the machine is overloaded.
+  # DRBD 8 has the whole state in a file. That saves starting a program, which matters on an overloaded machine.
   while read -r number words; do
     case "$minors " in *" ${number%:} "*) seen=1 ;; *) continue ;; esac
     case $words in *ro:Primary/*) primary=1 ;; esac
@@ -36,7 +40,7 @@ look() {
   now=$(drbdsetup events2 --now "$name")
   case $now in *"resource name:$name role:Primary"*) primary=1 ;; esac
   for minor in $minors; do
-    # Version 9 has more words between the two.
+    # DRBD 9 has more fields between `minor:` and `disk:`.
     disk=${now#*" minor:$minor"[!0-9]}
     disk=" $disk"
     case ${disk#*" disk:"} in
@@ -51,32 +55,36 @@ look() {
     *"role:Primary suspended:"*) held=1 ;;
   esac
 } 2>/dev/null
+# Returns whether the process with this ID is alive.
 runs() {
   IFS= read -r line <"/proc/$1/stat" || return 1
   case ${line##*) } in Z* | X*) return 1 ;; esac
 } 2>/dev/null
-# Returns whether a process waits for a write that will never end. Nothing can kill it, so it keeps the device busy.
+# Returns whether force is needed, because a process waits for a write that will never complete. Such a process can't
+# be killed, so it keeps the device busy.
 waits() {
   if runs "$unmounting" || where; then
     if [ -n "$held" ]; then
-      # Without a lease, no vote will release the writes.
+      # Without a lease, the voters will never let the writes resume.
       [ -n "$unleased" ] || [ "$spent" -ge "$patience" ]
     else
-      # DRBD may not have noticed yet that the other server is lost. Without a deadline, a slow disk is waited for.
+      # DRBD may not have noticed yet that the peer is lost. Without a deadline, wait for a slow disk.
       [ -n "$hurried" ] && [ -z "$gave_up" ] && runs "$unmounting" && [ "$spent" -ge "$patience" ]
     fi
   else
-    # A mount disappears from the table before all is written: an unmount that an earlier try has begun may still wait.
+    # A mount leaves the table before its data is flushed, so the unmount of an earlier attempt may still be waiting.
     { [ -n "$held" ] || { [ -n "$hurried" ] && [ -z "$gave_up" ]; }; } && [ "$spent" -ge $((patience + 10)) ]
   fi
 }
-# drbdadm does nothing if any of its files is wrong. Version 8 wants the number, version 9 the name.
+# drbdadm exits with 10 if any of its configuration files is invalid. The fallback, drbdsetup, takes the minor number in
+# DRBD 8 and the name in DRBD 9.
 demote() {
   drbdadm secondary "$name" || {
     [ $? = 10 ] && for minor in $minors; do drbdsetup secondary "$minor" || drbdsetup secondary "$name" || return; done
   }
 }
-# By device, because a folder on which nothing is mounted stands for the whole system. Replaces its subshell.
+# Signals the processes that use the data. Selects them by device, because a directory with nothing mounted on it would
+# select all users of the root file system. Call it in a subshell, because it ends with exec.
 signal_users() {
   # shellcheck disable=SC2086 # A list of paths without blanks.
   if [ -n "$raw" ]; then fuser -s -k "$@" $devices; fi
@@ -90,23 +98,23 @@ give_up() {
   look
   if [ -z "$primary" ] || [ -z "$held$hurried" ]; then return 0; fi
   gave_up=1
-  # An earlier try may have come this far.
+  # An earlier attempt may have detached the disks already.
   if [ -n "$attached" ]; then
-    # DRBD reports the writes that are in flight as errors of the disk.
+    # DRBD reports the writes in flight as disk errors, so set the marker first.
     : >"$leaving"
     for minor in $attached; do drbdsetup detach "$minor" --force; done
   fi
-  # Until DRBD has closed the disk, it would write there that the data has a new history.
+  # Until DRBD has closed the disk, resuming writes would record a new data generation on it.
   while look && [ -z "$attached" ] && [ -n "$open" ] && [ "$closing" -gt 0 ]; do
     closing=$((closing - 1))
     sleep 0.1
   done
   if [ -n "$attached" ]; then
-    # The waiting writes would get onto the disk, and be confirmed.
+    # Don't resume: the pending writes would reach the disk, and be acknowledged.
     rm -f "$leaving"
     return 1
   fi
-  # A mirror that holds back writes has lost its connection already.
+  # If writes are suspended, the connection is already lost.
   if [ -z "$held" ]; then drbdadm disconnect --force "$name"; fi
   for minor in $minors; do drbdsetup resume-io "$minor"; done
 }
@@ -114,6 +122,7 @@ if [ "$mode" = kill ]; then
   give_up
   exit
 fi
+# Refuse the pending requests of DRBD's handler to resume writes (see handler.ts).
 for asked in "$folder"/asked.*; do
   if [ -e "$asked" ]; then : >"$folder/no.${asked##*.}"; fi
 done
@@ -124,7 +133,7 @@ if [ "$mode" = abandon ]; then
   exit
 fi
 spent=0 tried='' tries=0 unmounting=0 signalling=0 gave_up=
-# A search for users that outlived this script could kill the next start of the service.
+# A fuser that outlived this script could kill the service after its next start.
 end_search() { if runs "$signalling"; then kill -s KILL "$signalling"; fi; }
 trap end_search EXIT
 while look && [ -n "$primary" ] || where; do
@@ -133,7 +142,7 @@ while look && [ -n "$primary" ] || where; do
   elif runs "$unmounting"; then
     :
   elif where; then
-    # The group has stopped its own programs. Somebody's shell in a folder of the data must not keep it from moving.
+    # The group has stopped its own programs. A user's shell in a directory on the mirror must not block the move.
     if [ "$at" != "$tried" ]; then tried=$at tries=0; fi
     tries=$((tries + 1))
     case $tries in
@@ -149,11 +158,11 @@ while look && [ -n "$primary" ] || where; do
         fi
         ;;
     esac
-    # Beside this script: no signal ends it while it waits for a write.
+    # In the background, because no signal interrupts it while it waits for a write.
     umount "$at" </dev/null &
     unmounting=$!
   elif demote && look && [ -z "$primary" ]; then
-    # For shutdown.ts. Unlike `:`, `true` does not end the script if the disk is full.
+    # A marker for shutdown.ts. Unlike `:`, `true` does not abort the script if the disk is full.
     if [ "$mode" = patient ]; then true >"$folder/handed-over"; fi
     break
   elif [ -n "$raw" ]; then
@@ -165,7 +174,7 @@ while look && [ -n "$primary" ] || where; do
     esac
   fi
   runs "$signalling" || signalling=0
-  # Something that looks at new devices may hold it open for a moment.
+  # Keep retrying: a program that probes new devices may hold this one open for a moment.
   [ "$spent" -lt "$limit" ] || exit 1
   spent=$((spent + 1))
   sleep 0.1

@@ -1,12 +1,13 @@
 /**
- * Takes the mirrored data from this server: unmounts it, and lets the other server use it.
+ * Builds the commands that unmount and demote a DRBD mirror on Linux, so that the other server can use the data.
  *
- * A mirror that holds back writes also holds up everything that touches the file system, and no signal ends that. Then
- * there is one way out: kill every process that uses the data, so that none sees its disk fail; detach the disk and
- * disconnect, so that nothing more reaches either copy; and let the waiting writes fail. None of them was ever
- * acknowledged. A lazy unmount would only hide who still uses the data.
+ * When DRBD suspends writes, everything that touches the file system blocks, and no signal interrupts that. The only
+ * way out then is to kill every process that uses the data, so that none sees its disk fail; detach the disk and
+ * disconnect, so that nothing more reaches either replica; and fail the suspended writes. None of them was ever
+ * acknowledged. A lazy unmount would only hide which processes still use the data.
  *
- * It is a shell script, because the dead man's switch has to run it too.
+ * The work is done by a shell script (`demote.sh`), because the dead man's switch, the process that stops a group if
+ * the agent dies, has to run it too.
  *
  * @module
  */
@@ -18,39 +19,39 @@ import { isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { leavingTimes } from "../times.ts";
 import SCRIPT from "./demote.sh" with { type: "text" };
 
-/** When the script uses force. */
+/** When the script uses force, that is, kills the users and fails the suspended writes. */
 type Mode =
-  /** When writes are still held at the end of its patience. */
+  /** If writes are still suspended when the wait (`patienceMs`) is over. */
   | "patient"
-  /** As soon as writes are held. A slow unmount has its normal time. */
+  /** As soon as writes are suspended. A slow unmount gets its normal time. */
   | "fenced"
-  /** Also when the unmount is slow, because the other server may use the data soon. */
+  /** Also if the unmount is slow, because the other server may use the data soon. */
   | "deadline"
-  /** It only kills the users, and fails held writes. */
+  /** At once, without unmounting or demoting. */
   | "kill"
-  /** The same, but it does nothing unless writes are held. */
+  /** Like `kill`, but only if writes are suspended. */
   | "abandon";
 
 type Mirror = [name: string, options: MirrorDiskOptions, home: Pick<MirrorHome, "folder" | "timing">];
 
-/** The time for the unmount and the demotion after the patience, in milliseconds. */
+/** The time for the unmount and the demotion, in addition to `patienceMs`. */
 const REST_MS = 6_000;
 
-/** Returns the command that takes the data from this server. It succeeds if there is nothing to take. */
+/** Returns the command that unmounts and demotes the mirror. It succeeds if the mirror is not in use. */
 export function wayOut(mirror: Mirror, reason: DeactivationReason): [string, ...string[]] {
   const [, options] = mirror;
   const mode = reason !== "emergency-stop" ? "patient" : excludesSecondWriter(options) ? "fenced" : "deadline";
   return ["/bin/sh", "-c", SCRIPT, "baton-mirror", ...argumentsOf(mirror, reason, mode)];
 }
 
-/** Returns the command that kills the users of the data, and lets them exit if they wait for held writes. */
+/** Returns the command that kills the users of the data, and fails the suspended writes that keep them from exiting. */
 export function killUsers(mirror: Mirror): [string, ...string[]] {
   return ["/bin/sh", "-c", SCRIPT, "baton-mirror", ...argumentsOf(mirror, "stop", "kill")];
 }
 
 /**
- * Returns the script for the moment after one of several disks has failed. DRBD holds back the writes to all volumes
- * for the sake of the healthy ones, but no vote will let this copy go on, and the service could never stop.
+ * Returns the script that runs after one of several disks has failed. DRBD suspends writes to all volumes on account of
+ * the healthy ones, but the voters will never let this replica resume, so the service could never stop.
  */
 export function abandonScript(mirror: Mirror): string {
   const [name, devices, , ...rest] = argumentsOf(mirror, "stop", "abandon");

@@ -1,5 +1,6 @@
 /**
- * Looks at the partitions of a mirror themselves, whether DRBD runs or not.
+ * Inspects, erases, formats and mounts the partitions and devices of a DRBD mirror on Linux. The partitions are read
+ * directly, so that works whether or not DRBD is running.
  *
  * @module
  */
@@ -11,8 +12,9 @@ import { isRaw, minorOf } from "../options.ts";
 import { eachVolume, type MirrorContext, type Partition, type VolumeContext } from "../system.ts";
 
 /**
- * Prints the first bytes of DRBD's superblock: the first 4 KiB of a partition of its own, or the last whole ones of the
- * data partition. DRBD writes past the kernel's cache, so this reads past it.
+ * A script that prints the first bytes of DRBD's superblock, which is the first 4 KiB block of a separate metadata
+ * partition, or the last whole one of the data partition. DRBD bypasses the page cache when it writes, so this bypasses
+ * it too.
  */
 const SUPERBLOCK = `block=0
 if [ "$2" = internal ]; then block=$(($(blockdev --getsize64 "$1") / 4096 - 1)); fi
@@ -25,20 +27,20 @@ export async function readMetadata({ exec, options }: VolumeContext): Promise<Me
   return /^[0-9a-f]{192}$/.test(hex) ? metadataIn(Uint8Array.fromHex(hex)) : undefined;
 }
 
-/** Returns the serial numbers of the disks below a partition, and its id. */
+/** Returns the serial numbers of a partition's underlying disks, and its partition UUID. */
 export async function serialsOf({ exec }: VolumeContext, path: string): Promise<string[]> {
   const columns = ["--noheadings", "--inverse", "--list", "--output", "SERIAL,PARTUUID"];
   const { status, stdout } = await exec(["lsblk", ...columns, path]);
   return status === 0 ? wordsOf(stdout) : [];
 }
 
-/** Returns the size of a partition, or 0 if the system does not say it. */
+/** Returns the size of a partition, or 0 if the system does not report it. */
 export async function sizeKiB({ exec }: VolumeContext, path: string): Promise<number> {
   const bytes = Number((await exec(["blockdev", "--getsize64", path])).stdout.trim());
   return Number.isSafeInteger(bytes) ? Math.floor(bytes / 1_024) : 0;
 }
 
-/** Returns what a partition holds, and who uses it. Throws if that is not certain. */
+/** Returns what a partition contains, and what uses it. Throws if that can't be determined. */
 export async function inspect(context: VolumeContext, path: string): Promise<Partition> {
   const { exec, options } = context;
   // The kernel may have cached what was there before DRBD wrote.
@@ -61,13 +63,13 @@ export async function inspect(context: VolumeContext, path: string): Promise<Par
   };
 }
 
-/** Removes all signatures, also DRBD's own. It refuses a partition that is in use. */
+/** Removes all signatures, including DRBD's own. Fails for a partition that is in use. */
 export async function erase(context: VolumeContext): Promise<void> {
   const { dataPartition, clusterPartition } = context.options;
   await change(context, ["wipefs", "--all", dataPartition, ...clusterPartition ? [clusterPartition] : []]);
 }
 
-/** Writes the id into new metadata. `create-md` would keep that of the copy before. */
+/** Writes the replica ID into new metadata. `create-md` would keep the ID of the previous replica. */
 export async function nameCopy(context: VolumeContext, id: string): Promise<void> {
   const { options, options: { dataPartition, clusterPartition } } = context;
   const where = clusterPartition ? [clusterPartition, "flex-external"] : [dataPartition, "internal"];
@@ -82,7 +84,7 @@ async function change({ exec }: VolumeContext, command: [string, ...string[]]): 
   throw new Fault(FAULT_CODES.mirror, message, { symptom: "command-failed" });
 }
 
-/** Returns the fault for a partition of which nobody can say what it holds. */
+/** Returns the fault for a partition whose content can't be determined. */
 export function unreadable(path: string, said = ""): Fault {
   const why = said.trim().slice(0, 300) || "it can't be read";
   return new Fault(
@@ -101,7 +103,7 @@ function wordsOf(text: string): string[] {
 
 // The file system on the device of a mirror.
 
-/** Makes an empty one. */
+/** Creates an empty file system. */
 export async function format({ exec, options }: VolumeContext): Promise<void> {
   if (isRaw(options)) return;
   const { fileSystem, device } = options;
@@ -124,13 +126,13 @@ export async function mountedAt({ files, options }: VolumeContext): Promise<stri
   return mounts.split("\n").map((line) => line.split(" ")).find(([what]) => what === options.device)?.[1];
 }
 
-/** Checks it if that is wanted, and mounts it. */
+/** Mounts the file system, after running fsck if that is configured. */
 export async function mount(context: VolumeContext): Promise<void> {
   const { options: { device, mountPoint, fileSystem, mountOptions, fsck, volume }, exec, files, log } = context;
   if (isRaw(context.options) || await mountedAt(context) === mountPoint) return;
   if (fsck) {
     const { status, lastLines = [] } = await exec(["fsck", "-p", "-t", fileSystem, device]);
-    // 1: it has repaired something.
+    // Status 1 means that fsck has repaired something.
     if (status > 1) {
       throw new Fault(FAULT_CODES.mirror, `fsck of ${device} exited with status ${status}: ${lastLines.at(-1) ?? ""}`, {
         symptom: "command-failed",
@@ -138,7 +140,7 @@ export async function mount(context: VolumeContext): Promise<void> {
       });
     }
   }
-  // Its folder may be on an earlier volume, which is empty when it is new.
+  // The mount point may be on an earlier volume, which is empty when it is new.
   if (volume > 0 && await files.stat(mountPoint) === null) await exec(["mkdir", "-p", mountPoint]);
   const { stderr } = await exec(["mount", "-t", fileSystem, "-o", mountOptions, device, mountPoint]);
   if (await mountedAt(context) !== mountPoint) {
@@ -152,8 +154,8 @@ export async function mount(context: VolumeContext): Promise<void> {
   log.info(`${device} is mounted on ${mountPoint}`);
 }
 
-// Finds other users of a mirror's devices on this server: the boot, the service of DRBD, and multipathd. They keep DRBD
-// from its partition, or the other server from the data.
+// Finds what else may use a mirror's devices on this server: /etc/fstab, DRBD's systemd service, and multipathd. They
+// can keep DRBD from opening its partition, or the other server from taking over the data.
 
 /** Returns a warning for each of them. */
 export async function otherUsers(context: MirrorContext): Promise<Finding[]> {
@@ -187,7 +189,7 @@ async function startedAtBoot(context: MirrorContext): Promise<Finding[]> {
     FAULT_CODES.autostart,
     "the systemd service `drbd` is enabled at boot. Baton starts its mirrors without that service, and stopping " +
       "the service takes down all mirrors",
-    // To stop it would take down the mirrors that run now.
+    // Stopping the service would take down the running mirrors.
     "run `systemctl disable drbd`, without `--now`",
   )];
 }
@@ -197,7 +199,7 @@ async function multipathed(context: VolumeContext): Promise<Finding[]> {
   const columns = ["--noheadings", "--inverse", "--list", "--paths", "--output", "NAME,TYPE"];
   const rows = (await said(context, ["lsblk", ...columns, dataPartition]))?.stdout.split("\n") ?? [];
   const below = rows.map((row) => row.trim().split(/\s+/));
-  // If DRBD was given the device of multipathd, somebody wants it so.
+  // If DRBD was configured with a multipath device, that is intended.
   const disks = below.some(([, type]) => type === "mpath") ? [] : below.filter(([, type]) => type === "disk");
   const findings: Finding[] = [];
   for (const path of [...disks.map(([disk]) => disk!), device]) {

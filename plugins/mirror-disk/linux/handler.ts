@@ -1,23 +1,27 @@
 /**
- * The program that DRBD starts when something happens to a mirror. It asks the agent with files;
- * `core/plugin/mirrored.ts` describes them. It is a small shell script, because DRBD holds back all writes meanwhile,
- * and because it must answer when the agent is dead.
+ * The handler script that DRBD runs for events of a mirror. For `fence-peer` (the peer is lost), it asks the agent
+ * whether writes may resume without the peer, through the files `asked.ID`, `yes.ID` and `no.ID`;
+ * `core/plugin/mirrored.ts` describes the protocol. For other events it creates a file in the mirror's directory, which
+ * the agent watches. It is a small shell script, because DRBD suspends all writes meanwhile, and because it must
+ * respond even if the agent is dead.
  *
- * Its answers to `fence-peer` are 4 (the other copy is out of use, so writes may go on) and 1 (anything else: they
- * wait). It never answers 5, which DRBD takes for 4.
+ * Its exit status for `fence-peer` is 4 (the other replica is out of use, so writes may resume) or 1 (anything else:
+ * they stay suspended). It never exits with 5, which DRBD treats like 4.
  *
  * @module
  */
 import { DISK_FAILED_FILE, LEAVING_FILE, TWO_HISTORIES_FILE } from "../metadata.ts";
 
-/** The name of the script in the folder of the mirror. */
+/** The name of the script in the mirror's directory. */
 export const HANDLER_FILE = "handler";
-/** The name of `abandonScript` there, if the mirror has several volumes. */
+/** The name of the script from `abandonScript` in that directory, if the mirror has several volumes. */
 export const ABANDON_FILE = "abandon";
 
-/** Returns the command for the file of DRBD. Throws a `RangeError` if the folder can't be used. */
+/**
+ * Returns the handler command for DRBD's resource file. Throws a `RangeError` if the directory's path can't be quoted.
+ */
 export function handlerIn(folder: string): string {
-  // The text goes into quotes of DRBD's, and from there into those of a shell.
+  // The path is quoted twice: for DRBD's parser, and then for a shell.
   if (/^\/[^'"\\\p{Cc}]*$/u.test(folder)) return `/bin/sh '${folder}/${HANDLER_FILE}'`;
   throw new RangeError(`the path of the mirror's directory, ${folder}, must not contain a quote or a backslash`);
 }

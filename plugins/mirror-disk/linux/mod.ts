@@ -1,5 +1,6 @@
 /**
- * DRBD on Linux. Programs that have to run without the agent are shell scripts.
+ * The Linux implementation of `DrbdSystem`, the OS-specific part of the `mirror-disk` resource. Programs that have to
+ * run without the agent are shell scripts.
  *
  * @module
  */
@@ -30,13 +31,13 @@ import {
 import { ABANDON_FILE, HANDLER, HANDLER_FILE, handlerIn } from "./handler.ts";
 import { installShutdownUnit } from "./shutdown.ts";
 
-/** The programs that not every server has, and their packages. */
+/** Required programs that may not be installed, and their packages. */
 const PROGRAMS = { drbdadm: "drbd-utils", fuser: "psmisc" };
 
-/** The exit status of `drbdadm` if one of its files is wrong. */
+/** The exit status of `drbdadm` if one of its configuration files is invalid. */
 const UNREADABLE_FILES = 10;
 
-/** The system. */
+/** DRBD on Linux. */
 export const LINUX: DrbdSystem = {
   install,
   prepareShutdown: installShutdownUnit,
@@ -136,7 +137,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
       "remove the option `usermode_helper` of the kernel module drbd from /etc/modprobe.d, and reload the module",
     ]);
   }
-  // It reads all files for each command, also when the kernel calls it.
+  // `drbdadm` parses all configuration files for each command, including those that the kernel invokes.
   const parsed = await said(context, ["drbdadm", "sh-nop"]);
   if (parsed?.status === UNREADABLE_FILES) {
     found.push([
@@ -170,18 +171,18 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   return found;
 }
 
-// The program that takes a mirror from this server when `cluster.yaml` does not name it here any more. It is written
-// while the mirror is in use, because later nobody else knows what there is to remove. `core/plugin/mirrored.ts`
-// describes when the agent starts it.
+// The removal script tears down a mirror once `cluster.yaml` no longer has it on this server. It is written while the
+// mirror is configured, because afterwards nothing else knows what to remove. `core/plugin/mirrored.ts` describes when
+// the agent runs it.
 
 export { REMOVAL_FILE };
 
-/** The folder in which DRBD looks for the files of mirrors. */
+/** The directory of DRBD's resource files. */
 export const RESOURCE_FOLDER = "/etc/drbd.d";
 
 /**
- * The script. It calls `drbdsetup`, because `drbdadm` refuses everything while two files name the same device, as after
- * a change of the name.
+ * The removal script. It calls `drbdsetup`, because `drbdadm` refuses every command while two files name the same
+ * device, as they do after a mirror is renamed.
  */
 export const REMOVAL = `#!/bin/sh
 # Written by Baton. Takes the mirror from this server when cluster.yaml does not name it here any more.
@@ -205,7 +206,10 @@ fi
 rm -f "$0"
 `;
 
-/** Its arguments: the folder of the mirror, and the marks that belong to the copy. */
+/**
+ * A script that moves marker files over from a removed mirror on the same partition. Its arguments are the new mirror's
+ * directory and the names of the markers.
+ */
 const TAKE_OVER = `folder=$1
 shift
 for other in "\${folder%/*}"/*; do
@@ -220,8 +224,8 @@ done
 `;
 
 /**
- * Writes the program. If this mirror is new here, it takes over what is known of the copy on its partition from a
- * mirror that was removed: a disk that has failed gets no new trust by another name.
+ * Writes the removal script. If this mirror is new on this server, it also inherits the markers of a removed mirror on
+ * the same partition, so that renaming a mirror does not make a failed disk trusted again.
  */
 export async function writeRemoval(context: PluginContext<MirrorDiskOptions>): Promise<void> {
   const isNew = await keepFile(context, PARTITION_FILE, String(context.options.dataPartition)) === null;

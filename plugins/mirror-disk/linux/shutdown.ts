@@ -1,17 +1,17 @@
 /**
- * Closes the mirror connection when a standby's machine shuts down. Otherwise the network just disappears, and writes
- * on the active server stall until DRBD's ping times out.
+ * Closes the DRBD connection of a mirror when a standby's machine shuts down. Otherwise the network just disappears,
+ * and writes on the active server stall until DRBD's ping times out.
  *
- * A transient systemd unit does it in its stop command, after the agent has ended and before the network goes down. So
+ * A transient systemd unit does it in its stop command, after the agent has exited and before the network goes down. So
  * stopping or restarting the agent leaves the mirror connected, and a shutdown is covered even if no agent runs.
  *
- * ## Why the data record stays true
+ * ## Why the voters' record of current replicas stays correct
  *
- * `disconnect --force` only closes the sockets. The active server can't tell that from a broken link: it holds its
- * writes until a majority has recorded that this copy is old (rule 1 in `core/cluster/copies/copies.ts`).
+ * `disconnect --force` only closes the sockets. The active server can't tell that from a broken link: it suspends its
+ * writes until a majority has recorded that this replica is outdated (rule 1 in `core/cluster/copies/copies.ts`).
  *
- * A plain `disconnect` or `down` would break that rule. DRBD would agree with its peer to mark this copy as outdated,
- * and the peer would keep acknowledging writes without asking the voters.
+ * A plain `disconnect` or `down` would break that rule. DRBD would agree with its peer to mark this replica as
+ * outdated, and the peer would keep acknowledging writes without asking the voters.
  *
  * @module
  */
@@ -41,7 +41,7 @@ while [ "$tries" -gt 0 ]; do
 done
 `;
 
-/** The memory key of the mirrors whose failure has been logged. */
+/** Memory key for the mirrors whose failure to start the unit has been logged. */
 const WARNED = {};
 
 /** Starts the unit unless it exists. A failure is only logged, because the mirror is safe without it. */

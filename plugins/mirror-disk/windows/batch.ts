@@ -1,19 +1,24 @@
 /**
- * The batch files in the folder of a mirror. Each only starts `helper.ts`.
+ * Generates the batch files in a mirror's directory on Windows: WinDRBD's event handler, and the removal script. Each
+ * only runs Baton's helper command (`helper.ts`).
  *
  * @module
  */
 
-/** The name of the file that WinDRBD starts. */
+/** The name of the handler that WinDRBD runs. */
 export const HANDLER_BATCH = "handler.cmd";
 
 /**
- * The exit status with which the helper lets writes go on. DRBD does so after 3, 4, 5 and 7, and Windows has the same
- * numbers for "path not found" and "access denied". So the batch file says 4 only for a status that no accident has.
+ * The helper's exit status for "writes may resume". DRBD resumes after 3, 4, 5 and 7, but Windows uses the same numbers
+ * for "path not found" and "access denied". So the helper uses a status that can't occur by accident, and the batch
+ * file translates it to 4.
  */
 export const GO_ON = 204;
 
-/** Returns the handler for the file of DRBD. Throws a `RangeError` if the path would not survive Cygwin and `cmd`. */
+/**
+ * Returns the handler command for DRBD's resource file. Throws a `RangeError` if the path would not survive Cygwin and
+ * `cmd`.
+ */
 export function handlerIn(folder: string): string {
   if (/^[a-z]:[\w\\.~-]+$/i.test(folder)) return `${folder}\\${HANDLER_BATCH}`.replaceAll("\\", "\\\\");
   throw new RangeError(
@@ -27,7 +32,7 @@ export function handlerBatch(command: readonly string[]): string {
   return batch(`${line(command)} %1 %2`, `if %errorlevel%==${GO_ON} exit 4`, "if %errorlevel%==0 exit 0");
 }
 
-/** Returns the text of the program that takes the mirror from this server, and then removes itself. */
+/** Returns the text of the script that tears the mirror down on this server, and then deletes itself. */
 export function removalBatch(command: readonly string[]): string {
   return batch(line(command), 'if %errorlevel%==0 (del "%~f0" & exit 0)');
 }
@@ -37,7 +42,7 @@ function batch(...lines: string[]): string {
   return ["@echo off", "rem Written by Baton.", "chcp 65001 >nul", ...lines, "exit 1", ""].join("\r\n");
 }
 
-/** The words are paths and options, which have no quotes. */
+/** Quotes a command for a batch file. Its words are paths and options, which contain no quotes. */
 function line(command: readonly string[]): string {
   return command.map((word) => `"${word.replaceAll("%", "%%")}"`).join(" ");
 }

@@ -1,6 +1,7 @@
 /**
- * The work of a mirror on Windows that needs no agent: the handlers of DRBD, and the removal. It follows the same rules
- * as the shell scripts in `../linux`.
+ * The hidden Baton command that does the work of a WinDRBD mirror without the agent: DRBD's event handlers, the
+ * demotion, and the removal. It follows the same rules as the shell scripts in `../linux`. `core/plugin/mirrored.ts`
+ * describes the files through which it asks the agent whether writes may resume.
  *
  * @module
  */
@@ -13,14 +14,14 @@ import { isOurs } from "../resource_file.ts";
 import { GO_ON, HANDLER_BATCH } from "./batch.ts";
 import { leave, type Mirror } from "./demote.ts";
 
-/** A mirror, and the processes of its server. */
+/** A mirror, and access to the processes of its server. */
 export interface HelperParts extends Mirror {
   isRunning(pid: number): boolean;
   /** Starts a program that outlives this one. */
   startApart(command: [string, ...string[]]): Promise<void>;
 }
 
-/** The pause between two looks for an answer, in milliseconds. */
+/** The interval between polls for the agent's response. */
 const LOOK_MS = 20;
 
 /** Handles an event of DRBD or a task of the agent. Returns the exit status, and throws if it fails. */
@@ -31,7 +32,7 @@ export async function help(parts: HelperParts, event: string, argument = ""): Pr
   else if (event === "remove") await remove(parts, argument);
   else if (event === "adopt-marks") await adoptMarks(parts);
   else if (event === "local-io-error") await disqualify(parts);
-  // The agent looks at once when anything changes in the folder.
+  // The agent watches the directory, and reads the state at once when anything in it changes.
   else await files.write(join(folder, event === "split-brain" ? TWO_HISTORIES_FILE : "news"), "");
   return 0;
 }
@@ -58,7 +59,8 @@ async function disqualify({ files, folder, name, startApart }: HelperParts): Pro
     using mark = await Deno.create(join(folder, DISK_FAILED_FILE));
     await mark.sync();
   } finally {
-    // The other server must hold back its writes. DRBD waits for this program, so it can't disconnect before the end.
+    // Disconnect, so that the peer suspends its writes. Detached, because DRBD can't disconnect before this handler
+    // exits.
     await startApart(["drbdadm", "disconnect", "--force", name]);
   }
 }
@@ -77,7 +79,10 @@ async function remove(parts: HelperParts, path: string): Promise<void> {
   await Deno.remove(path);
 }
 
-/** A disk that has failed gets no new trust by another name of its mirror. */
+/**
+ * Moves the marker files over from a removed mirror on the same partition, so that renaming a mirror does not make a
+ * failed disk trusted again.
+ */
 async function adoptMarks({ files, folder }: HelperParts): Promise<void> {
   const partition = await files.read(join(folder, PARTITION_FILE));
   for await (const { name, isDirectory } of Deno.readDir(dirname(folder))) {

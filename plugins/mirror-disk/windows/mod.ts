@@ -1,6 +1,7 @@
 /**
- * WinDRBD, the port of DRBD 9 to Windows. This follows the sources of WinDRBD 1.1.10 and of drbd-utils; it has never
- * run with the driver itself.
+ * The Windows implementation of `DrbdSystem`, the OS-specific part of the `mirror-disk` resource. It uses WinDRBD, the
+ * port of DRBD 9. This follows the sources of WinDRBD 1.1.10 and of drbd-utils; it has never run with the driver
+ * itself.
  *
  * A promoted mirror appears as a disk, on which Windows makes a partition and gives it a drive letter. The service
  * `windrbdumhelper` starts handlers, through `cmd`. Programs that have to run without the agent are Baton itself under
@@ -33,10 +34,10 @@ import { HANDLER_BATCH, handlerBatch, handlerIn, removalBatch } from "./batch.ts
 const HELPER_SERVICE = "windrbdumhelper";
 const INSTALL = "install WinDRBD 1.1.4 or later, and start the agent again; see docs/mirror.md";
 const RESERVED = /^(?:con|prn|aux|nul|com\d|lpt\d)(?:\.|$)|\.$/i;
-/** The key of the root folder in the memory of the type. */
+/** Memory key for WinDRBD's root directory. */
 const ROOT = {};
 
-/** The system. */
+/** WinDRBD. */
 export const WINDOWS: DrbdSystem = {
   install,
   async inspect(context) {
@@ -44,7 +45,7 @@ export const WINDOWS: DrbdSystem = {
     const partition = async (path: string): Promise<Partition> => {
       const found = await volumeNamed(context, path);
       const serials = found?.serial ? [found.serial] : [];
-      // Windows calls a partition without a file system RAW, or nothing.
+      // Windows reports a partition without a file system as RAW, or without a type.
       const signatures = /^(?:RAW)?$/i.test(found?.fsType ?? "") ? [] : [found!.fsType!.toLowerCase()];
       return { path, serials, sizeKiB: found?.sizeKiB ?? 0, signatures, users: [] };
     };
@@ -59,15 +60,15 @@ export const WINDOWS: DrbdSystem = {
   },
   async identify(context) {
     const found = await volumeNamed(context, await backingOf(context));
-    // EC2 writes `vol0123_00000001.`
+    // On EC2, the serial number looks like `vol0123_00000001.`
     return found ? [found.serial?.split("_")[0] ?? "", found.name].filter((word) => word !== "") : [];
   },
   partitionKiB: async (context) => (await volumeNamed(context, await backingOf(context)))?.sizeKiB ?? 0,
-  // Every Windows Server can make the file systems that `check` allows.
+  // Every Windows Server can create the file systems that the options allow.
   checkFormat: () => Promise.resolve(),
   copyId: () => Promise.resolve(null),
   nodeId: () => Promise.resolve(undefined),
-  // The guard accepts only partitions without a file system.
+  // Nothing to erase: on Windows, `../guard.ts` accepts only partitions without a file system.
   erase: () => Promise.resolve(),
   nameCopy: () => Promise.resolve(),
   format,
@@ -82,7 +83,7 @@ export const WINDOWS: DrbdSystem = {
     const plan = { ...first, ...more.length > 0 ? { more } : {}, ...times };
     return helper(context, "leave", JSON.stringify(plan));
   },
-  // An unmount closes what is open.
+  // An unmount closes the open handles.
   killUsers: () => [],
   findUsers: ({ options }) => `search the open handles for "${options.mountPoint}" in Windows Resource Monitor`,
   lacks,
@@ -124,8 +125,8 @@ async function install(context: MirrorContext): Promise<Installation> {
 }
 
 /**
- * Returns the name of the data partition. As in the guide, it may give its drive letter to the mirror. Then its GUID is
- * noted while it still has the letter.
+ * Returns the name of the data partition. As in EXPRESSCLUSTER, the partition may give its drive letter to the mirror.
+ * In that case its GUID is recorded while it still has the letter, and used from then on.
  */
 async function backingOf(context: VolumeContext): Promise<string> {
   const { options: { dataPartition, mountPoint }, files } = context;
@@ -135,12 +136,12 @@ async function backingOf(context: VolumeContext): Promise<string> {
   if (noted) return noted;
   const [found, mirror] = [await volumeNamed(context, dataPartition), await volumeNamed(context, diskOf(context))];
   const guid = found?.name === mirror?.name ? undefined : /\{(.*)\}/.exec(found?.name ?? "")?.[1];
-  // A preflight may run before there is a folder.
+  // A preflight may run before the mirror's directory exists.
   if (guid !== undefined && await files.stat(homeOf(context).folder)) await keepFile(context, file, guid);
   return guid ?? dataPartition;
 }
 
-/** Returns the folder that was chosen at the installation. The registry has it as a path of Cygwin. */
+/** Returns WinDRBD's installation directory. The registry has it as a Cygwin path. */
 async function rootFolder(context: MirrorContext): Promise<string> {
   if (!await isInstalled(context)) {
     throw new Fault(FAULT_CODES.mirror, "WinDRBD is not installed on this server", {
@@ -164,7 +165,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
     return [[`the mirror "${context.name}" needs WinDRBD, which is not installed on this server`, INSTALL]];
   }
   const found: [string, string][] = [];
-  // The mirror has a folder of its name.
+  // The mirror's directory is named after the resource.
   if (RESERVED.test(context.name)) {
     found.push([`${context.name} is not a valid directory name on Windows`, "rename the resource"]);
   }
@@ -184,9 +185,9 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
   return found;
 }
 
-// The volume on the disk that a promoted mirror is on Windows.
+// A promoted mirror appears as a disk on Windows. The functions below handle the volume on that disk.
 
-/** Windows finds a new disk within so many looks, with this pause in milliseconds. */
+/** The number of polls, and the interval between them, within which Windows detects a new disk. */
 const APPEARS = { looks: 120, pauseMs: 250 } as const;
 
 /** Returns a volume by any of its names, or undefined if it is not here. */
@@ -213,7 +214,7 @@ async function mountedAt(context: VolumeContext): Promise<string | undefined> {
   return mountAt(mounts, mountPoint) ? mountPoint : mounts[0]?.path;
 }
 
-/** Gives the volume its drive letter or folder. */
+/** Gives the volume its drive letter or directory. */
 async function mount(context: VolumeContext): Promise<void> {
   const { options: { mountPoint, fsck, fileSystem }, signal, log } = context;
   const volumes = context.os.volumes!;
