@@ -1,5 +1,5 @@
 /**
- * Checks the state of an availability zone as AWS reports it.
+ * The `aws-az` monitor: checks the state of an availability zone as AWS reports it.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const awsAz: MonitorPlugin<AwsAzOptions> = {
       description: "name of the availability zone, such as ap-northeast-1a; default: the zone of this server",
     },
   },
-  // The guide's 60 s and 180 s are for a command line client. A call without an answer after 30 s never gets one.
+  // EXPRESSCLUSTER's 60 s and 180 s allow for running the AWS CLI. A call with no response after 30 s never gets one.
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
 
   preflight: ({ name, options, signal, imds, ...context }) =>
@@ -66,7 +66,7 @@ function zoneVerdict({ name, state, messages }: AvailabilityZone): Verdict {
     case "unavailable":
       return { status: "error", code, symptom, message };
     default:
-      // A state that is new in AWS is not a reason to give up the zone.
+      // A state that Baton doesn't know yet is no reason to leave the zone.
       return { status: "unknown", code, symptom, message };
   }
 }

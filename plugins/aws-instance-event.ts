@@ -1,7 +1,8 @@
 /**
- * Checks whether AWS has announced the end of this instance, so that its groups can move before that. The paths and
- * formats are those of the EC2 User Guide: "Spot Instance interruption notices", "EC2 instance rebalance
- * recommendations", "View scheduled events", and Auto Scaling's "Retrieve the target lifecycle state".
+ * The `aws-instance-event` monitor: checks whether AWS has announced an interruption of this instance, so that its
+ * groups can move beforehand. The paths and formats are those of the EC2 User Guide: "Spot Instance interruption
+ * notices", "EC2 instance rebalance recommendations", "View scheduled events", and Auto Scaling's "Retrieve the target
+ * lifecycle state".
  *
  * @module
  */
@@ -13,12 +14,12 @@ import { normal, unknownVerdict, type Verdict } from "../core/plugin/verdict.ts"
 
 /** Options of `aws-instance-event`. */
 export interface InstanceEventOptions {
-  /** In milliseconds. */
+  /** How long before a scheduled event the warning becomes an error, in milliseconds. */
   ahead: number;
   rebalance: "error" | "warning";
 }
 
-/** Returns the announcements in the text at a path of the metadata. Throws if it can't be read. */
+/** Parses the text at one metadata path into a verdict for each notice. Throws if the text can't be parsed. */
 type Reader = (text: string, options: InstanceEventOptions) => Verdict[];
 
 /** The states of Auto Scaling in which an instance does not run. */
@@ -39,7 +40,7 @@ const READERS: Readonly<Record<string, Reader>> = {
       .filter(({ State }) => State !== "completed" && State !== "canceled")
       .map(({ Code, NotBefore }) => {
         const message = `AWS has scheduled ${Code} of this instance for ${NotBefore}`;
-        // A time that can't be read counts as near.
+        // A time that can't be parsed counts as imminent.
         return Date.parse(NotBefore) - Date.now() > ahead
           ? notice("warning", `${message}; this warning becomes an error ${duration(ahead)} before that time`)
           : notice("error", message);
@@ -66,7 +67,7 @@ const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
       description: "how to report a rebalance recommendation for a Spot Instance",
     },
   },
-  // A Spot Instance has two minutes after its notice. A notice is no glitch, so it needs no second look.
+  // A Spot Instance has two minutes after its notice. A notice is never transient, so there are no retries.
   defaults: { intervalMs: 2_000, timeoutMs: 5_000, retries: 0, startDelayMs: 0, timing: "always" },
 
   async check({ options, imds, signal }) {
@@ -78,7 +79,7 @@ const awsInstanceEvent: MonitorPlugin<InstanceEventOptions> = {
     );
     signal.throwIfAborted();
     const notices = results.flatMap((result) => result.status === "fulfilled" ? result.value : []);
-    // One path that fails does not hide the end that another one announces.
+    // A failure to read one path must not hide an interruption that another path announces.
     const grave = notices.find(({ status }) => status === "error");
     const failed = results.find((result) => result.status === "rejected");
     if (!grave && failed) return unknownVerdict(failed.reason);

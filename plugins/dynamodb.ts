@@ -1,5 +1,6 @@
 /**
- * A witness in a DynamoDB table: one item for each group, written only if it still has the version that was read.
+ * The `dynamodb` witness: an additional quorum vote, stored as one item for each group in a DynamoDB table. An item is
+ * written only if it still has the version that was read.
  *
  * @module
  */

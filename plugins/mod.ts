@@ -1,6 +1,6 @@
 /**
- * The built-in types. Each is loaded on first use, so that a cluster pays only for the types that it uses. The
- * specifiers are literals, because the compiler looks for those when it builds the executable.
+ * The table of built-in plugin types. Each is loaded on first use, so that a cluster pays only for the types that it
+ * uses. The specifiers are literals, because the compiler looks for those when it builds the executable.
  *
  * @module
  */
@@ -60,11 +60,11 @@ export const builtIns: PluginTable = {
   },
 };
 
-/** Creates the monitor type of a drop-in script. */
+/** Creates the monitor type for a drop-in script, which a user has put in the `plugins` directory. */
 export const scripts: ScriptLoader = async (type, file) =>
   await (await import("./script/drop_in.ts")).scriptType(type, file);
 
-/** Returns the families of types that are found by a prefix. `os` is the machine with the installed agents. */
+/** Returns the families of types that are selected by a prefix, such as `ocf:`. `os` runs the installed OCF agents. */
 export function families(os: Pick<Os, "exec">): Readonly<Record<string, PluginFamily>> {
   let ocf: Promise<PluginFamily> | undefined;
   const load = async () => (await import("./ocf/family.ts")).ocfFamily(os);

@@ -1,5 +1,5 @@
 /**
- * Runs a plugin of Nagios, as the development guidelines of the Monitoring Plugins describe it.
+ * The `nagios` monitor: runs a Nagios plugin, as described in the Monitoring Plugins Development Guidelines.
  *
  * @module
  */
@@ -14,10 +14,10 @@ import { lastLine, symptomOfStatus } from "./lib/program_verdict.ts";
 /** The verdicts by exit status. Any other status means that the plugin could not check. */
 const STATUSES = ["normal", "warning", "error"] as const;
 
-/** A label, which may be quoted, its value and its unit; the thresholds follow. */
+/** One item of performance data: a label, which may be quoted, its value and its unit. The thresholds follow. */
 const DATUM = /(?:^|\s)(?:'((?:[^']|'')+)'|([^\s'=]+))=([-+]?[\d.]+(?:e[-+]?\d+)?)([^\s;]*)/gi;
 
-/** Units that become those of the metrics: the end of the name, and the factor. */
+/** Maps a Nagios unit to the suffix of the measurement's name and the conversion factor. */
 const UNITS = new Map<string, readonly [string, number]>([
   ["s", ["Ms", 1_000]],
   ["ms", ["Ms", 1]],
@@ -62,7 +62,7 @@ const nagios: MonitorPlugin<{ command: [string, ...string[]] }> = {
 export default nagios;
 
 function verdictOf(program: string, result: ExecResult): Verdict {
-  // Data follows a bar in the first line, and the first bar of all later lines.
+  // Performance data follows a `|` in the first line, and the first `|` in the remaining lines.
   const [first = "", ...later] = result.stdout.trim().split("\n");
   const measurements = measurementsIn([first, later.join("\n")].map((part) => part.split("|")[1] ?? "").join(" "));
   const status = STATUSES[result.status] ?? "unknown";

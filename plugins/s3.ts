@@ -1,5 +1,6 @@
 /**
- * A witness in an S3 bucket: one small object for each group, written only if it is still the one that was read.
+ * The `s3` witness: an additional quorum vote, stored as one small object for each group in an S3 bucket. An object is
+ * written only if it has not changed since it was read.
  *
  * @module
  */

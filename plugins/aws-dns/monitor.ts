@@ -1,5 +1,6 @@
 /**
- * Checks a record of Route 53: in its zone, and optionally the answer of a name server.
+ * The `aws-dns` monitor: checks that a Route 53 record points to this server, and optionally that a name server returns
+ * the same value.
  *
  * @module
  */
@@ -46,7 +47,7 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
       description: "name server to query if `resolve` is set, such as 10.0.0.2:53; default: this server's resolver",
     },
   },
-  // An account may send Route 53 five requests a second in total, so this checks no more often.
+  // Route 53 allows only five requests a second for the whole account, so the interval is long.
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "active" },
 
   validate: dnsRecordProblems,

@@ -1,5 +1,6 @@
 /**
- * A record of Route 53 as the options describe it, and how to compare two records.
+ * Code that the `aws-dns` resource and monitor share: the options, the Route 53 record that they describe, the
+ * comparison of records, and the IAM permissions.
  *
  * @module
  */
@@ -61,7 +62,7 @@ export const DNS_RECORD_OPTIONS: OptionSpecs = {
   },
 };
 
-/** Returns the problems that the declaration can't express. */
+/** Returns the validation errors that the option declarations can't express. */
 export function dnsRecordProblems({ record, value, ttl }: DnsRecordOptions): string[] {
   const ip = canonicalIp(value);
   const problems: string[] = [];
@@ -78,7 +79,7 @@ export function dnsRecordProblems({ record, value, ttl }: DnsRecordOptions): str
   return problems;
 }
 
-/** Returns the record that the options describe, in the spelling for comparisons. */
+/** Returns the record that the options describe, in canonical form. */
 export function wantedRecord({ name, record, value, ttl }: DnsRecordOptions): DnsRecord {
   return { name: absolute(name), type: record, ttlSeconds: ttl / 1_000, values: [canonical(record, value)] };
 }
@@ -94,14 +95,14 @@ export function says(found: FoundRecord, wanted: DnsRecord): boolean {
     canonical(found.type, found.values[0] ?? "") === wanted.values[0];
 }
 
-/** Returns a value in the spelling for comparisons. */
+/** Returns the canonical form of a value, for comparisons. */
 export function canonical(type: DnsType, value: string): string {
   return type === "CNAME" ? absolute(value) : canonicalIp(value) ?? value;
 }
 
 const clients = new ClientCache<Route53Records>();
 
-/** Returns the records of the zone. The client is created once and kept. */
+/** Returns the cached Route 53 client for the zone. */
 export function recordsOf(
   { memory, options, imds, way }: Pick<PluginContext<DnsRecordOptions>, "memory" | "options" | "imds" | "way">,
 ) {

@@ -1,6 +1,6 @@
 /**
- * A record of Amazon Route 53 that points to the active server. Slower than an address: name servers take up to a
- * minute to learn a change, and clients cache the old answer for its TTL.
+ * The `aws-dns` resource: an Amazon Route 53 record that points to the active server. It fails over more slowly than an
+ * address: a change takes up to a minute to reach the name servers, and clients cache the old value for its TTL.
  *
  * @module
  */
@@ -25,17 +25,17 @@ import {
 
 /** Options of `aws-dns`. */
 export interface AwsDnsOptions extends DnsRecordOptions {
-  /** In milliseconds. */
+  /** How long an activation waits for the change to reach all name servers, in milliseconds. */
   sync: number;
   delete: boolean;
 }
 
-/** The first and the longest pause between two questions whether all name servers have the change, in milliseconds. */
+/** The first and the maximum interval between polls of whether all name servers have the change. */
 const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 4_000;
-/** Most questions; the time limit comes long before. */
+/** Only bounds the loop; the timeout expires long before. */
 const MAX_LOOKS = 1_000;
-/** The time for Route 53 to answer in a deactivation that no operator asked for, in milliseconds. */
+/** The time limit for deleting the record during startup cleanup. */
 const QUICK_MS = 5_000;
 
 const awsDns: ResourcePlugin<AwsDnsOptions> = {
@@ -102,8 +102,8 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
 
   async deactivate(context) {
     const { options, signal, log, reason } = context;
-    // The successor replaces the record anyway. Without one in between, clients would cache that the name does not
-    // exist.
+    // Delete only on an operator's stop or in startup cleanup (`sweep`). Otherwise the next active server replaces the
+    // record anyway, and clients would cache a negative response in the meantime.
     if (!options.delete || (reason !== "stop" && reason !== "sweep")) return;
     const wanted = wantedRecord(options);
     if (reason === "stop") {
@@ -129,12 +129,12 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
 
 export default awsDns;
 
-/** Returns the id of the change; undefined if the record needed none. */
+/** Points the record to this server. Returns the ID of the change, or undefined if none was needed. */
 async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<string | undefined> {
   const { options, signal, log } = context;
   const wanted = wantedRecord(options);
   const records = recordsOf(context);
-  // Each attempt first reads the record, so that a change whose answer was lost is not made twice.
+  // Each attempt first reads the record, so that a change whose response was lost is not made twice.
   return await persist(`the update of ${recordLabel(wanted)}`, context, async () => {
     const found = await records.find(wanted.name, wanted.type, signal);
     refusePolicy(found, wanted.name);
@@ -151,7 +151,10 @@ async function writeRecord(context: PluginContext<AwsDnsOptions>): Promise<strin
   });
 }
 
-/** An alias or a set of weighted records was made on purpose. Overwriting it would be wrong, and could even succeed. */
+/**
+ * Throws for an alias or a weighted record. Those are set up on purpose; overwriting one would be wrong, and could
+ * succeed.
+ */
 function refusePolicy(found: { policy?: string } | null, name: string): void {
   if (found?.policy === undefined) return;
   throw new Fault(FAULT_CODES.requestFailed, `the record ${name} is ${found.policy}, which Baton does not overwrite`, {
@@ -174,7 +177,7 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
             );
           }
         } catch (error) {
-          // The record is written. A throttled or lost question is no reason to give it up.
+          // The record is already written, so a throttled or lost poll is no reason to fail.
           if (both.aborted || !(error instanceof Fault && error.uncertain)) throw error;
         }
       }
@@ -190,7 +193,9 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
   }
 }
 
-/** Deletes the record if it is exactly ours. Route 53 compares it too, so the record of a successor is safe. */
+/**
+ * Deletes the record if it points to this server. Route 53 compares it too, so the next active server's record is safe.
+ */
 async function takeAway(
   context: DeactivateContext<AwsDnsOptions>,
   wanted: DnsRecord,

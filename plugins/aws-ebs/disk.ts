@@ -1,5 +1,5 @@
 /**
- * Finds the disk of an EBS volume on this server, and checks that the volume can be here at all.
+ * Finds the block device of an EBS volume on this server, and checks that the volume can be attached here at all.
  *
  * @module
  */
@@ -15,8 +15,8 @@ import type { AwsEbsOptions } from "../lib/aws_options.ts";
 const IDENTITY_MS = 2_000;
 
 /**
- * Returns the disk, or null when it is not here. On Nitro instances its serial number is the id of the volume. On Xen
- * it has the name that EC2 was given, or `xvd` in place of `sd`.
+ * Returns the block device, or null if it is not on this server. On Nitro instances, its serial number is the volume
+ * ID. On Xen, it has the device name that was given to EC2, possibly with `xvd` in place of `sd`.
  */
 export async function diskOf(context: PluginContext<AwsEbsOptions>): Promise<BlockDevice | null> {
   const { options: { volume, device }, signal } = context;
@@ -32,7 +32,7 @@ export async function diskOf(context: PluginContext<AwsEbsOptions>): Promise<Blo
   return null;
 }
 
-/** Throws a `Fault` when the volume can never be attached to this server, or `instance` is that of another one. */
+/** Throws a `Fault` if the option `instance` is not this server's instance, or the volume is in another zone. */
 export async function refuseElsewhere(
   { options: { volume, instance }, imds, signal, server }: PluginContext<AwsEbsOptions>,
   { availabilityZone }: EbsVolume,
@@ -67,7 +67,7 @@ export async function refuseElsewhere(
   }
 }
 
-/** Returns the fault of a volume that should be here. */
+/** Returns the fault for a volume that is missing from this server. */
 export function goneFault({ volume, instance }: AwsEbsOptions): Fault {
   return new Fault(FAULT_CODES.requestFailed, `${volume} is not present as a disk on ${instance}`, {
     symptom: "volume-elsewhere",

@@ -1,5 +1,6 @@
 /**
- * Checks an EBS volume: that it is a disk of this server, and attached here in the eyes of EC2.
+ * The `aws-ebs` monitor: checks that the EBS volume is a block device of this server, and that EC2 reports it as
+ * attached here.
  *
  * @module
  */

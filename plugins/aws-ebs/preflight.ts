@@ -1,5 +1,6 @@
 /**
- * Checks whether this server could take an EBS volume.
+ * The preflight of `aws-ebs`, which checks whether this server could attach the volume, and the IAM permissions that
+ * the type needs.
  *
  * @module
  */
@@ -43,10 +44,13 @@ export function ebsPreflight(
   });
 }
 
-/** KMS may not hold up a failover for longer. In milliseconds. */
+/** The longest time by which a KMS call may delay a failover. */
 const KMS_MS = 3_000;
 
-/** A denial is only a warning: a policy may let the role use the key through EC2 alone. */
+/**
+ * Checks access to the volume's KMS key. A denial is only a warning: a policy may let the role use the key only through
+ * EC2.
+ */
 async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: string, arn: string): Promise<Finding> {
   const key = await keyOf(context, arn);
   try {
@@ -67,7 +71,10 @@ async function keyFinding(context: PreflightContext<AwsEbsOptions>, volume: stri
   }
 }
 
-/** Throws a `Fault` if KMS says that nobody can use the key. The server that has the volume now can still read it. */
+/**
+ * Throws a `Fault` if KMS reports the volume's key as unusable. Called before a detachment: the server that has the
+ * volume can still read it, but no server could attach it again.
+ */
 export async function refuseUnusableKey(context: PluginContext<AwsEbsOptions>, { id, key }: EbsVolume): Promise<void> {
   if (key === undefined) return;
   const asked = withDeadline(
@@ -91,12 +98,12 @@ function unusable(volume: string, key: string, state: string): Fault {
   });
 }
 
-/** The permission for reading. */
+/** The permission for reading the state of the volume. */
 export const EBS_READS: readonly Permission[] = [everywhere("ec2:DescribeVolumes", "reading the EBS volume")];
 
 /**
- * Returns the permissions for moving the volume. Those of all servers together name all instances that it may be on, so
- * EC2 refuses to take it from any other.
+ * Returns the permissions for moving the volume. Combined over all servers, they name only the cluster's instances, so
+ * EC2 refuses to detach the volume from any other.
  */
 export function ebsChanges({ volume, instance, snapshot }: AwsEbsOptions): Permission[] {
   const resources = [ec2Arn(`volume/${volume}`), ec2Arn(`instance/${instance}`)];

@@ -1,18 +1,20 @@
 /**
- * An EBS volume that is attached to the active server. All servers have to be in the availability zone of the volume.
+ * The `aws-ebs` resource: an EBS volume that is attached to the active server. All servers have to be in the
+ * availability zone of the volume.
  *
  * ## Why it may stay attached and mounted without a lease
  *
  * 1. An instance can write to a volume only while it is attached.
- * 2. An activation ends only when EC2 reports this server's attachment and no other. EC2 enforces that itself, except
- *    for a Multi-Attach volume.
- * 3. A volume is asked back, never forced off, and only a server with the lease attaches one.
+ * 2. An activation completes only when EC2 reports this server's attachment and no other. EC2 enforces that itself,
+ *    except for a Multi-Attach volume.
+ * 3. A volume is never force-detached, and only a server that holds the lease attaches one.
  *
  * So the former active server can't write when the next one mounts, and what it has synced is on the volume.
  *
- * It could be in the way, though: the detachment of a mounted volume may stay `busy` until it is unmounted (EC2 API
- * reference, DetachVolume). So a pause lasts only while EC2 says that nobody has asked for the volume. A Multi-Attach
- * volume ends the pause at once, because nothing but step 2 protects it.
+ * It could delay a failover, though: the detachment of a mounted volume may stay `busy` until it is unmounted (EC2 API
+ * reference, DetachVolume). So a server that has lost its lease keeps the group paused (halted, but able to resume)
+ * only while EC2 reports that no detachment was requested; see `obstruction`. A Multi-Attach volume ends the pause at
+ * once, because nothing but step 2 protects it.
  *
  * @module
  */
@@ -29,7 +31,7 @@ import { type AwsEbsOptions, EBS_OPTIONS } from "../lib/aws_options.ts";
 import { EBS_READS, ebsChanges, ebsPreflight, refuseUnusableKey } from "./preflight.ts";
 import { diskOf, goneFault, refuseElsewhere } from "./disk.ts";
 
-/** A pause ends if EC2 takes longer to answer, in milliseconds. */
+/** A paused group is stopped if EC2 takes longer than this to report the volume's state. */
 const ANSWER_MS = 2_000;
 
 const awsEbs: ResourcePlugin<AwsEbsOptions> = {
@@ -77,7 +79,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
   async deactivate(context) {
     const { volume, instance } = context.options;
     await refuseMounted(context);
-    // Nothing of it is mounted here any more, so the successor gets it from EC2.
+    // Nothing is mounted here any more, so if this fails, the next active server can detach the volume itself.
     await releaseInCloud(volume, instance, context, (signal) => release(context, signal));
   },
 
@@ -121,7 +123,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
 
 export default awsEbs;
 
-/** Repeats a step until it no longer throws an uncertain fault. At the deadline, throws the last one before it. */
+/** Retries a step while it throws an uncertain (transient) fault. At the deadline, throws the last such fault. */
 async function reached({ signal, log }: Pick<PluginContext, "signal" | "log">, step: () => Promise<void>) {
   let last: Fault | undefined;
   for (let round = 1;; round++) {
@@ -175,7 +177,7 @@ async function attached(
   notYet(`${volumeId} is ${found.state}`);
 }
 
-/** Takes the snapshot. The group does not stay down because there is none. */
+/** Takes a snapshot of the volume. A failure is only logged: the group must not stay down for lack of one. */
 async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promise<void> {
   const { options: { volume }, group, lostServer, epoch, signal, log } = context;
   try {
@@ -187,7 +189,7 @@ async function secure(ec2: Ec2, context: ActivateContext<AwsEbsOptions>): Promis
   }
 }
 
-/** A volume that is taken away under a mounted file system loses what was not written yet. */
+/** Throws if the volume is still in use: detaching it under a mounted file system would lose unwritten data. */
 async function refuseMounted(context: DeactivateContext<AwsEbsOptions>): Promise<void> {
   const disk = await diskOf(context);
   if (disk === null) return;

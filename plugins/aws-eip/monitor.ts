@@ -1,5 +1,5 @@
 /**
- * Checks an AWS elastic IP: its association with this server's network interface.
+ * The `aws-eip` monitor: checks that the Elastic IP is associated with this server's network interface.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { type AwsEipOptions, EIP_OPTIONS } from "../lib/aws_options.ts";
 import { nicLackingPrivateIp } from "./private_ip.ts";
 import { isInPlace } from "./resource.ts";
 
-/** The allocation of an EIP -> the private address that it leads to, if the latest check found it on this server. */
+/** Maps an EIP's allocation ID to its private address, if the latest check found that address on this server. */
 const LEADS_TO = new ClientCache<Map<string, string>>();
 
 const awsEip: MonitorPlugin<AwsEipOptions> = {
@@ -26,14 +26,14 @@ const awsEip: MonitorPlugin<AwsEipOptions> = {
   description:
     "Checks that the Elastic IP is associated with this server's network interface, and that `privateIp` is configured.",
   options: EIP_OPTIONS,
-  // Shorter than the guide's 60 s and 180 s, for the reason given in aws-vip.ts.
+  // Shorter than EXPRESSCLUSTER's 60 s and 180 s, for the reason given in `plugins/aws-vip/monitor.ts`.
   defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
 
   preflight: (context) => eipPreflight(context, false),
 
   permissions: () => EIP_READS,
 
-  /** With its network interface, this server loses the private address that the EIP leads to. */
+  /** The quick local check. If this server loses its network interface, it also loses the EIP's private address. */
   look(context) {
     const ip = leadsTo(context).get(context.options.allocation);
     return ip === undefined

@@ -1,5 +1,6 @@
 /**
- * Checks whether this server could take an Elastic IP: everything in chapters 5 and 7 of the guide.
+ * The preflight of `aws-eip`, which checks whether this server could take over the Elastic IP, and the IAM permissions
+ * that the type needs. Covers the prerequisites in chapters 5 and 7 of EXPRESSCLUSTER's AWS guide.
  *
  * @module
  */
@@ -48,18 +49,18 @@ export async function eipPreflight(
     }),
   ]);
   const found = [...addresses, ...interfaces];
-  // An id that does not exist is already reported, and more clearly than by a call with both ids.
+  // An ID that does not exist has already been reported, more clearly than a dry run with both IDs would.
   if (!changes || found.some(({ code, status }) => status === "error" && code === FAULT_CODES.requestFailed)) {
     return found;
   }
   const target = targetOf(options);
-  // EC2 does not know an address that comes with the group yet.
+  // If an earlier resource of the group assigns the private address, EC2 does not know it on this interface yet.
   const { privateIp: _, ...interfaceOnly } = target;
   const tried = comesWithGroup(context) ? interfaceOnly : target;
   return [...found, await attemptFinding(context, { action: "AssociateAddress", ...tried })];
 }
 
-/** Checks the private address for the Elastic IP, and the Elastic IP that it has now. */
+/** Checks that the interface has the target private address, and that no other Elastic IP is associated with it. */
 function placeFindings(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Finding[] {
   const { name, options: { allocation, privateIp }, server } = context;
   const place = privateIp ?? eni.privateIps[0];
@@ -124,8 +125,8 @@ function holderFinding({ name, options, everywhere }: PreflightContext<AwsEipOpt
 }
 
 /**
- * Behind an internet gateway, traffic needs a public address. While the Elastic IP is elsewhere, this server needs
- * another one or an endpoint in the VPC, or it can't ask EC2 for the Elastic IP in a failover.
+ * Behind an internet gateway, traffic needs a public address. While another server has the Elastic IP, this server
+ * needs another public address or a VPC endpoint, or it can't reach EC2 to take over the Elastic IP.
  */
 async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: InspectedInterface): Promise<Finding> {
   const { name, options } = context;
@@ -150,7 +151,9 @@ async function publicFinding(context: PreflightContext<AwsEipOptions>, eni: Insp
   );
 }
 
-/** Returns the private address that the name of EC2 has here, as with an interface endpoint; undefined without one. */
+/**
+ * Returns the private address to which EC2's host name resolves, as with an interface endpoint; otherwise undefined.
+ */
 async function privateEndpoint({ inspect, dns, signal }: PreflightContext<AwsEipOptions>): Promise<string | undefined> {
   const { host } = await (await inspect()).endpoint({ signal });
   const addresses = canonicalIp(host) ? [host] : await dns.resolve(host).catch(() => []);

@@ -1,6 +1,7 @@
 /**
- * The secondary private address that an Elastic IP leads to. EC2 delivers its packets, but Windows and many Linux
- * systems don't configure it, and drop them. The address belongs to this server's ENI, so no stop removes it.
+ * Configures the secondary private address to which an Elastic IP maps. EC2 delivers its packets, but Windows and many
+ * Linux systems don't configure the address, and so drop them. It belongs to this server's ENI, so a stop never removes
+ * it.
  *
  * @module
  */
@@ -10,8 +11,8 @@ import type { AwsEipOptions } from "../lib/aws_options.ts";
 import { networkInterface, nicOfEni } from "../lib/eni_waiting.ts";
 
 /**
- * Returns the NIC that should have `privateIp`, if no NIC has it. An ENI without a NIC here, such as one in the network
- * namespace of a container, is configured by others. So is its primary address.
+ * Returns the NIC that should have `privateIp`, if no NIC has it. Baton does not configure an ENI's primary address,
+ * nor an ENI that has no NIC here, such as one in the network namespace of a container.
  */
 export async function nicLackingPrivateIp(
   context: PluginContext<AwsEipOptions>,

@@ -1,5 +1,6 @@
 /**
- * The AWS elastic IP: a public address that is associated with the ENI of the active server.
+ * The `aws-eip` resource: an Elastic IP (EIP), a public address that is associated with the network interface (ENI) of
+ * the active server.
  *
  * @module
  */
@@ -18,7 +19,7 @@ import { ownInterface, placeOf } from "../lib/own_eni.ts";
 import { EIP_READS, eipChanges, eipPreflight } from "./preflight.ts";
 import { releasePublicAddress } from "../lib/client_connections.ts";
 
-/** The latest association by allocation id: the one to remove when EC2 can't be read. */
+/** Maps an allocation ID to the latest association that this server made, which is removed if EC2 can't be read. */
 const MADE = new ClientCache<Map<string, string>>();
 
 const awsEip: ResourcePlugin<AwsEipOptions> = {
@@ -58,7 +59,8 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
 
   async deactivate(context) {
     const { allocation, eni } = context.options;
-    // The call may cut this server's own way to EC2. An address that leads to no service is no reason to end a machine.
+    // The call may cut off this server's own access to EC2. A leftover address that leads to no service is harmless, so
+    // a failure must not escalate to shutting down the machine.
     await releaseInCloud(allocation, eni, context, (signal) => release(context, signal), true);
   },
 
@@ -75,7 +77,7 @@ const awsEip: ResourcePlugin<AwsEipOptions> = {
 
 export default awsEip;
 
-/** Returns true when the EIP is where the options want it. */
+/** Returns true if the EIP is associated as the options specify. */
 export function isInPlace(eip: ElasticIp, { eni, privateIp }: AwsEipOptions): boolean {
   return eip.eniId === eni && (privateIp === undefined || eip.privateIp === privateIp);
 }
@@ -96,7 +98,7 @@ async function associate(context: PluginContext<AwsEipOptions>): Promise<void> {
     async () => {
       const eip = await ec2.elasticIp(options.allocation, { signal });
       if (!isInPlace(eip, options)) return false;
-      // Also recorded after a call whose answer was lost.
+      // Also recorded after a call whose response was lost.
       if (eip.associationId !== undefined) madeBy(context).set(options.allocation, eip.associationId);
       log.info(`${eip.publicIp} is associated with ${options.eni} (${eip.associationId})`);
       return true;
@@ -110,7 +112,7 @@ function madeBy({ memory }: Pick<PluginContext, "memory">): Map<string, string> 
 
 /**
  * Removes the association of the EIP with our ENI, and no other. The call names the association id, which is never
- * reused, so an association that a successor makes meanwhile is safe.
+ * reused, so an association that the next active server makes meanwhile is safe.
  */
 async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortSignal): Promise<void> {
   const { options, log } = context;
@@ -134,8 +136,8 @@ async function release(context: DeactivateContext<AwsEipOptions>, signal: AbortS
 }
 
 /**
- * A late call of ours may have associated it again. An association that EC2 has removed is gone, whether or not a read
- * shows it.
+ * Throws if the EIP has a new association with this ENI, which a delayed call of this server may have made. The removed
+ * association (`removedId`) is ignored: it is gone, even if a stale read still shows it.
  */
 async function refuseAnother(ec2: Ec2, { allocation, eni }: AwsEipOptions, gone: string, signal: AbortSignal) {
   let eip: ElasticIp;

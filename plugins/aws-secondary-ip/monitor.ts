@@ -1,5 +1,5 @@
 /**
- * Checks a secondary private address: on this server, and on its ENI.
+ * The `aws-secondary-ip` monitor: checks that the address is configured on this server and assigned to its ENI.
  *
  * @module
  */
@@ -29,7 +29,7 @@ const awsSecondaryIp: MonitorPlugin<AwsSecondaryIpOptions> = {
   events: addressLosses,
 
   async check(context) {
-    // In parallel. The local result comes first in the verdict, because it is certain even when EC2 does not answer.
+    // The local result takes precedence, because it is certain even if EC2 does not respond.
     const [local, assigned] = await Promise.all([localAddress(context), checkAssignment(context)]);
     context.signal.throwIfAborted();
     return local.status === "normal" ? assigned : local;

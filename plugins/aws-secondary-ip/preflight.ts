@@ -1,5 +1,6 @@
 /**
- * Checks whether this server could take a secondary address.
+ * The preflight of `aws-secondary-ip`, which checks whether this server could take over the address, and the IAM
+ * permissions that the type needs.
  *
  * @module
  */
@@ -13,8 +14,8 @@ import { inspectEni, look, ownershipAndNicFinding } from "../lib/aws_findings.ts
 import { isStranger } from "../lib/own_eni.ts";
 
 /**
- * For the resource and for a monitor. The permission to move the address is not checked: EC2 has no dry run for that,
- * and a real assignment would take the address from its carrier.
+ * Used by both the resource and the monitor. The permission to move the address is not checked: EC2 has no dry run for
+ * that, and a real assignment would take the address from the active server.
  */
 export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOptions>): Promise<Finding[]> {
   const { name, options: { ip, eni: eniId }, signal } = context;

@@ -1,6 +1,6 @@
 /**
- * A secondary private address of the subnet that moves from ENI to ENI. All servers have to be in one subnet, and so in
- * one availability zone; for several zones use the virtual IP.
+ * The `aws-secondary-ip` resource: a secondary private address that moves to the network interface (ENI) of the active
+ * server. All servers have to be in one subnet, and so in one availability zone; for several zones, use `aws-vip`.
  *
  * @module
  */
@@ -46,7 +46,7 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
       await refuseOutside(ec2, own, context);
       return { eni: own, nic: localNic(await listed, options, own).name };
     });
-    // The address is added before the assignment, so that packets that arrive because of the assignment find it.
+    // Configure the address first, so that it is ready when the assignment directs packets here.
     await os.addAddress(nic, options.ip, signal);
     if (!context.isKept) await assign(ec2, eni, context);
     log.info(`${options.ip} is on ${nic} and assigned to ${eni.id}`);
@@ -56,7 +56,7 @@ const awsSecondaryIp: ResourcePlugin<AwsSecondaryIpOptions> = {
     const { options } = context;
     await removeLocalAddress(context);
     if (context.isKept) return;
-    // Nothing answers for the address here any more, so an assignment that is left misleads nobody.
+    // This server no longer responds on the address, so a leftover assignment is harmless.
     await releaseInCloud(options.ip, options.eni, context, (within) => unassign(context, within), true);
   },
 
@@ -133,12 +133,12 @@ async function unassign(context: DeactivateContext<AwsSecondaryIpOptions>, signa
   const { options } = context;
   const ec2 = await context.ec2();
   const { eni, here, said } = await placeOf(ec2, { ...context, signal }, context.os.nics(signal));
-  // The ENI belongs to another server, which may well carry the address.
+  // The ENI belongs to another server, which may be using the address.
   if (here === false) return context.log.warn(`${options.ip} was left unchanged: ${said}`);
   // Only possible with a wrong configuration; the primary address must never be touched.
   if (options.ip === eni.privateIp) return;
   await ec2.unassignAddress({ eniId: eni.id, vpcId: eni.vpcId, ip: options.ip }, { signal });
-  // A late call of ours may have assigned it again. The next carrier does not mind.
+  // A delayed call of this server may have assigned it again. That matters only if no other server takes it over.
   if (context.reason !== "stop" || !hasAddress(await ec2.networkInterface(eni.id, { signal }), options.ip)) return;
   const message = `${options.ip} is still assigned to ${eni.id}`;
   throw new Fault(FAULT_CODES.timeout, message, { symptom: "too-early", uncertain: true });

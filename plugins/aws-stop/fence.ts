@@ -1,5 +1,5 @@
 /**
- * Stops the instance of a server, and waits until EC2 reports it as stopped.
+ * The `aws-stop` fence: stops the EC2 instance of another server, and waits until EC2 reports it as stopped.
  *
  * @module
  */
@@ -49,7 +49,7 @@ const awsStop: FencePlugin<AwsStopOptions> = {
       return await readiness(await context.ec2(), context);
     } catch (error) {
       if (!(error instanceof Fault) || !isForbidden(error)) throw error;
-      // For a monitor a denied call says nothing about the thing itself, but here the permission is the question.
+      // For a monitor, a denied call is inconclusive. Here the permission is what is being tested, so it is an error.
       return faultVerdict(new Fault(error.code, error.message, { symptom: error.symptom, remedy: error.remedy }));
     }
   },

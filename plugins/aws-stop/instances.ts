@@ -1,5 +1,5 @@
 /**
- * Functions that stopping an instance and its preflight share.
+ * Checks of the configured instance IDs, which the `aws-stop` fence uses both to fence and to test its readiness.
  *
  * @module
  */
@@ -19,9 +19,9 @@ export interface AwsStopOptions {
 const IDENTITY_MS = 2_000;
 
 /**
- * Throws a `Fault` when the configured ids can't be right. A server that takes its own instance for another's would
- * stop itself, or would check the wrong one to see whether it is being stopped. A silent metadata service is not an
- * error.
+ * Throws a `Fault` if the configured instance IDs can't be right. A server that confuses its own instance with another
+ * would stop itself, or would check the wrong instance to see whether it is being stopped. An unresponsive metadata
+ * service is not an error.
  */
 export async function checkIdentity(context: FenceContext<AwsStopOptions>): Promise<void> {
   const { options, targetOptions, server, target, signal, imds } = context;

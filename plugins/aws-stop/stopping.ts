@@ -1,8 +1,8 @@
 /**
- * One attempt to stop an instance, with proof that it is stopped.
+ * One attempt of the `aws-stop` fence to stop another server's instance, and to prove that it is stopped.
  *
  * EC2's reads are eventually consistent, so a read alone proves nothing: a server that was started a moment ago could
- * still be shown as stopped. The answer to a stop request is always current, and stopping a stopped instance does no
+ * still be shown as stopped. The response to a stop request is always current, and stopping a stopped instance does no
  * harm. So only a read after EC2 has accepted a stop counts as proof. `terminated` needs no stop request, because it is
  * final.
  *
@@ -16,15 +16,12 @@ import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { type AwsStopOptions, unknownInstance } from "./instances.ts";
 
-/**
- * The time after which a stop that is still in progress is requested again, which ends one that is stuck. In
- * milliseconds.
- */
+/** A stop that is still in progress after this long is requested again, which completes one that is stuck. */
 const AGAIN_MS = 60_000;
-/** Most reads of one attempt; the deadline comes long before. */
+/** Only bounds the loop; the deadline expires long before. */
 const MAX_LOOKS = 100_000;
 
-/** One attempt. */
+/** One fencing attempt. */
 export class AwsFence {
   readonly #instance: string;
   readonly #startedMs = performance.now();
@@ -33,10 +30,10 @@ export class AwsFence {
   #told = false;
   /** The earliest time for the next stop request. */
   #nextTellMs = -Infinity;
-  /** True when reads have shown an outdated state. `stopped` counts again once they have shown another state. */
+  /** True if reads are known to be stale. `stopped` counts as proof again only after a read has shown another state. */
   #stale = false;
   #cannotSkip = false;
-  /** True when it was off before the stop request: then there is nothing to wait for except one more read. */
+  /** True if the instance was already stopped before the request, so that the next read needs no delay. */
   #lookAtOnce = false;
   /** The state in the latest read. */
   #seen = "";
@@ -67,7 +64,7 @@ export class AwsFence {
     throw this.#tooLate(new Error(`the limit of ${MAX_LOOKS} status requests to EC2 was reached`));
   }
 
-  /** A temporary failure costs one read, not the whole attempt. */
+  /** Polls once. A transient failure costs only this poll, not the whole attempt. */
   async #lookPatiently(): Promise<string | undefined> {
     try {
       const proof = await this.#look();
@@ -94,7 +91,7 @@ export class AwsFence {
     return undefined;
   }
 
-  /** Null: the instance was shown before, so EC2 only does not show it at the moment. */
+  /** Reads the target's state. Returns null if EC2 has listed the instance before, and only omits it at the moment. */
   async #read(): Promise<InstanceState | null> {
     const { signal, target } = this.context;
     const state = await this.ec2.instanceState(this.#instance, { signal });
@@ -103,8 +100,8 @@ export class AwsFence {
   }
 
   /**
-   * In a partition both sides may fence each other. A server that is already being stopped must not strike back, so
-   * that one of the two survives.
+   * Throws unless this server's own instance is running. In a partition, both sides may fence each other. A server that
+   * is already being stopped must not fence the other, so that one of the two survives.
    */
   async #spareWhoIsFenced(): Promise<void> {
     const { options, server, target, signal } = this.context;
@@ -123,7 +120,7 @@ export class AwsFence {
     const nowMs = performance.now();
     if (name === "shutting-down") return false;
     if (name === "stopped" && !this.#told) return true;
-    // Something else has requested the stop, which gets as much time as one of ours.
+    // Something else has requested the stop. Give it as much time as a request of this server.
     if (name === "stopping" && this.#nextTellMs === -Infinity) this.#nextTellMs = nowMs + this.againMs;
     return nowMs >= this.#nextTellMs;
   }
@@ -191,10 +188,7 @@ export class AwsFence {
   }
 }
 
-/**
- * Returns true for a failure that another read may resolve: throttled, unanswered, or overtaken by a change of the
- * state.
- */
+/** Returns true for a failure that another poll may resolve: throttling, no response, or a race with a state change. */
 function passes(fault: Fault): boolean {
   if (isForbidden(fault)) return false;
   return fault.uncertain || classify(fault.cause).code === "IncorrectInstanceState";

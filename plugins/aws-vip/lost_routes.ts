@@ -1,7 +1,7 @@
 /**
- * Finds the route tables that have lost their route for a VIP. Unless the configuration lists the tables, they are found
- * by that route, so one that loses it would just drop out of sight. Every server remembers those that it has seen with
- * the route, a standby from its preflight.
+ * Finds the route tables that have lost their route for a virtual IP (VIP). Unless the configuration lists the tables,
+ * they are discovered by that route, so a table that loses it would go unnoticed. Every server therefore persists the
+ * IDs of the tables that it has seen with the route; a standby sees them in its preflight.
  *
  * @module
  */
@@ -27,7 +27,9 @@ export function forgetListed({ options, remembered }: Context): void {
   for (const { role, tables } of tableSets(options)) if (tables) remembered?.set(keyOf(options, role), []);
 }
 
-/** Returns the tables that had the route and lack it now. `tables`: those of the VIP. Forgets deleted tables. */
+/**
+ * Returns the tables that had the route and lack it now. `tables` are the VIP's current tables. Forgets deleted tables.
+ */
 export async function lostRoutes(ec2: Ec2, context: Context, tables: readonly Table[]): Promise<string[]> {
   const { options, remembered, signal } = context;
   const lost = new Set<string>();

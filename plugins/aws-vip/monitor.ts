@@ -1,5 +1,5 @@
 /**
- * Checks an AWS virtual IP: the address on this server, and the routes that lead to it.
+ * The `aws-vip` monitor: checks that the virtual IP is on this server, and that its routes point to this server.
  *
  * @module
  */
@@ -22,9 +22,9 @@ const awsVip: MonitorPlugin<AwsVipOptions> = {
     "Checks that the virtual IP is on this server, that all its routes point to this server, and that the network " +
     "interface accepts its traffic.",
   options: VIP_OPTIONS,
-  // The interval applies only to questions to EC2; the state of this machine is checked every 5 s. The guide's product
-  // uses 60 s and 180 s, because each of its checks starts one or two command line clients. Ours is one call of a few
-  // hundred milliseconds, so a stolen route is found in half the time at the same load for EC2.
+  // The interval applies only to EC2 calls; the local address is checked every 5 s. EXPRESSCLUSTER uses 60 s and 180 s,
+  // because each of its checks runs the AWS CLI once or twice. Baton's check is one call of a few hundred milliseconds,
+  // so it finds a stolen route in half the time, at the same load on EC2.
   defaults: { intervalMs: 30_000, timeoutMs: 20_000, retries: 1, startDelayMs: 0, timing: "active" },
 
   preflight: (context) => vipPreflight(context, false),
@@ -37,11 +37,11 @@ const awsVip: MonitorPlugin<AwsVipOptions> = {
 
   async check(context) {
     const { signal } = context;
-    // In parallel. The local result comes first in the verdict, because it is certain even when EC2 does not answer.
+    // The local result takes precedence, because it is certain even if EC2 does not respond.
     const [local, routes, eni] = await Promise.all([checkAddress(context), checkRoutes(context), checkEni(context)]);
     signal.throwIfAborted();
     if (local.status === "error") return local;
-    // A route to a network interface of another server looks correct, but is wrong.
+    // The ENI comes first: if it belongs to another server, the routes to it only appear correct.
     return [eni, routes].find(({ status }) => status === "error") ??
       [routes, eni].find(({ status }) => status !== "normal") ?? local;
   },
@@ -64,7 +64,10 @@ async function checkAddress({ options, os, signal }: PluginContext<AwsVipOptions
   }
 }
 
-/** Checked each time, not remembered: with the check on, everything else looks right and still no packet arrives. */
+/**
+ * Checks the ENI, never from the cache: with the source/destination check on, all else looks right but no packet
+ * arrives.
+ */
 async function checkEni({ options, signal, ...context }: PluginContext<AwsVipOptions>): Promise<Verdict> {
   try {
     const ec2 = await context.ec2();
@@ -107,7 +110,10 @@ async function checkRoutes(context: PluginContext<AwsVipOptions>): Promise<Verdi
   );
 }
 
-/** Only a warning: no restart or failover brings such a route back, and both would disturb the other clients. */
+/**
+ * Checks for tables that lack the route. Only a warning: no restart or failover restores such a route, and both would
+ * disrupt the other clients.
+ */
 async function checkLost(context: PluginContext<AwsVipOptions>, tables: readonly VipTable[]): Promise<Verdict> {
   const { ip, eni } = context.options;
   const skipped = skippedTables(tables, context.options).map(({ id }) => id);

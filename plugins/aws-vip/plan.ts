@@ -1,6 +1,6 @@
 /**
- * Determines what an activation of a VIP does with each route table. The activation and the preflight both use this
- * plan.
+ * Determines what the activation of a virtual IP (VIP) does with each route table. The activation and the preflight
+ * both use this plan.
  *
  * @module
  */
@@ -11,9 +11,9 @@ export interface VipRoute {
   ip: string;
   vpc: string;
   eni: string;
-  /** Only these tables of this account. */
+  /** Restricts the route tables of this account to these. */
   tables?: string[];
-  /** Roles for tables of other accounts, each followed by its tables. */
+  /** IAM roles for the route tables of other accounts. Each entry is a role ARN followed by table IDs. */
   assumeRole?: string[];
   /** Add missing routes. */
   createRoute?: boolean;
@@ -36,9 +36,9 @@ export function hasRoute(table: PlannedTable, ip: string): boolean {
 }
 
 /**
- * Returns the action for a table. `tables` are the configured ones; absent: all tables of the VPC. The table of a
- * gateway accepts only routes inside the VPC, where a VIP is not, so it is left alone unless the configuration names
- * it.
+ * Returns the action for a table. `tables` are the configured ones; undefined means all tables of the VPC. A gateway
+ * route table accepts only destinations inside the VPC, and a VIP is outside it, so such a table is left alone unless
+ * the configuration names it.
  */
 export function stepOf(
   { ip, createRoute }: Pick<VipRoute, "ip" | "createRoute">,

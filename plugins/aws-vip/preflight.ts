@@ -1,5 +1,6 @@
 /**
- * Checks whether this server could take a virtual IP: everything in chapters 3, 4 and 7 of the guide.
+ * The preflight of `aws-vip`, which checks whether this server could take over the virtual IP (VIP), and the IAM
+ * permissions that the type needs. Covers the prerequisites in chapters 3, 4 and 7 of EXPRESSCLUSTER's AWS guide.
  *
  * @module
  */
@@ -17,7 +18,7 @@ import { hasRoute, stepOf, type TableStep } from "./plan.ts";
 import { noTableFault, readVipTables, tableSets, targetOf, type VipTable } from "./tables.ts";
 import { rememberRoutes } from "./lost_routes.ts";
 
-/** Most tables whose permission is tested; a policy that lists tables one by one is rarely longer. */
+/** The maximum number of tables to test with a dry run. A policy that lists tables individually is rarely longer. */
 const MAX_ATTEMPTS = 20;
 
 /** `changes` is true for the resource, which needs the permission to change routes, and false for a monitor. */
@@ -47,8 +48,8 @@ async function checkCidrs({ name, options: { ip, vpc }, signal, ...context }: Pr
 }
 
 /**
- * Before the group is here the address must not be either: an address that the system itself configures would be on
- * every server at once.
+ * Checks that the VIP is not in the operating system's own network configuration, which would put it on every server at
+ * once.
  */
 async function checkNics({ name, options: { ip }, signal, os }: PreflightContext<AwsVipOptions>): Promise<Finding[]> {
   const host = ip.includes(":") ? 128 : 32;
@@ -156,7 +157,7 @@ function routeFindings(
         ),
       );
     } else if (step === "refused" && options.createRoute === true) findings.push(gatewayFinding(name, table, block));
-    // When the activation changes nothing here, the question is whether clients need the route.
+    // The activation won't add the route to this table, so warn if clients may need it.
     else if (step === "refused" || clientsMiss(options, table, named)) {
       findings.push(doubtful(
         name,
@@ -170,7 +171,10 @@ function routeFindings(
   return findings;
 }
 
-/** Returns true for a table that subnets use, when the configuration names no tables. */
+/**
+ * Returns true if the configuration lists no tables and subnets use this table. `hasOwnTable`: this server's subnet is
+ * explicitly associated with a table, and so does not use the main one.
+ */
 function clientsMiss({ tables }: AwsVipOptions, { subnetIds, main, gatewayIds }: InspectedTable, named: boolean) {
   return tables === undefined && gatewayIds.length === 0 && (subnetIds.length > 0 || (main && !named));
 }
@@ -186,7 +190,7 @@ function gatewayFinding(name: string, { id, gatewayIds }: InspectedTable, block:
 }
 
 /**
- * Checks tables of other accounts: whether their roles can be assumed, have access to the tables, and with `changes`
+ * Checks the tables of other accounts: whether their roles can be assumed, can read the tables, and (with `changes`)
  * may change them.
  */
 async function roleFindings(context: PreflightContext<AwsVipOptions>, changes: boolean): Promise<Finding[]> {
@@ -248,7 +252,10 @@ function rightFindings(
   );
 }
 
-/** The test changes nothing, even at an endpoint that ignores DryRun: each route keeps its target. */
+/**
+ * Tests the route changes with dry runs. Each route keeps its target, so nothing changes even if the endpoint ignores
+ * DryRun.
+ */
 async function triedFindings(
   context: PreflightContext<AwsVipOptions>,
   tables: readonly { id: string; step: TableStep; eniId: string | undefined }[],

@@ -1,6 +1,6 @@
 /**
- * The AWS virtual IP: an address outside the VPC's own blocks, on the NIC of the active server. Route tables send its
- * /32 (IPv6: /128) there.
+ * The `aws-vip` resource: a virtual IP (VIP) outside the VPC's CIDR blocks, configured on the NIC of the active server.
+ * The VPC's route tables point its /32 (IPv6: /128) to that server's network interface (ENI).
  *
  * @module
  */
@@ -62,7 +62,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
       findNic(context, ec2),
       isKnown ? Promise.resolve() : readVipTables(ec2, options, context),
     ]);
-    // Until the address is added, clients must get what the old server gives them: no answer.
+    // Move the routes early only if this server drops the packets until it has the address, as the old server does.
     if (!await os.discardsTraffic?.(nic, options.ip, signal)) return false;
     await pointAhead(ec2, options, context);
     return true;
@@ -94,7 +94,7 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
     },
   },
 
-  /** Local and quick. The routes stay unchanged until the next carrier points them to itself. */
+  /** Local and quick. The routes stay unchanged until the next active server points them to itself. */
   deactivate: removeLocalAddress,
 
   stopTraits: ({ ip }) => ({ fencedBy: "routed-address", occupies: { kind: "address", name: ip } }),
@@ -115,7 +115,10 @@ const awsVip: ResourcePlugin<AwsVipOptions> = {
 
 export default awsVip;
 
-/** Reads the route tables and adds the address; only the final check of the routes is left. */
+/**
+ * Reads the route tables and adds the address. Returns the tables, and whether their routes were already written from
+ * the cache (`ahead`). The caller then verifies and corrects the routes.
+ */
 async function begin(
   ec2: Ec2,
   context: ActivateContext<AwsVipOptions>,
@@ -126,7 +129,7 @@ async function begin(
   if (ahead) {
     const [tables] = await together([
       readVipTables(ec2, options, context),
-      // The address comes first, so that packets that arrive because of the routes find it.
+      // Add the address first, so that it is ready when the routes direct packets here.
       findNic(context, ec2).then(async (nic) => {
         await takeAddress(context, nic);
         if (!await context.preactivated) await pointAhead(ec2, options, context);
@@ -142,7 +145,7 @@ async function begin(
   return { tables, ahead: await context.preactivated ?? false };
 }
 
-/** Returns the NIC of the ENI; from memory after `prepare`. */
+/** Returns the NIC of the ENI. After `prepare`, EC2's data comes from the cache. */
 async function findNic(context: PluginContext<AwsVipOptions>, ec2: Ec2): Promise<string> {
   const { options, os, signal } = context;
   const listed = os.nics(signal);
@@ -173,9 +176,9 @@ function refuseInside({ ip, vpc }: AwsVipOptions, cidrs: readonly string[]): voi
 }
 
 /**
- * The guide's code 12 means that the addresses of the NIC are not configured as required. In the guide that was the use
- * of DHCP, which Baton accepts. But the VIP must not be in the system's own configuration, because then it would be on
- * every server at once.
+ * Throws if the VIP is in the operating system's own network configuration, which would put it on every server at once.
+ * The fault code (12) means that the NIC's addresses are not configured as required; EXPRESSCLUSTER reports it for
+ * DHCP, which Baton accepts.
  */
 function refuseStatic({ ip }: AwsVipOptions, nics: readonly Nic[]): void {
   const host = ip.includes(":") ? 128 : 32;

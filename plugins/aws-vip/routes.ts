@@ -1,5 +1,6 @@
 /**
- * Points the routes of a VIP to one ENI, in all of its tables.
+ * Points the routes of a virtual IP (VIP) to one network interface (ENI), in all of its route tables. A "stray" table
+ * is one whose route does not point there yet.
  *
  * @module
  */
@@ -22,7 +23,7 @@ import {
 } from "./tables.ts";
 
 /**
- * Points the remembered tables to the ENI without reading them first, so that a failover does not wait for a list that
+ * Points the cached tables to the ENI without reading them first, so that a failover does not wait for a list that
  * hardly ever changes. Failures are ignored: a later read shows the tables that are still wrong.
  */
 export async function pointAhead(ec2: Ec2, route: VipRoute, { memory, signal }: Asking): Promise<void> {
@@ -30,9 +31,9 @@ export async function pointAhead(ec2: Ec2, route: VipRoute, { memory, signal }: 
 }
 
 /**
- * Points every table in `tables` to the ENI. Resolves once a read shows that they are. Writes all tables in parallel,
- * and only those that point elsewhere. Repeats the write when a read still shows another target, because a late call of
- * the former carrier may have come in between. Ends with the deadline of `signal`.
+ * Points every table in `tables` to the ENI, and resolves once a read confirms it. Writes only the tables that point
+ * elsewhere, in parallel. Repeats the write if a read still shows another target, because a delayed call of the former
+ * active server may have overwritten it. Gives up at the deadline of `signal`.
  */
 export async function pointRoutes(
   ec2: Ec2,
@@ -42,7 +43,7 @@ export async function pointRoutes(
 ): Promise<void> {
   const { signal, log } = options;
   let stray = strayTables(tables, route);
-  // The write ahead was sent together with the read of `tables`, which may therefore still show the old target.
+  // `pointCachedRoutes` ran concurrently with the read of `tables`, which may therefore still show the old target.
   if (options.ahead && stray.length > 0) stray = await readStray(ec2, route, stray, options);
   let failures = new Map<string, unknown>();
   try {
@@ -106,14 +107,14 @@ async function writeAll(
 
 async function write(ec2: Ec2, route: VipRoute, table: VipTable, signal: AbortSignal): Promise<void> {
   const change = { tableId: table.id, destination: hostBlock(route.ip), eniId: route.eni };
-  // This table was named, or needs a change. If EC2 refuses it, its own message is reported.
+  // This table is configured, or needs a change. If EC2 refuses the call, its own message is reported.
   if (stepOf(route, table, [table.id]) === "replace" || !route.createRoute) {
     return await ec2.replaceRoute(change, { signal });
   }
   try {
     await ec2.createRoute(change, { signal });
   } catch (error) {
-    // Either the read was too old to show the route, or an earlier attempt succeeded and its answer was lost.
+    // Either the read was too stale to show the route, or an earlier attempt succeeded and its response was lost.
     if (signal.aborted || !(error instanceof Fault && error.symptom === "route-exists")) throw error;
     await ec2.replaceRoute(change, { signal });
   }

@@ -1,5 +1,5 @@
 /**
- * Finds the route tables of a VIP: those of this account and, through roles, those of others.
+ * Finds the route tables of a virtual IP (VIP): those of this account and, through IAM roles, those of other accounts.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { hostBlock } from "../../core/base/ip_address.ts";
 import { stepOf, type VipRoute } from "./plan.ts";
 
-/** A route table, and the role for its access. A table that does not exist has no routes. */
+/** A route table, and the IAM role through which it is accessed. A table that does not exist has no routes. */
 export interface VipTable extends RouteTable {
   role?: string;
 }
@@ -23,10 +23,10 @@ interface TableSet {
   tables?: string[];
 }
 
-/** The parts of the context that reading the tables needs: the memory for answers, and the signal of the call. */
+/** The parts of the context that reading the tables needs: the cache, and the signal of the call. */
 export type Asking = Pick<PluginContext, "memory" | "signal">;
 
-/** Tables that had a route for a VIP. */
+/** Caches the tables that had a route for a VIP at the latest read. */
 const SEEN = new ClientCache<{ tables: VipTable[] }>();
 
 /** Returns the sets of tables that the options name; that of this account comes first. */
@@ -38,7 +38,7 @@ export function tableSets({ tables, assumeRole = [] }: Pick<VipRoute, "tables" |
   return [tables === undefined ? {} : { tables }, ...roles];
 }
 
-/** Returns a sentence for each table that is named twice. */
+/** Returns an error message for each table that is named twice. */
 export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): string[] {
   const named = tableSets(route).flatMap(({ tables = [] }) => tables);
   const twice = new Set(named.filter((id, index) => named.indexOf(id) !== index));
@@ -48,7 +48,7 @@ export function tableProblems(route: Pick<VipRoute, "tables" | "assumeRole">): s
   );
 }
 
-/** Returns the EC2 calls with access to a table. */
+/** Returns an EC2 client that can access the table, assuming its role if it has one. */
 export function reaching(ec2: Ec2, table: { role?: string }): Ec2 {
   return table.role === undefined ? ec2 : ec2.assuming(table.role);
 }
@@ -74,15 +74,15 @@ async function readSet(ec2: Ec2, route: VipRoute, set: TableSet, signal: AbortSi
     ? { vpcId: route.vpc }
     : { vpcId: route.vpc, destination: hostBlock(route.ip) };
   const found = await reaching(ec2, set).routeTables(query, { signal });
-  // Kept, so that it is reported like every table that does not lead here, with EC2's own message.
+  // Keep listed tables that don't exist, so that they are reported like any stray table, with EC2's own message.
   const missing = (listed ?? []).filter((id) => !found.some((table) => table.id === id))
     .map((id) => ({ id, vpcId: route.vpc, routes: [] }));
-  // Of the tables that were not named, only those that an activation would change.
+  // If no tables are listed, keep only those that an activation would change.
   const own = listed === undefined ? found.filter((table) => stepOf(route, table, listed) !== "leave") : found;
   return [...own, ...missing].map((table) => ({ ...table, ...defined({ role: set.role }) }));
 }
 
-/** Returns the tables that are remembered from earlier reads. */
+/** Returns the tables that are cached from the latest read. */
 export function rememberedTables(route: VipRoute, memory: PluginMemory): VipTable[] {
   return seenOf(route, memory).tables;
 }
@@ -111,8 +111,8 @@ export function strayTables(tables: readonly VipTable[], route: VipRoute): VipTa
 }
 
 /**
- * Returns the listed tables that lack the route, which Baton may not create. As long as another table has it, they must
- * not cost its clients the address.
+ * Returns the listed tables that lack the route, if Baton may not create it. They are skipped as long as another table
+ * has the route, so that the clients of that table don't lose the VIP.
  */
 export function skippedTables(tables: readonly VipTable[], route: VipRoute): VipTable[] {
   const lacking = route.createRoute ? [] : tables.filter((table) => routeOf(table, route.ip) === undefined);

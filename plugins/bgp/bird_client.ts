@@ -1,6 +1,6 @@
 /**
- * Asks BIRD, through `birdc`. That program succeeds whatever BIRD says, so the numbers of the answer decide (BIRD's
- * `doc/reply_codes`).
+ * Queries and configures the BIRD routing daemon through `birdc`, for the `bgp` resource and monitor. `birdc` exits
+ * with 0 whatever BIRD replies, so the numeric reply codes decide (BIRD's `doc/reply_codes`).
  *
  * @module
  */
@@ -18,21 +18,23 @@ type Context = Pick<PluginContext<AnnouncementOptions>, "options" | "exec" | "si
 /** A session with a peer. */
 export interface Session {
   peer: string;
-  /** The words of BIRD, such as `Established` or `Active Socket: Connection refused`; null if it has no such session. */
+  /**
+   * BIRD's description, such as `Established` or `Active Socket: Connection refused`; null if it has no such session.
+   */
   state: string | null;
   isUp: boolean;
 }
 
 /**
- * A BIRD that is silent for this long has failed, because its peers withdraw the route by then. A check that only ran
- * out of time would find nothing out, and the group would stay. In milliseconds.
+ * A BIRD that does not respond for this long has failed, because its peers have withdrawn the route by then. If the
+ * monitor merely timed out, its result would be unknown, and the group would not fail over.
  */
 const ANSWER_MS = 8_000;
 
-/** Numbers from 8000 on are errors. */
+/** Reply codes from 8000 on are errors. */
 const ERROR = /^[89]\d{3} (.*)$/m;
 
-/** Returns the sessions with all peers. Throws a `Fault` if BIRD does not answer. */
+/** Returns the sessions with all peers. Throws a `Fault` if BIRD does not respond. */
 export async function sessionsOf(context: Context): Promise<Session[]> {
   const rows = (await ask(context, "show", "protocols")).split("\n")
     .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
@@ -43,7 +45,7 @@ export async function sessionsOf(context: Context): Promise<Session[]> {
   });
 }
 
-/** Returns the peers that get the route now. */
+/** Returns the peers to which the route is currently exported. */
 export async function announcedTo(context: Context, sessions: readonly Session[]): Promise<string[]> {
   const route = hostRoute(context.options.ip);
   const peers = await Promise.all(
@@ -55,15 +57,15 @@ export async function announcedTo(context: Context, sessions: readonly Session[]
   return peers.flat();
 }
 
-/** Returns the peers that BFD does not watch, although the session with them asks for it. */
+/** Returns the peers for which BFD is configured but not up. */
 export async function unwatchedPeers(context: Context): Promise<string[]> {
   const rows = (await ask(context, "show", "bfd", "sessions")).split("\n")
     .map((line) => line.replace(/^\d{4}[- ]/, "").trim().split(/\s+/));
-  // The address, the interface, the state.
+  // The columns are address, interface and state.
   return context.options.peers.filter((peer) => rows.some(([ip, , state]) => ip === peer && state !== "Up"));
 }
 
-/** Returns the names of the files that are not as the options say. */
+/** Returns the names of the configuration files whose content does not match the options. */
 export async function outdatedFiles({ options, files }: PluginContext<BgpOptions>): Promise<string[]> {
   const names: string[] = [];
   for (const [name, text] of Object.entries(filesOf(options))) {
@@ -72,7 +74,9 @@ export async function outdatedFiles({ options, files }: PluginContext<BgpOptions
   return names;
 }
 
-/** Writes the files, and lets BIRD read them. Sessions that have not changed stay up. Throws a `Fault` if that fails. */
+/**
+ * Writes the files, and makes BIRD reload them. Sessions that have not changed stay up. Throws a `Fault` if that fails.
+ */
 export async function configure(context: PluginContext<BgpOptions>): Promise<void> {
   const { options } = context;
   for (const name of await outdatedFiles(context)) await write(context, name, filesOf(options)[name]!);
@@ -84,7 +88,10 @@ export async function configure(context: PluginContext<BgpOptions>): Promise<voi
   if ((await sessionsOf(context)).some(({ state }) => state === null)) throw notIncluded(options.folder);
 }
 
-/** BIRD runs as a user of its own, and may read a file at any moment for another resource. No file has a secret. */
+/**
+ * Writes a file atomically, because BIRD may reload at any moment for another resource. The file is world-readable,
+ * because BIRD runs as a separate user; no file contains a secret.
+ */
 async function write(
   { options: { folder }, files, name: resource }: PluginContext<BgpOptions>,
   name: string,
@@ -100,7 +107,7 @@ async function write(
   await Deno.rename(draft, join(folder, name));
 }
 
-/** Returns the fault of a BIRD that does not read Baton's files. */
+/** Returns the fault for a BIRD configuration that does not include Baton's files. */
 export function notIncluded(folder: string): Fault {
   return birdFault(
     `BIRD's configuration does not include the files in ${folder}`,

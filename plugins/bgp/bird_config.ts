@@ -1,20 +1,21 @@
 /**
- * The part of BIRD's configuration that Baton writes (BIRD 2 User's Guide, "Direct", "BGP" and "BFD").
+ * Generates Baton's part of the configuration of the BIRD routing daemon (BIRD 2 User's Guide, "Direct", "BGP" and
+ * "BFD").
  *
- * BIRD announces the address whenever it is on the loopback interface, and only then. So nothing has to tell BIRD of a
- * failover: a dead man's switch withdraws the route by removing the address, and a BIRD that starts again finds the
- * truth in the kernel. The sessions are up on the standby too. The routes stay in tables of their own, and nothing is
- * taken from the peers.
+ * BIRD announces the address whenever it is on the loopback interface, and only then. So BIRD need not be notified of a
+ * failover: the dead man's switch (the process that stops a group if the agent dies) withdraws the route by removing
+ * the address, and a restarted BIRD reads the current state from the kernel. The sessions are up on the standby too.
+ * The routes stay in separate tables, and nothing is imported from the peers.
  *
  * @module
  */
 import type { BgpOptions } from "./options.ts";
 
-/** The interface of the address. */
+/** The interface that gets the address. */
 export const LOOPBACK = "lo";
 
 const HEAD = "# Written by Baton from cluster.yaml. Changes here are lost.\n";
-/** The packets of BFD that may be missing. */
+/** The number of missed BFD packets after which a peer counts as down. */
 const BFD_MULTIPLIER = 3;
 
 /** Returns the address as a route. */
@@ -57,7 +58,7 @@ function session(peer: string, { asn, peerAsn, source, bfd, bfdInterval }: BgpOp
     `neighbor ${peer} as ${peerAsn};`,
     source === undefined ? "direct;" : "multihop;",
     ...bfd ? [`bfd { interval ${bfdInterval} ms; multiplier ${BFD_MULTIPLIER}; };`] : [],
-    // With it, a peer would keep the route of a server that is gone.
+    // With graceful restart, a peer would keep the route of a failed server.
     "graceful restart off;",
     // By default BIRD waits for up to five minutes after an error, and the standby could not take over meanwhile.
     "connect delay time 1;",

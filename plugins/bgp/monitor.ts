@@ -1,5 +1,6 @@
 /**
- * Checks that a virtual IP is on this server, and that BIRD announces it to the peers.
+ * The `bgp` monitor: checks that the virtual IP is on this server, and that the BIRD routing daemon announces it to the
+ * peers.
  *
  * @module
  */
@@ -21,7 +22,7 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
   observes: "infrastructure",
   description: "Checks that the virtual IP address is on this server, and that BIRD announces it to the BGP peers.",
   options: ANNOUNCEMENT_OPTIONS,
-  // Most checks ask only this machine.
+  // Most checks are local, so they can run often.
   defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
   validate: addressProblems,
   permissions: monitorPermissions,
@@ -58,17 +59,18 @@ const bgp: MonitorPlugin<AnnouncementOptions> = {
 
 export default bgp;
 
-// Checks what a VPC Route Server has made of an announcement. The verdict is never an error, because another server would
-// meet the same route server. Without an answer it is normal, because `onUnknown` must not make BGP depend on the API.
+// Checks whether a VPC Route Server has installed the announced route. The verdict is never an error, because another
+// server would use the same route server. If EC2 does not respond, the verdict is normal, because the monitor's
+// `onUnknown` setting must not make BGP depend on the EC2 API.
 
-/** A normal verdict stands for this long. In milliseconds. */
+/** How long a normal verdict is cached. */
 const STANDS_MS = 30_000;
-/** The wait for EC2 has to leave the monitor the time to look at BIRD. In milliseconds. */
+/** Short enough to leave the monitor time to query BIRD. */
 const ASK_MS = 1_500;
 
 const LATEST = new ClientCache<{ verdict?: Verdict; untilMs: number }>();
 
-/** Returns whether the route server `id` sends the address to this server. */
+/** Checks that the route server `id` routes the address to this server. */
 export async function installedRoute(context: PluginContext<{ ip: string }>, id: string): Promise<Verdict> {
   const { options: { ip }, os, memory, signal } = context;
   const latest = LATEST.of(memory, [id, ip], () => ({ untilMs: -Infinity }));
@@ -86,7 +88,7 @@ export async function installedRoute(context: PluginContext<{ ip: string }>, id:
         ),
     );
   signal.throwIfAborted();
-  // A route that is just being installed is looked at again soon.
+  // Warnings are not cached: the route may just be in the process of being installed.
   Object.assign(latest, { verdict, untilMs: verdict.status === "warning" ? -Infinity : performance.now() + STANDS_MS });
   return verdict;
 }

@@ -62,7 +62,7 @@ export const BGP_OPTIONS: OptionSpecs = {
     default: true,
     description: "use BFD so that the peers quickly detect a failure of this server",
   },
-  // The interval of VPC Route Server.
+  // The default is the interval that VPC Route Server uses.
   bfdInterval: {
     type: "duration",
     default: "300ms",
@@ -77,7 +77,7 @@ export const BGP_OPTIONS: OptionSpecs = {
   },
 };
 
-/** Returns the mistakes in the addresses. */
+/** Returns the validation errors for the addresses in the options. */
 export function addressProblems({ ip, peers, source }: AnnouncementOptions & { source?: string }): string[] {
   const others = [...peers, ...source === undefined ? [] : [source]];
   const mixed = others.filter((other) => other.includes(":") !== ip.includes(":"));

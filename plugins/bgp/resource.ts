@@ -1,6 +1,6 @@
 /**
- * A virtual IP that the active server announces by BGP, to routers or to a VPC Route Server. A failover calls no API.
- * BIRD speaks the protocol (`plugins/lib/bird`).
+ * The `bgp` resource: a virtual IP that the active server announces by BGP, to routers or to a VPC Route Server. A
+ * failover calls no API. The BIRD routing daemon speaks the protocol (see `bird_config.ts`).
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { addressProblems, BGP_OPTIONS, type BgpOptions } from "./options.ts";
 import { preflightPermissions, routeServerFindings } from "./route_server_preflight.ts";
 import { removeLocalAddress } from "../lib/client_connections.ts";
 
-/** The pause between two looks at BIRD doubles from the first to the longest. In milliseconds. */
+/** The interval between polls of BIRD doubles from the first value to the maximum. */
 const [FIRST_LOOK_MS, LONGEST_LOOK_MS] = [10, 500];
 
 const bgp: ResourcePlugin<BgpOptions> = {
@@ -32,7 +32,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
 
   async activate(context) {
     const { options: { ip }, os, signal, log } = context;
-    // The address comes first, because BIRD is usually ready since `prepare`.
+    // Add the address first: `prepare` has usually configured BIRD already.
     await os.addAddress(LOOPBACK, ip, signal);
     await configure(context);
     log.info(`${ip} is announced over BGP to ${(await announced(context)).join(", ")}`);
@@ -65,7 +65,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
 
 export default bgp;
 
-/** Waits until a peer gets the route, and returns all that do. */
+/** Waits until the route is exported to at least one peer, and returns all such peers. */
 async function announced(context: PluginContext<BgpOptions>): Promise<string[]> {
   let sessions = await sessionsOf(context);
   try {

@@ -1,5 +1,6 @@
 /**
- * Checks that a VPC Route Server would accept the sessions of this server, and send the clients here.
+ * Part of the preflight of the `bgp` resource: checks that a VPC Route Server would accept this server's BGP sessions,
+ * and route the clients here.
  *
  * @module
  */
@@ -23,7 +24,7 @@ export async function routeServerFindings(context: Context, id: string): Promise
   const { name, options, os, signal } = context;
   const inspection = await context.inspect();
   const server = await inspection.routeServer(id, { signal });
-  // The monitor does not complain if it may not read the routes.
+  // Test this permission here, because the monitor passes even if it may not read the routes.
   await (await context.ec2()).learntRoutes({ routeServerId: id, destination: hostBlock(options.ip) }, { signal });
   const own = (await os.nics(signal)).flatMap(({ addresses }) => addresses.map(({ ip }) => ip));
   const findings = serverFindings(context, server);
@@ -49,7 +50,7 @@ export async function routeServerFindings(context: Context, id: string): Promise
     findings.push(...wayFindings(context, { ip: peer.ip, eni }, endpoint, { groups, acls }));
   }
   if (vpcId !== undefined) findings.push(...tableFindings(context, server, await inspection.tables(vpcId, { signal })));
-  // Several endpoints share the interface, and what is wrong with it.
+  // Remove duplicates: several endpoints yield the same findings about this server's interface.
   const wrong = new Map(findings.filter(({ status }) => status !== "ok").map((one) => [one.message, one]));
   if (wrong.size > 0) return [...wrong.values()];
   return [
@@ -155,7 +156,7 @@ function wayFindings(
     managed: true as const,
   });
   const bfdPort = source === undefined ? BFD_PORT : MULTIHOP_BFD_PORT;
-  // The server opens the session. BFD goes both ways, each from a port of its own.
+  // This server opens the BGP session. BFD runs in both directions, each with its own source port.
   const paths = [
     ...pathFindings(here(BGP_PORT), there(BGP_PORT), filters, ["TCP"]),
     ...bfd ? pathFindings(here(bfdPort), there(bfdPort), filters, ["UDP"]) : [],
@@ -198,9 +199,9 @@ function propagate(id: string, table: string): string {
   return `aws ec2 enable-route-server-propagation --route-server-id ${id} --route-table-id ${table}`;
 }
 
-// The permissions with which Baton reads a VPC Route Server. It changes nothing there.
+// The IAM permissions for reading a VPC Route Server. Baton changes nothing there.
 
-/** Returns those of the preflight; none without a route server. */
+/** Returns the permissions that the preflight needs; none without a route server. */
 export function preflightPermissions({ routeServer }: { routeServer?: string }): Permission[] {
   if (routeServer === undefined) return [];
   const purpose = "checking the route server (preflight)";
@@ -221,7 +222,7 @@ export function preflightPermissions({ routeServer }: { routeServer?: string }):
   ];
 }
 
-/** Returns those of the monitor; none without a route server. */
+/** Returns the permissions that the monitor needs; none without a route server. */
 export function monitorPermissions({ routeServer }: { routeServer?: string }): Permission[] {
   if (routeServer === undefined) return [];
   const resources = [ec2Arn(`route-server/${routeServer}`)];

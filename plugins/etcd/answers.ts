@@ -1,6 +1,6 @@
 /**
- * The parts of the answers of etcd's JSON gateway that a witness needs. The gateway writes 64-bit numbers as strings,
- * and omits values that are false or zero.
+ * Schemas for the responses of etcd's JSON gateway, as far as the `etcd` witness needs them. The gateway writes 64-bit
+ * numbers as strings, and omits values that are false or zero.
  *
  * @module
  */
@@ -9,19 +9,19 @@ import * as z from "zod/mini";
 
 const revision = z.string().check(z.regex(/^[1-9]\d{0,18}$/));
 
-/** The answer of `/v3/kv/range`. */
+/** The response of `/v3/kv/range`. */
 export const rangeAnswer = z.object({
   header: z.object({ revision }),
   kvs: z.optional(z.array(z.object({ key: z.string(), mod_revision: revision, value: z.optional(z.string()) }))),
 });
 
-/** The answer of `/v3/kv/txn`. */
+/** The response of `/v3/kv/txn`. */
 export const txnAnswer = z.object({ header: z.object({ revision }), succeeded: z.optional(z.boolean()) });
 
-/** The answer of `/v3/auth/authenticate`. */
+/** The response of `/v3/auth/authenticate`. */
 export const tokenAnswer = z.object({ token: z.string().check(z.minLength(1), z.maxLength(16_384)) });
 
-/** The answer to a refused request. New versions have only `message`, old ones only `error`. */
+/** The response to a refused request. New versions have only `message`, old ones only `error`. */
 export const errorAnswer = z.object({
   error: z.optional(z.string()),
   message: z.optional(z.string()),

@@ -1,6 +1,6 @@
 /**
- * Records in etcd, through its JSON gateway. Uses any member, and the next one when that fails; logs in when a user is
- * set.
+ * Reads and writes the records of the `etcd` witness through etcd's JSON gateway. Tries the members in turn, and
+ * authenticates if a user is set.
  *
  * @module
  */
@@ -30,23 +30,23 @@ interface Ask<Shape extends z.ZodMiniType> {
   path: string;
   body: unknown;
   answer: Shape;
-  /** True for a request that changes nothing, so that another member can be asked when one is silent. */
+  /** True for a request that changes nothing, so that it can be sent to another member if one does not respond. */
   read: boolean;
 }
 
-/** The time in which a member has to answer a read before the next one is asked, in milliseconds. */
+/** The time that a member gets to respond to a read before the next member is tried. */
 const MEMBER_MS = 500;
-/** The longest time for a request, whatever its signal allows, in milliseconds. */
+/** The time limit of a request, even if its signal allows more. */
 const REQUEST_MS = 30_000;
 
 /** The client of one etcd cluster. */
 export class EtcdClient {
-  /** The index of the member that answered last, which is asked first. */
+  /** The index of the member to try first: the one that responded last. */
   #first = 0;
   #token: string | undefined;
 
   constructor(private readonly settings: EtcdSettings) {
-    // The other members are first asked when one has failed, perhaps together with a name server.
+    // Resolve all members in advance: the others are first needed after a failure, which may also affect DNS.
     for (const endpoint of settings.endpoints) resolver.watch(hostOf(new URL(endpoint)));
   }
 
@@ -69,8 +69,8 @@ export class EtcdClient {
       : { target: "MOD", mod_revision: expected };
     const body = {
       compare: [{ key: base64(key), result: "EQUAL", ...condition }],
-      // Without an etcd lease. That would delete the record of a silent holder, with the epoch that must never be
-      // forgotten, by the clock of etcd's leader, which has no relation to ours.
+      // No etcd lease: it would delete the record of an unreachable server, with its epoch, which must never be
+      // forgotten. It would also expire by the clock of etcd's leader, which is unrelated to Baton's clocks.
       success: [{ request_put: { key: base64(key), value: base64(text) } }],
     };
     const what = `the write of ${key}`;
@@ -81,7 +81,7 @@ export class EtcdClient {
     return succeeded === true ? header.revision : "conflict";
   }
 
-  /** Sends a request. Repeats it with a new token when the old one has expired; then the first request did nothing. */
+  /** Sends a request. If the token has expired, the request did nothing, and is retried with a new token. */
   async #ask<Shape extends z.ZodMiniType>(ask: Ask<Shape>, signal: AbortSignal): Promise<z.output<Shape>> {
     const known = this.#token;
     try {
@@ -111,10 +111,7 @@ export class EtcdClient {
     return this.#token = token;
   }
 
-  /**
-   * Asks one member after the other. A write goes to the next member only when it certainly did not reach the previous
-   * one.
-   */
+  /** Tries the members in turn. A write goes to the next member only if it certainly did not reach the previous one. */
   async #askAny<Shape extends z.ZodMiniType>(
     ask: Ask<Shape>,
     token: string | undefined,

@@ -1,5 +1,5 @@
 /**
- * Turns failures of etcd into messages for operators.
+ * Converts failed requests of the `etcd` witness into a `Fault` with a message and a remedy for operators.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { errorAnswer } from "./answers.ts";
 import type { EtcdAnswer } from "./request.ts";
 
-/** The gRPC codes in etcd's answers. */
+/** The gRPC status codes in etcd's responses. 16 is UNAUTHENTICATED. */
 const GRPC = { invalid: 3, deadline: 4, denied: 7, exhausted: 8, failedPrecondition: 9, unavailable: 14, stranger: 16 };
 
 /** A failure of one endpoint. */
@@ -31,7 +31,7 @@ export class EtcdFault extends Fault {
   }
 }
 
-/** Returns the fault of an answer that reports a failure. */
+/** Returns the fault for an error response. */
 export function refusal(where: string, what: string, { status, text }: EtcdAnswer): EtcdFault {
   const { message, code } = said(text);
   const sentence = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
@@ -81,7 +81,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
   return fault("check that the endpoint is etcd 3.4 or later", code !== GRPC.invalid);
 }
 
-/** Returns the fault of a request without an answer. */
+/** Returns the fault for a request that got no response. */
 export function noAnswer(where: string, what: string, error: unknown): Fault {
   if (error instanceof Fault) return error;
   const said = error instanceof Error ? error.message : String(error);
@@ -100,12 +100,12 @@ export function noAnswer(where: string, what: string, error: unknown): Fault {
   );
 }
 
-/** Returns true when the request certainly did not reach etcd, so that another member can be asked to do the same. */
+/** Returns true when the request certainly did not reach etcd, so that it can be sent to another member. */
 export function notSent(error: unknown): boolean {
   return !(error instanceof Fault) && classify(error).unsent;
 }
 
-/** Returns the fault of an answer that does not come from etcd. */
+/** Returns the fault for a response that is not a valid etcd response. */
 export function strange(where: string, what: string): Fault {
   return new Fault(
     FAULT_CODES.requestFailed,

@@ -1,7 +1,7 @@
 /**
  * Sends one request to the JSON gateway of etcd, on its own connection and without a proxy (`direct_request.ts`).
- * `fetch` is not used, because it does not say whether a failed request was sent at all, and a write may be repeated at
- * another member only when it was not.
+ * `fetch` is not used, because it does not report whether a failed request was sent at all, and a write may be retried
+ * on another member only when it was not.
  *
  * @module
  */
@@ -27,13 +27,13 @@ export interface EtcdRequest {
   tls: TlsFiles;
 }
 
-/** The answer. */
+/** A response. */
 export interface EtcdAnswer {
   status: number;
   text: string;
 }
 
-/** Most bytes of an answer: a record and what etcd adds to it. */
+/** The maximum size of a response: a record plus etcd's envelope. */
 const MAX_BYTES = 65_536;
 
 /** Sends a request. Rejects with the error of the operating system, or with the reason of `signal` when that aborts. */
@@ -68,7 +68,7 @@ function exchange({ url, body, token, tls }: EtcdRequest, signal: AbortSignal): 
       });
       response.on("end", () => {
         const text = Buffer.concat(parts).toString();
-        // Some runtimes report an interrupted answer as complete.
+        // Some runtimes report an interrupted response as complete.
         const announced = response.headers["content-length"];
         if (announced !== undefined && Number(announced) !== length) reject(new Error("the response was truncated"));
         else resolve({ status: response.statusCode ?? 0, text });

@@ -1,5 +1,6 @@
 /**
- * A witness in an existing etcd: one key for each group, written in a transaction that compares its revision.
+ * The `etcd` witness: an additional quorum vote, stored as one key for each group in an existing etcd cluster. A key is
+ * written in a transaction that compares its revision.
  *
  * @module
  */

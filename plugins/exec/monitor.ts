@@ -1,5 +1,6 @@
 /**
- * A monitor in any language; also the companion monitor of the resource `exec`.
+ * The `exec` monitor: runs a user's program, in any language, with the argument `monitor`. Baton also adds this monitor
+ * automatically for each `exec` resource.
  *
  * @module
  */

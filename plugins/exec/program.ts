@@ -1,8 +1,9 @@
 /**
- * Plugins in any language: a program that runs once for each verb.
+ * Runs the program of an `exec` resource or monitor: a plugin in any language, started once for each verb (start, stop,
+ * monitor).
  *
- * The program gets its verb as the last argument, facts and options as environment variables `BATON_*`, and the same
- * data as one JSON document on its standard input.
+ * The program gets its verb as the last argument, context values and options as environment variables `BATON_*`, and
+ * the same data as one JSON document on its standard input.
  *
  * @module
  */
@@ -22,7 +23,7 @@ export interface ExecOptions extends StatusLists {
   with?: Record<string, string>;
 }
 
-/** Facts that only some verbs have. */
+/** Context values that only some verbs get, such as the epoch. */
 export type ExecFacts = Readonly<Record<string, string | number>>;
 
 /** The declaration of the options. */
@@ -42,7 +43,7 @@ export const EXEC_OPTIONS: OptionSpecs = {
   ...STATUS_OPTIONS,
 };
 
-/** Returns the problems of the options, one sentence each. */
+/** Returns the validation errors of the options. */
 export function execProblems({ command: [program = ""], with: own = {}, ...lists }: ExecOptions): string[] {
   const problems: string[] = statusProblems(lists);
   if (isRelativePath(program)) {

@@ -1,5 +1,5 @@
 /**
- * A resource in any language: one program with the verbs start, stop and monitor.
+ * The `exec` resource: a user's program, in any language, that Baton runs with the argument start, stop or monitor.
  *
  * @module
  */
@@ -32,7 +32,8 @@ const exec: ResourcePlugin<ExecOptions> = {
 
   stopPlan(context): Promise<StopCommands> {
     const stop: [string, ...string[]] = [...context.options.command, "stop"] as unknown as [string, ...string[]];
-    // The switch can't set variables, but env(1) can. For the program, the death of the agent is a failover.
+    // The dead man's switch, which runs this command if the agent dies, can't set variables, but env(1) can. The
+    // program sees the death of the agent as a failover.
     const env = execEnvironment(context, "stop", scriptEnvironment(context, "emergency-stop", stop));
     return Promise.resolve({
       stop: [["env", ...Object.entries(env).map(([name, value]) => `${name}=${value}`), ...stop]],

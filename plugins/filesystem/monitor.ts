@@ -1,5 +1,5 @@
 /**
- * Checks a file system: that it is mounted and can be written to, and that it answers in time.
+ * The `filesystem` monitor: checks that a file system is mounted, is writable, and responds in time.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { absent } from "./resource.ts";
 
 /** Options of the monitor. */
 export interface FilesystemMonitorOptions extends MountedOptions {
-  /** In milliseconds. */
+  /** How long the file system may take to respond, in milliseconds. */
   answer: number;
 }
 
@@ -34,7 +34,7 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
   },
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "active" },
 
-  /** The kernel's table of mounts says at once when the file system is gone, or was made read-only after errors. */
+  /** The quick local check. The mount table shows at once if the file system is gone, or was remounted read-only. */
   look: async (context) => {
     const found = await present(context);
     return "status" in found ? found : normal(`${found.path} is mounted`);
@@ -59,7 +59,7 @@ const filesystem: MonitorPlugin<FilesystemMonitorOptions> = {
 
 export default filesystem;
 
-/** Returns the mount, or the verdict when it is not as it should be. */
+/** Returns the mount, or a verdict if it is missing, is unexpectedly read-only, or can't be looked up. */
 async function present(context: PluginContext<FilesystemMonitorOptions>): Promise<Mount | Verdict> {
   const { options, signal } = context;
   let mount: Mount | undefined;

@@ -1,5 +1,6 @@
 /**
- * Checks whether this server could mount a file system, without mounting it.
+ * The preflight of the `filesystem` resource: checks whether this server could mount the file system, without mounting
+ * it.
  *
  * @module
  */
@@ -8,14 +9,14 @@ import type { PreflightContext } from "../../core/plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { type MountedOptions, volumesOf } from "../lib/mounted.ts";
 
-/** Types that need a program of their own, which a package brings. */
+/** File system types that need a mount helper from a separate package. */
 const NEEDS_PROGRAM = /^(?:nfs4?|cifs|smb3|efs|ceph|glusterfs|lustre)$/;
-/** Where `mount` looks for these programs. */
+/** The directories in which `mount` looks for its helpers. */
 const PROGRAMS = ["/sbin", "/usr/sbin", "/sbin/fs.d", "/sbin/fs"];
-/** Resources that bring a disk to the server before this one is activated. */
+/** Resource types that may attach a disk to the server before this resource is activated. */
 const BRINGS_DISK = /^(?:aws-ebs|script|exec|service|ocf:.*)$/;
 
-/** Returns the findings for the device, the program for its type, and the table of file systems that boot mounts. */
+/** Checks the device, the mount helper for its type, /etc/fstab, and the agent's mount namespace. */
 export async function filesystemPreflight(context: PreflightContext<MountedOptions>): Promise<Finding[]> {
   const found = [await deviceFinding(context)];
   if (context.os.name !== "linux") return found;
@@ -75,11 +76,11 @@ async function programFindings({ name, options, files }: PreflightContext<Mounte
 }
 
 /**
- * Some settings of a systemd unit give the agent a table of mounts of its own. Then no other service sees what the
- * agent mounts.
+ * Some settings of a systemd unit give the agent a private mount namespace. Then no other service sees what the agent
+ * mounts.
  */
 async function namespaceFindings({ name, files }: PreflightContext<MountedOptions>): Promise<Finding[]> {
-  // Every table has numbers of its own for its mounts, so the first number tells two tables apart.
+  // Each namespace has its own mount IDs, so the first ID distinguishes two namespaces.
   const [machine, own] = await Promise.all(["1", "self"].map(async (process) => {
     const table = await files.read(`/proc/${process}/mountinfo`).catch(() => null);
     return table?.split(" ")[0];

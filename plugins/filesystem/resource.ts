@@ -1,12 +1,13 @@
 /**
- * A file system that is mounted where the group is active: a disk of this server, an EBS volume, NFS, EFS, FSx, iSCSI.
+ * The `filesystem` resource: a file system that is mounted on the active server, from a local disk, an EBS volume, NFS,
+ * EFS, FSx or iSCSI.
  *
- * An unmount is only believed when the kernel has done it in full. A lazy one (`umount -l`) hides the file system and
- * goes on writing to it, while the next server mounts the same disk.
+ * An unmount counts only when the kernel has completed it. A lazy one (`umount -l`) hides the file system but keeps
+ * writing to it, while the next server mounts the same disk.
  *
- * A mount reaches its data only through its device. If that is a volume of the same group which admits one writer
- * (`aws-ebs/resource.ts`), the mount may outlast the lease. Any other needs a confirmed unmount: a shared disk would get
- * the kernel's dirty pages, and an NFS client would also keep its locks. Only the id of the volume proves which device
+ * A mount reaches its data only through its device. If that is a volume of the same group that admits only one writer
+ * (`aws-ebs/resource.ts`), the mount may outlast the lease. Any other needs a confirmed unmount: a shared disk would
+ * receive the kernel's dirty pages, and an NFS client would also keep its locks. Only the volume ID proves which device
  * is meant; a label or a UUID does not.
  *
  * @module
@@ -23,19 +24,18 @@ import { filesystemPreflight } from "./preflight.ts";
 /** Options of `filesystem`. */
 export interface FilesystemOptions extends MountedOptions {
   fsck: "none" | "before";
-  /** In milliseconds. */
+  /** How long a stop waits for processes to release the file system before it terminates them, in milliseconds. */
   patience: number;
 }
 
-/** The time between two attempts to unmount, in milliseconds. */
 const AGAIN_MS = 200;
-/** The time for a file system of another machine to answer before it is unmounted, in milliseconds. */
+/** The time that a network file system gets to respond before an unmount is attempted. */
 const SILENT_MS = 3_000;
-/** The time that a process has to end by itself before it is killed, in milliseconds. */
+/** The time that a process gets to exit after the request to terminate, before it is killed. */
 const END_MS = 3_000;
-/** The time that the deactivation needs after its patience: for them to end, to be killed, and for the unmount. */
+/** The time that a deactivation needs after `patience`: to terminate the processes, to kill them, and to unmount. */
 const REST_MS = END_MS + 2_000;
-/** The longest patience with what an earlier agent has left, in milliseconds: nobody stops the group in order now. */
+/** The limit on `patience` in startup cleanup, where nothing is stopping the group's processes gracefully. */
 const SWEEP_PATIENCE_MS = 10_000;
 /** Options of `mount` that are secrets. */
 const PASSWORD = /^(?:pass(?:wd|word)?2?|secret)=/i;
@@ -110,11 +110,12 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       if (found === undefined) return log.info(`${path} is not mounted`);
       if (found.message !== busy?.message) log.warn(found.message);
       busy = found;
-      // In an emergency stop the agent kills in its own time, after all resources were asked to stop.
+      // In self-fencing (`emergency-stop`), the agent kills the processes on its own schedule, after it has asked all
+      // resources to stop.
       const waitMs = reason === "sweep" ? Math.min(patience, SWEEP_PATIENCE_MS) : patience;
       const overMs = performance.now() - startedAt - waitMs;
       const how = overMs < END_MS ? "ask" : "force";
-      // Some programs take a second signal as the order to end without cleaning up.
+      // Request termination only once: some programs treat a second signal as an order to exit without cleaning up.
       const whom = mountAt(await volumes.mounts(signal).catch(() => []), path) ? "users" : "containers";
       if (reason !== "emergency-stop" && overMs >= 0 && !(how === "ask" && asked === whom)) {
         asked = whom;
@@ -155,12 +156,12 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
 
 export default filesystem;
 
-/** The part of the context that a look at the mounts needs. */
+/** The part of the context that inspecting the mounts needs. */
 type Looking = Pick<PluginContext<FilesystemOptions>, "options" | "signal">;
 
 /**
- * Returns the mount that belongs to this resource, and its block device, if it has one and that is here. Another file
- * system at the same path is somebody else's.
+ * Returns the mount that belongs to this resource, and its block device if it has one on this server. Ignores a
+ * different file system that is mounted at the same path.
  */
 async function own(volumes: Volumes, { options, signal }: Looking): Promise<{ mount?: Mount; block?: BlockDevice }> {
   const { device, path } = options;
@@ -169,12 +170,12 @@ async function own(volumes: Volumes, { options, signal }: Looking): Promise<{ mo
   if (mount === undefined) return defined({ block: block ?? undefined });
   if (block === null) return isWanted(mount, options, null) ? { mount } : {};
   const isOwn = block !== undefined && isWanted(mount, options, block) || await hasLostDisk(volumes, mount, signal) ||
-    // A link such as UUID=… may be gone while its disk is still here, for example when that can't be read any more.
+    // A link such as UUID=… may disappear while its disk is still present, for example if the disk is unreadable.
     block === undefined && !device.startsWith("vol-") && mount.device.startsWith("/dev/");
   return defined({ mount: isOwn ? mount : undefined, block });
 }
 
-/** Returns undefined for a block device that is not here. */
+/** Returns undefined for a block device that is not on this server. */
 async function findIfHere(volumes: Volumes, device: string, signal: AbortSignal) {
   try {
     return await volumes.find(device, signal);
@@ -184,14 +185,12 @@ async function findIfHere(volumes: Volumes, device: string, signal: AbortSignal)
   }
 }
 
-/**
- * Returns true when the disk was taken away under a file system, which stays mounted. It may be back by another name.
- */
+/** Returns true if the disk was removed from under a mounted file system. It may have returned under another name. */
 async function hasLostDisk(volumes: Volumes, { device }: Mount, signal: AbortSignal): Promise<boolean> {
   return device.startsWith("/dev/") && await findIfHere(volumes, device, signal) === undefined;
 }
 
-/** Unmounts the file system. Returns the reason why it is still in use, or undefined when nobody uses it any more. */
+/** Unmounts the file system. Returns the reason why it is still in use, or undefined if it no longer is. */
 async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | undefined> {
   const { options: { path, device }, signal } = context;
   for (;;) {
@@ -200,7 +199,7 @@ async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | un
       if (block !== undefined) await volumes.offline?.(device, signal);
       return block === undefined ? undefined : await mountedElsewhere(volumes, block, context);
     }
-    // Unmounting an export whose server is gone would hang until the deadline, and keep the time from what ends it.
+    // Unmounting an export whose server is down would hang until the deadline, leaving no time for a forced stop.
     if (block === undefined && await isSilent(volumes, mount, signal)) return silent(mount);
     try {
       await volumes.unmount(path, signal);
@@ -219,14 +218,17 @@ async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | un
   }
 }
 
-/** The kernel writes to a disk for as long as it is mounted anywhere: at another path, or in a container. */
+/**
+ * Returns a fault if the disk is still mounted at another path or in a container, because the kernel can write to it
+ * for as long as it is mounted anywhere.
+ */
 async function mountedElsewhere(
   volumes: Volumes,
   block: BlockDevice,
   { options: { path, device }, signal }: Looking,
 ): Promise<Fault | undefined> {
   const what = `${device} is no longer mounted at ${path}, but`;
-  // Asked first: a mount that ends meanwhile is in the table then.
+  // Queried before the mount table: a pending mount that completes in between then appears in the table.
   const copies = await volumes.copies(block, signal);
   const mounts = (await volumes.mountsOf(block, signal)).map((one) => `the mount ${one.path}`);
   if (mounts.length > 0) {
@@ -245,7 +247,7 @@ async function mountedElsewhere(
   );
 }
 
-/** Returns true when a file system does not answer in time. One that answers with errors can be unmounted. */
+/** Returns true if a file system does not respond in time. One that responds with errors can be unmounted. */
 async function isSilent(volumes: Volumes, mount: Mount, signal: AbortSignal): Promise<boolean> {
   try {
     await withDeadline(signal, SILENT_MS, (within) => volumes.ask(mount, within));
@@ -264,7 +266,10 @@ function silent({ path, device }: Mount): Fault {
   });
 }
 
-/** Returns the command lines that end the processes that use the file system, or a copy of its mount. */
+/**
+ * Returns the commands that terminate (`ask`) or kill (`force`) the processes that use the file system, or a copy of
+ * its mount in a container.
+ */
 async function endCommands(volumes: Volumes, { options, signal }: Looking, how: "ask" | "force") {
   const block = await volumes.find(options.device, signal).catch(() => null);
   return [volumes.endUsersCommand(options.path, how), ...block === null ? [] : volumes.endCopiesCommands(block, how)];

@@ -1,5 +1,5 @@
 /**
- * Checks a floating IP: on this server's NIC, and the link of that NIC.
+ * The `floating-ip` monitor: checks that the address is on this server's NIC, and that the NIC has a link.
  *
  * @module
  */
@@ -26,7 +26,7 @@ const floatingIp: MonitorPlugin<FloatingIpMonitorOptions> = {
       description: "also report an error if the network interface has no link",
     },
   },
-  // Only this machine is asked, so the check can run often and finds an unplugged cable within seconds.
+  // The check is local, so it can run often, and finds an unplugged cable within seconds.
   defaults: { intervalMs: 5_000, timeoutMs: 10_000, retries: 1, startDelayMs: 0, timing: "active" },
   events: addressLosses,
   check: (context) => localAddress(context, { link: context.options.link }),

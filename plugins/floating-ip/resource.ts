@@ -1,6 +1,6 @@
 /**
- * A floating IP for servers that share a network segment: an address that is added to the active server's NIC and
- * announced to the neighbours. Not for a VPC, whose network delivers only to addresses that EC2 knows.
+ * The `floating-ip` resource, for servers that share a network segment: an address that is added to the active server's
+ * NIC and announced to the neighbours. Not for a VPC, whose network delivers only to addresses that EC2 knows.
  *
  * @module
  */
@@ -20,7 +20,7 @@ import { linkFinding, standbyLinkFault } from "../lib/link.ts";
 export interface FloatingIpOptions {
   ip: string;
   nic?: string;
-  /** In milliseconds. */
+  /** How long to probe for another machine with the same address, in milliseconds. */
   probe: number;
   force: boolean;
   announcements: number;
@@ -39,12 +39,12 @@ export const FLOATING_IP_OPTIONS: OptionSpecs = {
   },
 };
 
-/** The pause between two announcements, in milliseconds: a neighbour that missed the first may get the next. */
+/** The interval between announcements. They are repeated because a neighbour may miss the first. */
 const ANNOUNCE_PAUSE_MS = 200;
 
-/** The types that certainly change nothing in EC2. */
+/** The resource types that certainly change nothing in EC2. */
 const LOCAL_TYPES = ["service", "filesystem", "mirror-disk", "floating-ip"];
-/** The vendor of the network adapters of EC2. */
+/** The PCI vendor ID of EC2's network adapters. */
 const AMAZON_PCI_ID = "0x1d0f";
 
 const floatingIp: ResourcePlugin<FloatingIpOptions> = {
@@ -133,7 +133,7 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
       await refuseOnEc2(context, nic.name);
       const unlinked = linkFinding(name, nic);
       if (unlinked) return [unlinked];
-      // ARP needs a right of its own. Somebody who only types the command may lack it, so this is no error.
+      // Sending ARP needs a privilege that a user who runs the preflight by hand may lack, so this is only a warning.
       const usesArp = os.name === "linux" && !options.ip.includes(":");
       const denied = usesArp && await os.whoHas(nic.name, options.ip, 1, signal).then(() => false, (thrown) => thrown);
       signal.throwIfAborted();
@@ -150,11 +150,14 @@ const floatingIp: ResourcePlugin<FloatingIpOptions> = {
 
 export default floatingIp;
 
-/** A VPC ignores ARP. Only a resource that tells EC2 makes the address reachable, and a script may be one. */
+/**
+ * Throws on EC2, where the VPC ignores ARP. The address is reachable there only if another resource registers it with
+ * EC2, so a group with a resource that might do so, such as a script, is accepted.
+ */
 async function refuseOnEc2(context: PreflightContext<FloatingIpOptions>, nic: string): Promise<void> {
   const { options, os, files, imds, signal, below = [], above = [] } = context;
   if (![...below, ...above].every(({ type }) => LOCAL_TYPES.includes(type))) return;
-  // Other networks are spared the request.
+  // Don't query the metadata service on machines that are clearly not EC2 instances.
   const mayBeEc2 = os.name === "windows" || Deno.env.has("AWS_EC2_METADATA_SERVICE_ENDPOINT") ||
     (os.name === "linux" && (await files.read(`/sys/class/net/${nic}/device/vendor`))?.trim() === AMAZON_PCI_ID);
   const id = mayBeEc2 ? await imds.instanceId({ signal }).catch(() => undefined) : undefined;
@@ -189,7 +192,8 @@ function chosenNic(nics: readonly Nic[], { ip, nic }: FloatingIpOptions): Nic {
 }
 
 /**
- * In the system's own configuration the address would be on every server at once, and no deactivation would remove it.
+ * Throws if the address is in the operating system's own network configuration: it would be on every server at once,
+ * and no deactivation would remove it.
  */
 function refuseStatic(nics: readonly Nic[], ip: string): void {
   const host = ip.includes(":") ? 128 : 32;

@@ -1,5 +1,5 @@
 /**
- * Checks a web server: its status, and a text in its answer.
+ * The `http` monitor: checks the status code of a web server's response, and optionally a text in its body.
  *
  * @module
  */

@@ -1,3 +1,8 @@
+/**
+ * The HTTP request that the `http` monitor and the `http` tie-breaker share: its options, and its verdict.
+ *
+ * @module
+ */
 import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 import { isTimeout, withDeadline } from "../../core/base/deadline.ts";
@@ -24,9 +29,9 @@ export interface HttpOptions {
   contains?: string;
 }
 
-/** The accepted statuses when the file names none. */
+/** The statuses that are accepted if the configuration lists none. */
 export interface Expectation {
-  /** The text after "expected is". */
+  /** Describes these statuses in messages. */
   text: string;
   holds(status: number): boolean;
 }
@@ -70,7 +75,7 @@ export function httpOptions(
   };
 }
 
-/** Returns the problems that the declaration can't express, one sentence each. */
+/** Returns the validation errors that the option declarations can't express. */
 export function httpProblems({ url, method, caFile, contains, status, statusBelow }: HttpOptions): string[] {
   if (!URL.canParse(url)) {
     return [`url: ${JSON.stringify(url)} is not a valid URL; use a URL such as https://10.0.10.100/health`];
@@ -96,8 +101,8 @@ export function httpProblems({ url, method, caFile, contains, status, statusBelo
 }
 
 /**
- * Sends one request. Returns normal with `answerMs`; an error when the server refuses, is silent, can't prove its
- * identity or answers something else; unknown when the request could not be sent.
+ * Sends one request. Returns normal with the response time (`answerMs`); an error if the server refuses the connection,
+ * times out, has an untrusted certificate or sends an unexpected response; unknown if the request could not be sent.
  */
 export async function httpProbe(context: PluginContext<HttpOptions>, expected: Expectation): Promise<Verdict> {
   const { options: { url, method, status, requestTimeout, caFile, contains }, signal } = context;
@@ -141,12 +146,12 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
   }
 }
 
-// Sends one HTTP request without a proxy: one on this side of a partition could answer for a tie-breaker on the other.
+// Requests never use a proxy: one on this side of a partition could respond in place of a tie-breaker on the other.
 // Each request has its own connection, because an open one does not show whether a new one is possible.
 
 export { shownUrl };
 
-/** Most bytes of a body that are searched. */
+/** How much of a body is searched. */
 export const MAX_BODY_BYTES = 64 * 1024;
 
 /** A request. */
@@ -159,18 +164,18 @@ interface HttpQuestion {
   contains?: string;
 }
 
-/** The answer. Redirects are not followed. */
+/** The response. Redirects are not followed. */
 interface HttpAnswer {
   status: number;
   /** True when the body contains `contains`; false when there was nothing to look for. */
   found: boolean;
-  /** The time from the request to the headers of the answer, in milliseconds. */
+  /** The time from the request to the headers of the response, in milliseconds. */
   answerMs: number;
 }
 
 /**
- * Sends a request. Throws a certain `Fault` when the other end does not answer properly, and an uncertain one when the
- * request could not be sent. Throws the reason of `signal` when that aborts.
+ * Sends a request. Throws a `Fault` if the server does not respond properly, and marks it `uncertain` if the request
+ * could not be sent. Throws the reason of `signal` if that aborts.
  */
 export async function askHttp(question: HttpQuestion, signal: AbortSignal): Promise<HttpAnswer> {
   signal.throwIfAborted();
@@ -208,7 +213,7 @@ function exchange({ url, method, ca, contains }: HttpQuestion, signal: AbortSign
   });
 }
 
-/** Compares bytes, to find also a character that is split between two chunks of the body. */
+/** Searches the body for `text`. Compares bytes, so that a character that is split between two chunks is found too. */
 function search(response: IncomingMessage, text: Buffer, end: (found: boolean) => void): void {
   const seen = Buffer.alloc(MAX_BODY_BYTES);
   let length = 0;

@@ -1,9 +1,10 @@
 /**
- * A tie-breaker that speaks HTTP: a web server, a load balancer, a regional endpoint of AWS.
+ * The `http` tie-breaker: an additional quorum vote for any server that can reach a web server, a load balancer or a
+ * regional endpoint of AWS.
  *
- * The question is whether this server is cut off, not whether the web site works, so "not found" and "forbidden" count
- * as answers. A status from 500 on usually comes from a gateway that can't reach the server itself. An answer with a
- * certificate that can't be verified does not count either: something in between may have sent it.
+ * It tests whether this server is isolated, not whether the web site works, so "not found" and "forbidden" count as
+ * reachable. A status of 500 or more usually comes from a gateway that can't reach the server itself. A response with a
+ * certificate that can't be verified does not count either: an intermediary may have sent it.
  *
  * @module
  */

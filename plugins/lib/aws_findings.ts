@@ -1,5 +1,6 @@
 /**
- * Functions that the preflights of the AWS types share.
+ * Checks that the preflights of the AWS types share. A preflight tests ahead of time whether this server could start a
+ * resource, and returns findings (ok, warning or error).
  *
  * @module
  */
@@ -13,14 +14,14 @@ import { linkFinding } from "./link.ts";
 import { hasItsMac, whereabouts } from "./own_eni.ts";
 
 /**
- * Returns the finding for a thrown value. Missing permissions and credentials are errors, because a preflight looks for
- * them.
+ * Returns the finding for a thrown value. Missing permissions and credentials are errors, because a preflight is meant
+ * to detect them.
  */
 function thrownFinding(subject: string, thrown: unknown): Finding {
   return findingOfThrown(subject, thrown, lacksRights(thrown));
 }
 
-/** The part of the context that questions to EC2 need. */
+/** The part of the context that EC2 queries need. */
 type Inspecting = Pick<PreflightContext, "name" | "signal" | "inspect">;
 
 /** Runs one check. An error that it throws becomes a finding. */
@@ -54,8 +55,8 @@ export async function inspectEni(context: Inspecting, eni: string): Promise<Insp
 }
 
 /**
- * Checks that the ENI is attached to this instance: the ENIs of two servers are easily confused under `individually`.
- * Uses the same criteria as an activation, so that the two agree.
+ * Checks that the ENI is attached to this instance: the ENIs of two servers are easily confused in the per-server
+ * options (`individually`). Uses the same criteria as an activation, so that the two agree.
  */
 export async function ownershipFinding(
   context: PreflightContext<NicOptions>,
@@ -70,8 +71,8 @@ export async function ownershipFinding(
 }
 
 /**
- * For an address on a NIC of this machine there must also be such a NIC: the named one, or the one with the ENI's
- * hardware address.
+ * Like `ownershipFinding`, for an address that is configured locally: this server must also have a matching NIC, either
+ * the configured one or the one with the ENI's MAC address.
  */
 export async function ownershipAndNicFinding(
   context: PreflightContext<{ eni: string; nic?: string }>,
@@ -100,7 +101,7 @@ export function wayOutFinding(subject: string, tables: readonly InspectedTable[]
   const table = tableOf(tables, eni.subnetId);
   const open = table?.routes.find(({ destination }) => destination === "0.0.0.0/0" || destination === "::/0");
   if (table === undefined || open === undefined) {
-    // An interface endpoint of EC2 in the VPC needs no route, and EC2 has just answered.
+    // A VPC interface endpoint for EC2 needs no route, and EC2 has just responded.
     return fine(
       subject,
       `${table?.id ?? eni.subnetId} has no default route, but the EC2 API is reachable by another path`,

@@ -1,3 +1,8 @@
+/**
+ * The options of the AWS resource types and their monitors, as they are written in `cluster.yaml`.
+ *
+ * @module
+ */
 import { AUTO_ENI, AUTO_VPC } from "../../core/aws/own_interfaces.ts";
 import type { OptionSpec, OptionSpecs } from "../../core/plugin/options.ts";
 import type { VipRoute } from "../aws-vip/plan.ts";
@@ -111,7 +116,7 @@ export const SECONDARY_IP: OptionSpec = {
     "the private IP address that moves with the group; the network interfaces of all servers must be in its subnet",
 };
 
-/** The options that the resource and its monitor share: the EIP and its place. */
+/** The options that the resource and its monitor share: the EIP and where to associate it. */
 export const EIP_OPTIONS: OptionSpecs = {
   allocation: ALLOCATION,
   eni: ENI,
@@ -122,7 +127,7 @@ export const EIP_OPTIONS: OptionSpecs = {
   },
 };
 
-/** The instance of a server. */
+/** The ID of a server's EC2 instance. */
 export const INSTANCE = {
   type: "string",
   required: true,
@@ -131,7 +136,7 @@ export const INSTANCE = {
   pattern: { test: /^i-[0-9a-z]+$/, expected: "the id of an instance, such as i-0a1b2c3d4e5f60718" },
 } as const satisfies OptionSpecs[string];
 
-/** The options that the resource and its monitor share: the EBS volume and its place. */
+/** The options that the resource and its monitor share: the EBS volume and where to attach it. */
 export const EBS_OPTIONS: OptionSpecs = {
   volume: {
     type: "string",

@@ -1,3 +1,8 @@
+/**
+ * The options that the `s3` and `dynamodb` witnesses share, and a cache that all built-in plugins use.
+ *
+ * @module
+ */
 import type { StoreSettings } from "../../core/aws/store_sdk.ts";
 import { defined } from "../../core/base/defined.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
@@ -40,11 +45,11 @@ export function storeSettings({ options, imds, way }: PluginContext<AwsStoreOpti
 }
 
 /**
- * Things that are created once and used by all calls of an agent, such as a client with its credentials. There is one
- * for each set of options.
+ * A cache for objects that are created once and shared by all calls of an agent, such as a client with its credentials.
+ * Holds one object for each set of options, in the plugin's `memory`.
  */
 export class ClientCache<Thing> {
-  /** Returns the thing for these options, and creates it when there is none. */
+  /** Returns the object for these options, and creates it if there is none. */
   of(memory: PluginMemory, options: unknown, make: () => Thing): Thing {
     const things = (memory.get(this) ?? new Map()) as Map<string, Thing>;
     memory.set(this, things);

@@ -1,7 +1,7 @@
-/** The option `caFile` of a check. */
+/** Reads the file that a monitor's option `caFile` names. */
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
-/** Read for each request, so that a renewed certificate is used at once. */
+/** Returns the PEM text. Called for each request, so that a renewed certificate is used at once. */
 export async function readCa(path: string): Promise<string> {
   const fault = (why: string, cause?: unknown) =>
     new Fault(FAULT_CODES.internal, `caFile ${path} ${why}`, {

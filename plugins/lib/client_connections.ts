@@ -1,6 +1,7 @@
 /**
- * Closes the clients' connections while their address still leads here. The service stops after the address, so its own
- * FIN would never arrive, and a client that waits for an answer would wait for ever.
+ * Closes the clients' connections when an address resource stops, while the address still leads to this server. The
+ * service stops after the address, so its own FIN would never arrive, and a client that is waiting for a response would
+ * wait forever.
  *
  * This is best effort: it never fails a stop, and takes only a small part of its time.
  *
@@ -10,7 +11,7 @@ import { elapsed, remainingMs, withDeadline } from "../../core/base/deadline.ts"
 import type { DeactivateContext } from "../../core/plugin/contract.ts";
 
 const CLOSE_MS = 2_000;
-/** The pause between two resets while a public address is on its way out. */
+/** The interval between connection resets while a public address is being released. */
 const AGAIN_MS = 50;
 /** Networks whose packets can't have come through a public address. */
 const INTERNAL = ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "198.18.0.0/15", "169.254.0.0/16"];
@@ -24,8 +25,8 @@ export async function removeLocalAddress(context: DeactivateContext<{ ip: string
 }
 
 /**
- * Runs `release`, which takes away the public address that leads to `privateIp`. The server needs that private address
- * itself, so it can't refuse new connections: they are reset too until the release has ended.
+ * Runs `release`, which removes the public address that maps to `privateIp`. The server needs that private address
+ * itself, so it can't refuse new connections: they are reset repeatedly until the release has finished.
  */
 export async function releasePublicAddress(
   context: DeactivateContext<unknown>,
@@ -34,7 +35,7 @@ export async function releasePublicAddress(
 ): Promise<void> {
   const { os, disconnects } = context;
   if (!disconnects || !os.resetClients || privateIp === undefined) return await release();
-  // A VPC may use a public block, of at most this size.
+  // The /16 covers a VPC with a public CIDR block, which is at most this large.
   const spared = [...INTERNAL, `${privateIp}/16`];
   const reset = () => attempt(context, privateIp, (within) => os.resetClients!(privateIp, spared, within));
   let works = await reset();

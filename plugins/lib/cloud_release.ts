@@ -2,17 +2,19 @@ import { withDeadline } from "../../core/base/deadline.ts";
 import type { DeactivateContext } from "../../core/plugin/contract.ts";
 import { persist } from "./retry.ts";
 
-/** The time for EC2 to answer in a deactivation that the successor does not depend on, in milliseconds. */
+/** The time limit for a release that the next active server does not depend on. */
 const QUICK_MS = 5_000;
-/** The same after the lease is lost, unless the emergency stop has less time. In milliseconds. */
+/** The time limit in self-fencing, after the lease is lost, unless the stop's own deadline is earlier. */
 const EMERGENCY_STOP_MS = 1_000;
 
 /**
- * Takes `thing` off `place` in the cloud, and repeats `release` while EC2 has errors.
+ * Releases `resource` (such as an Elastic IP or a volume) from `holder` in AWS during a deactivation, and retries
+ * `release` while EC2 fails.
  *
- * The next carrier takes the thing in any case, and a server that has lost its route to EC2 must not be shut down for
- * that. So this ends after a short time, and logs what is left. Only if an operator stops the group, nobody takes it
- * over, and the whole deadline counts; `harmless` things may be left behind even then.
+ * The next active server takes the resource over in any case, and a server that has lost its route to EC2 must not be
+ * shut down for that. So this gives up after a short time, and logs what is left. The exception is a stop by an
+ * operator: no server takes over then, so the whole deadline is used and a failure is thrown, unless a leftover is
+ * `harmless`.
  */
 export async function releaseInCloud(
   thing: string,
@@ -28,7 +30,8 @@ export async function releaseInCloud(
   try {
     await withDeadline(signal, reason === "emergency-stop" ? EMERGENCY_STOP_MS : QUICK_MS, repeated);
   } catch (error) {
-    // An emergency stop with a short stop time ends before EC2 has had its second, which is the same loss of the route.
+    // In self-fencing, a short stop time may expire before the timeout above. That too only means that EC2 is
+    // unreachable.
     if (reason !== "emergency-stop") signal.throwIfAborted();
     const said = error instanceof Error ? error.message : String(error);
     log.warn(`${thing} could not be released from ${place}: ${said}; the next active server will take it over`);

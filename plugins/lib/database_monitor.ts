@@ -1,7 +1,7 @@
 /**
- * The logic that the database monitors share. Every check opens a new connection, because an open one does not show
- * whether a client could connect. A check that can't log in falls back to the handshake, so that a wrong password never
- * hides a dead or hung server.
+ * The logic that the `mysql` and `postgresql` monitors share. Every check opens a new connection, because an open one
+ * does not show whether a client could connect. A check that can't log in falls back to the handshake, so that a wrong
+ * password never hides a dead or hung server.
  *
  * @module
  */
@@ -40,17 +40,17 @@ export interface Request {
   host: string;
   port: number;
   tls: { rejectUnauthorized: boolean; ca?: string } | undefined;
-  /** Undefined: only the handshake. */
+  /** If undefined, only the handshake is performed. */
   login: Login | undefined;
-  /** The server has to cancel a query after this time. Otherwise every check that gives up would leave one behind. */
+  /** The server must cancel a query after this time. Otherwise every check that times out would leave one running. */
   timeoutMs: number;
-  /** The same object for all requests of one monitor. */
+  /** Identifies the monitor: the same object for all of its requests. */
   monitor: object;
 }
 
 interface Login extends Pick<DatabaseOptions, "database" | "query"> {
   user: string;
-  /** Empty: none. */
+  /** Empty if there is none. */
   password: string;
 }
 
@@ -70,13 +70,13 @@ export interface Database {
 /** `unclassified`: a well-formed error reply of the server that Baton does not know. */
 export type Meaning = Symptom | "unclassified";
 
-/** The pause before a rejected password is tried again. The server logs every attempt. */
+/** The delay before a rejected password is tried again, because the server logs every attempt. */
 const RETRY_LOGIN_MS = 10_000;
-/** The time that is kept for a handshake after a login. */
+/** The time that is reserved for a handshake after a login attempt. */
 const HANDSHAKE_MS = 1_000;
 /** A server that was not seen for this long may have been rebuilt with another role. */
 const ROLE_KEPT_MS = 300_000;
-/** The errors of a server that is up. */
+/** The symptoms that show that the server is up and responding. */
 const ANSWERS: readonly (string | undefined)[] = ["login-refused", "certificate-invalid", "answer-wrong"];
 
 /** The state of one monitor between its checks. */
@@ -85,7 +85,7 @@ interface State {
   rejected?: { password: string; verdict: Verdict; untilMs: number };
   /** The role at the latest login. */
   role?: Role;
-  /** When the server last answered a check. */
+  /** When the server last responded to a check. */
   answeredMs?: number;
 }
 
@@ -201,7 +201,8 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
   const rejected = state.rejected?.password === password ? state.rejected : undefined;
   if (rejected && performance.now() < rejected.untilMs) return await ifAlive(rejected.verdict);
   const verdict = await attempt(database, context, { ...options, user, password }, rejected && retryMs(signal));
-  // After the database has rejected a user, a pooler holds or drops its logins. Only the handshake can show a failure.
+  // After the database has rejected a user, a connection pooler stalls or drops that user's logins. Only the handshake
+  // can then show whether the server has failed.
   if (rejected && (verdict.symptom === "silent" || verdict.symptom === "connection-refused")) {
     const confirmed = await ifAlive(rejected.verdict);
     if (confirmed === rejected.verdict) rejected.untilMs = performance.now() + RETRY_LOGIN_MS;
@@ -212,7 +213,7 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
     state.rejected = { password, verdict, untilMs: performance.now() + RETRY_LOGIN_MS };
     state.password?.forget();
   }
-  // A query that writes fails on a replica, which must not look like a broken check.
+  // A query that writes fails on a replica. Log in again without it, so that the wrong role is reported as the cause.
   if (isWrongAnswer(verdict) && role !== undefined && options.query !== undefined) {
     const { query: _, ...login } = { ...options, user, password };
     await attempt(database, context, login);
@@ -220,13 +221,13 @@ async function check(database: Database, context: PluginContext<DatabaseOptions>
   return verdict;
 }
 
-/** Returns the time for a login that was rejected before. A handshake may have to follow it. */
+/** Returns the time limit for retrying a rejected login, leaving time for a handshake after it. */
 function retryMs(signal: AbortSignal): number {
   const leftMs = remainingMs(signal) ?? Infinity;
   return Math.ceil(Math.max(leftMs / 2, leftMs - HANDSHAKE_MS));
 }
 
-/** Applies the required role. A server that is up but does not tell its role keeps the last known one. */
+/** Checks the required role. If the server is up but its role can't be read, the last known role is assumed. */
 function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Verdict {
   const { role } = context.options;
   const { status, symptom, message } = verdict;
@@ -237,7 +238,7 @@ function withRole(verdict: Verdict, context: PluginContext<DatabaseOptions>): Ve
   state.answeredMs = nowMs;
   if (state.role === role) return verdict;
   if (state.role) return serviceVerdict("role-wrong", `${message}; expected a ${role}, found a ${state.role}`);
-  // A wrong answer needs a recovery, and `role-unknown` starts none.
+  // A failed query must trigger recovery, which `role-unknown` would not.
   if (isWrongAnswer(verdict)) return verdict;
   return { ...verdict, symptom: "role-unknown", message: `${message}; can't confirm that the database is a ${role}` };
 }
@@ -246,7 +247,7 @@ function isWrongAnswer({ status, symptom }: Verdict): boolean {
   return status === "error" && symptom === "answer-wrong";
 }
 
-/** Makes one connection, and records the role if it learns it. */
+/** Makes one connection, and records the role if it can be read. */
 async function attempt(
   database: Database,
   context: PluginContext<DatabaseOptions>,

@@ -1,5 +1,5 @@
 /**
- * One connection of a database check. It owns the sockets, so that no driver can leave one open.
+ * One connection of a `mysql` or `postgresql` check. It owns the sockets, so that no driver can leave one open.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { sharedLookup } from "../../core/base/resolver.ts";
 /** How long the server gets to close the connection after a logout. */
 const LOGOUT_MS = 200;
 
-/** The server has greeted, and then holds back its answer to the login on purpose. */
+/** Thrown if the server has sent its greeting, and then deliberately delays its response to the login. */
 export class LoginDelayed extends Error {}
 
 export class Session implements Disposable {
@@ -42,7 +42,8 @@ export class Session implements Disposable {
     if (this.#sockets.has(socket)) return;
     this.#sockets.add(socket);
     socket.on("error", this.fail).on("close", () => this.#closed.resolve());
-    // A driver's parser throws inside its listener on input that it does not know. Uncaught, that would end the agent.
+    // A driver's parser throws inside its listener on input that it does not know. Uncaught, that would crash the
+    // agent.
     const emit = socket.emit.bind(socket) as (...args: unknown[]) => boolean;
     socket.emit = (...args: unknown[]): boolean => {
       try {

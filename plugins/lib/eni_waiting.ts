@@ -1,6 +1,6 @@
 /**
- * Finds the NIC of this machine that belongs to an ENI, and the blocks of its VPC. Neither changes while the agent
- * runs, so they are read once and a failover does not wait for them.
+ * Finds the local NIC that belongs to an EC2 network interface (ENI), and the CIDR blocks of its VPC and subnet. These
+ * don't change while the agent runs, so they are cached, and a failover does not wait for them.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { ClientCache } from "./aws_store_options.ts";
 import { standbyLinkFault } from "./link.ts";
 
-/** The remembered answers. */
+/** The cached responses. */
 interface Known {
   enis: Map<string, NetworkInterface>;
   /** The CIDR blocks by VPC or subnet id. */
@@ -23,10 +23,10 @@ const KNOWN = new ClientCache<Known>();
 
 const known = (memory: PluginMemory) => KNOWN.of(memory, null, () => ({ enis: new Map(), cidrs: new Map() }));
 
-/** The parts of the context that a question needs: the memory for answers, and the signal of the call. */
+/** The parts of the context that a lookup needs: the cache, and the signal of the call. */
 type Asking = Pick<PluginContext, "memory" | "signal">;
 
-/** Returns the ENI, from memory if possible. */
+/** Returns the ENI, from the cache if possible. */
 export async function networkInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
   const { enis } = known(memory);
   const found = enis.get(eniId) ?? await ec2.networkInterface(eniId, { signal });
@@ -34,14 +34,14 @@ export async function networkInterface(ec2: Ec2, eniId: string, { memory, signal
   return found;
 }
 
-/** Returns the current state of the ENI, and remembers it. */
+/** Reads the current state of the ENI from EC2, and updates the cache. */
 export async function freshInterface(ec2: Ec2, eniId: string, { memory, signal }: Asking): Promise<NetworkInterface> {
   const found = await ec2.networkInterface(eniId, { signal });
   known(memory).enis.set(eniId, found);
   return found;
 }
 
-/** Returns the CIDR blocks of a subnet, from memory if possible. */
+/** Returns the CIDR blocks of a subnet, from the cache if possible. */
 export async function subnetCidrs(ec2: Ec2, subnetId: string, { memory, signal }: Asking): Promise<string[]> {
   const { cidrs } = known(memory);
   const found = cidrs.get(subnetId) ?? await ec2.subnetCidrs(subnetId, { signal });
@@ -49,7 +49,7 @@ export async function subnetCidrs(ec2: Ec2, subnetId: string, { memory, signal }
   return found;
 }
 
-/** Returns the CIDR blocks of the VPC, from memory if possible. */
+/** Returns the CIDR blocks of the VPC, from the cache if possible. */
 export async function vpcCidrs(ec2: Ec2, vpcId: string, { memory, signal }: Asking): Promise<string[]> {
   const { cidrs } = known(memory);
   const found = cidrs.get(vpcId) ?? await ec2.vpcCidrs(vpcId, { signal });
@@ -64,7 +64,7 @@ export interface NicOptions {
   nic?: string;
 }
 
-/** Returns the NIC of this machine that the options mean. `eni` is only needed when they don't name it. */
+/** Returns the local NIC that the options select. `eni` is only needed if they don't name the NIC. */
 export function localNic(nics: readonly Nic[], options: NicOptions, eni: NetworkInterface): Nic {
   const names = nics.map((nic) => nic.name).join(", ") || "none";
   const found = nicOfEni(nics, options, eni);
@@ -94,14 +94,14 @@ export function nicOfEni(nics: readonly Nic[], { nic }: NicOptions, { mac }: { m
   return nics.find((one) => nic === undefined ? one.mac !== "" && one.mac === mac : one.name === nic);
 }
 
-/** Returns the fault of a standby whose ENI has no link. It never asks EC2. */
+/** Returns a message if the ENI's NIC has no link, for a standby's `standbyFault`. Never calls EC2. */
 export async function eniLinkFault(context: PluginContext<NicOptions>): Promise<string | undefined> {
   const eni = known(context.memory).enis.get(context.options.eni);
   return eni && await standbyLinkFault(context, (nics) => nicOfEni(nics, context.options, eni));
 }
 
 /**
- * Returns the NICs that may have an address of this ENI, without using the network: one when the ENI is remembered,
+ * Returns the NICs that may have an address of this ENI, without using the network: one when the ENI is cached,
  * otherwise all.
  */
 export async function candidateNics(context: PluginContext<NicOptions>): Promise<string[]> {

@@ -1,6 +1,6 @@
 /**
- * The link of the interface that gets an address. Without one, a standby is not ready. The link may be back by the time
- * of a start, so a preflight only warns.
+ * Checks the link of the network interface that would get an address. A standby without a link is not ready to take
+ * over. The link may be back by the time of a start, so a preflight only warns.
  *
  * @module
  */
@@ -10,10 +10,10 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { doubtful, type Finding } from "../../core/plugin/finding.ts";
 import { ClientCache } from "./aws_store_options.ts";
 
-/** The interface of each address, so that a standby need not list all interfaces every few seconds. */
+/** Caches the interface of each address, so that a standby need not list all interfaces every few seconds. */
 const CHOSEN = new ClientCache<{ nic?: string }>();
 
-/** Returns the fault of a standby whose interface has no link. `choose` picks that interface, if it can. */
+/** Returns a message if the standby's interface has no link. `choose` picks that interface, if it can. */
 export async function standbyLinkFault(
   { options, os, memory, signal }: PluginContext<object>,
   choose: (nics: readonly Nic[]) => Nic | undefined,

@@ -1,3 +1,8 @@
+/**
+ * Checks that an IP address is configured on this server, for the monitors of the address resources.
+ *
+ * @module
+ */
 import type { Nic } from "../../core/os/machine_state.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
@@ -5,13 +10,15 @@ import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.
 import { cidrContains } from "../../core/base/ip_address.ts";
 import { elapsed } from "../../core/base/deadline.ts";
 
-/** After the loss of an address, its interface is examined this often and this far apart, until it is configured. */
+/**
+ * After an address is lost, its interface is polled this many times, at this interval, until it is configured again.
+ */
 const [SETTLE_ATTEMPTS, SETTLE_MS] = [20, 250];
 
-/** The address to look for. */
+/** The address to check. */
 interface Wanted {
   ip: string;
-  /** Absent: any NIC. */
+  /** Default: any NIC. */
   nic?: string;
 }
 

@@ -1,5 +1,5 @@
 /**
- * Functions that `filesystem`, its monitor and `aws-ebs` share.
+ * Options and helpers for mounts, shared by the `filesystem` resource, its monitor, and `aws-ebs`.
  *
  * @module
  */
@@ -42,7 +42,7 @@ export const MOUNTED_OPTIONS: OptionSpecs = {
   },
 };
 
-/** File systems of other machines whose export the kernel's table shows as `mount` was given it. */
+/** Network file systems whose export appears in the mount table exactly as it was passed to `mount`. */
 const SERVED = /^(?:nfs4?|cifs|smb3)$/;
 
 /** Returns the volumes of this machine. */
@@ -60,17 +60,17 @@ export function isWanted(mount: Mount, options: MountedOptions, block: BlockDevi
   if (SERVED.test(mount.fsType) && (fsType === undefined || SERVED.test(fsType))) {
     return withoutSlash(mount.device) === withoutSlash(device);
   }
-  // What a program such as mount.efs mounts has another name in the table, but is never a disk of this server. A folder
-  // or an image file of this server is: the table names the disk of the folder, or the loop device of the file.
+  // A helper such as mount.efs mounts under another name, but never from a local disk. A local directory or image file
+  // does appear as one: the table shows the directory's disk, or the file's loop device.
   return !mount.device.startsWith("/dev/") || /^\/(?!\/)/.test(device);
 }
 
-/** Returns what is mounted at `path`, on top if there are several. */
+/** Returns the mount at `path`; the topmost one if there are several. */
 export function mountAt(mounts: readonly Mount[], path: string): Mount | undefined {
   return mounts.findLast((mount) => plainPath(mount.path) === plainPath(path));
 }
 
-/** Windows ignores the case, and a backslash at the end. */
+/** Normalizes a path: Windows ignores case and a trailing backslash. */
 function plainPath(path: string): string {
   return /^[a-z]:/i.test(path) ? path.replace(/\\$/, "").toLowerCase() : path;
 }

@@ -9,7 +9,7 @@ export function optionVariable(name: string): string {
   return `BATON_OPTION_${name.toUpperCase().replaceAll("-", "_")}`;
 }
 
-/** Returns a sentence for each option that has the same variable as an earlier one. */
+/** Returns an error message for each option that has the same variable as an earlier one. */
 export function variableProblems(names: readonly string[]): string[] {
   return names.flatMap((name) => {
     const variable = optionVariable(name);

@@ -1,6 +1,7 @@
 /**
- * Checks that an ENI is attached to this instance. The ids of two servers are easily confused in `cluster.yaml`; then a
- * group would be online here while its address leads to another server. So every type with an `eni` checks this first.
+ * Checks that an EC2 network interface (ENI) is attached to this instance. The IDs of two servers are easily confused
+ * in `cluster.yaml`; a group would then be online here while its address leads to another server. So every type with
+ * the option `eni` checks this first.
  *
  * @module
  */
@@ -16,33 +17,33 @@ import { freshInterface, networkInterface } from "./eni_waiting.ts";
 /** The time limit for the metadata service to identify this instance, in milliseconds. */
 const IDENTITY_MS = 2_000;
 
-/** The place of an ENI. */
+/** Whether an ENI is attached to this instance. */
 export interface Whereabouts {
-  /** True when it is on this instance; undefined when that is not known. */
+  /** True if it is attached to this instance; undefined if that is unknown. */
   here: boolean | undefined;
-  /** A clause for messages, unless it is certainly here. */
+  /** Describes where it is attached, for messages. Empty if `here` is true. */
   said: string;
-  /** The next step if it is elsewhere. */
+  /** What the operator should do if it is attached elsewhere. */
   remedy: string;
-  /** The reason why its place is not known. */
+  /** The error, if `here` is undefined. */
   thrown?: unknown;
 }
 
-/** An ENI, with its place. */
+/** An ENI, and whether it is attached to this instance. */
 export interface Place extends Whereabouts {
   eni: NetworkInterface;
 }
 
-/** The facts from EC2 that show the place of an ENI. */
+/** The fields that show where an ENI is attached. */
 export type Located = Pick<NetworkInterface, "id" | "mac" | "instanceId">;
 
-/** The part of the context that the question for the instance needs. */
+/** The part of the context that identifying this instance needs. */
 type AskingInstance = Pick<PluginContext, "signal" | "imds" | "server">;
 
-/** The part of the context that the question for the ENI needs. */
+/** The part of the context that locating the ENI needs. */
 export type Asking = AskingInstance & Pick<PluginContext<{ eni: string }>, "options" | "memory">;
 
-/** Returns the place of the ENI. Asks EC2 again unless a hardware address proves it, because an ENI can move. */
+/** Locates the configured ENI. An ENI can move, so this queries EC2 again unless a local MAC address settles it. */
 export async function placeOf(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Place> {
   const [eni, own] = await together([networkInterface(ec2, asking.options.eni, asking), nics]);
   let now = eni;
@@ -56,8 +57,9 @@ export function hasItsMac(nics: readonly Nic[], { mac: itsMac }: Pick<Located, "
 }
 
 /**
- * Determines the place of an ENI. A NIC of this machine with its hardware address proves it without the network. If
- * there is none (a bond, a container), the instance decides. `now` is the current state from EC2.
+ * Determines whether an ENI is attached to this instance. A local NIC with its MAC address proves that without the
+ * network. If there is none (a bond, a container), the instance IDs are compared. `now` reads the current state from
+ * EC2.
  */
 export async function whereabouts(
   eni: Located,
@@ -72,7 +74,7 @@ export async function whereabouts(
 
 /**
  * Returns the ENI if it is on this instance. Throws a `Fault` when it is not, and logs a warning when that can't be
- * found out.
+ * determined.
  */
 export async function ownInterface(
   ec2: Ec2,
@@ -86,8 +88,8 @@ export async function ownInterface(
 }
 
 /**
- * Returns the verdict for monitors: an error when the ENI is on another instance. If that can't be found out, the group
- * must not move.
+ * Returns the verdict for monitors: an error if the ENI is on another instance. If that can't be determined, the
+ * verdict is normal, because the group must not fail over.
  */
 export async function placeVerdict(ec2: Ec2, asking: Asking, nics: Promise<Nic[]>): Promise<Verdict> {
   const { eni, here, said, remedy } = await placeOf(ec2, asking, nics);
@@ -99,7 +101,7 @@ function elsewhere(said: string, remedy: string): Fault {
   return new Fault(FAULT_CODES.requestFailed, said, { symptom: "interface-elsewhere", remedy });
 }
 
-/** Returns the current state from EC2, or the remembered one when EC2 can't be asked. */
+/** Returns the current state from EC2, or the cached one if EC2 can't be reached. */
 async function latest(ec2: Ec2, eni: NetworkInterface, asking: Asking): Promise<NetworkInterface> {
   try {
     return await freshInterface(ec2, eni.id, asking);

@@ -1,6 +1,6 @@
 /**
- * The password of a check. A file is read for every check. A value from Secrets Manager is cached until the service
- * rejects it, so that checks neither pay for requests nor depend on AWS.
+ * Reads the password of a database monitor. A file is read for every check. A value from Secrets Manager is cached
+ * until the database rejects it, so that checks neither pay for requests nor depend on AWS.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import { unknownVerdict } from "../../core/plugin/verdict.ts";
 
 const AWS = "aws:";
 const SOURCES = "file:PATH, or aws:NAME in Secrets Manager";
-/** The timeout of a read, and the pause after a failed request to AWS. */
+/** The timeout of a read, and also the delay before a failed request to AWS is retried. */
 const READ_MS = 10_000;
 /** The share of its remaining time that a check waits for the password. A slow read must not look like a hang. */
 const WAIT_SHARE = 0.25;

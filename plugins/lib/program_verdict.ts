@@ -1,5 +1,5 @@
 /**
- * Determines the verdict of a program that checks something.
+ * Derives a monitor's verdict from the exit status and output of a user's check program.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 import { normal, type Verdict } from "../../core/plugin/verdict.ts";
 
-/** Exit statuses with another meaning than the default. */
+/** Lists of exit statuses that override the default interpretation. */
 export interface StatusLists {
   normal?: number[];
   warning?: number[];
@@ -30,7 +30,7 @@ export const STATUS_OPTIONS: OptionSpecs = Object.fromEntries(
   }).map(([name, description]) => [name, { type: "integers", min: 0, max: 255, description }]),
 );
 
-/** Returns the problems of the lists, one sentence each. */
+/** Returns an error message for each exit status that is listed more than once. */
 export function statusProblems(lists: StatusLists): string[] {
   const all = LISTS.flatMap((list) => (lists[list] ?? []).map((status) => ({ list, status })));
   return all.flatMap(({ list, status }, index) => {
@@ -44,9 +44,10 @@ export function statusProblems(lists: StatusLists): string[] {
 }
 
 /**
- * Returns true when a program can't have checked anything. A shell returns 127 for a missing program and 126 for one
- * that may not be executed. A program that was killed by a signal (the kernel sends 9 when memory runs out) has no
- * result, whether it ran directly or in a shell. None of this says anything about the thing to check.
+ * Returns true if the exit status shows that the program did not complete its check. A shell returns 127 for a missing
+ * program and 126 for one that is not executable. A program that was killed by a signal (the kernel sends 9 when memory
+ * runs out) has no result, whether it ran directly or in a shell. None of this says anything about the monitored
+ * service.
  */
 export function couldNotLook(status: number): boolean {
   return status === 126 || status === 127 || (status > 128 && status <= 128 + LAST_SIGNAL);
@@ -56,9 +57,9 @@ export function couldNotLook(status: number): boolean {
 const LAST_SIGNAL = 64;
 
 /**
- * Returns the verdict by the exit status: 0 is normal, the statuses of {@linkcode couldNotLook} are unknown, all others
- * are an error, unless `lists` says otherwise. A report can explain the verdict, and make a normal one worse. It can't
- * make a bad one better: a program that failed after printing "normal" is not normal.
+ * Returns the verdict by the exit status: 0 is normal, the statuses of {@linkcode isInconclusive} are unknown, and all
+ * others are an error, unless `lists` overrides that. A JSON report in the output can explain the verdict, and make a
+ * normal one worse. It can't make a bad one better: a program that failed after printing "normal" is not normal.
  */
 export function programVerdict(
   program: string,
@@ -72,12 +73,12 @@ export function programVerdict(
   const status = exit === "normal" ? report?.status ?? exit : exit;
   const message = report?.message ?? lineOf(result) ?? `${program} ${howItEnded(result.status)}`;
   if (status === "normal") return normal(message, report?.measurements);
-  // A listed status is the program's own result, also if a shell means something else by it.
+  // A listed status is the program's own result, even if it has a special meaning to a shell.
   const symptom = listed === undefined ? symptomOfStatus(result.status) : "program-failed";
   return {
     status,
     message,
-    // The exit status replaces a missing code.
+    // If the report has no code, the exit status is used.
     code: report?.code ??
       (listed === undefined && status === "unknown" ? FAULT_CODES.internal : Math.max(1, result.status)),
     ...defined({ symptom: report?.symptom ?? (exit === "normal" ? undefined : symptom) }),
@@ -102,7 +103,9 @@ function howItEnded(status: number): string {
 /** Picks the message out of the output of a program. */
 export type MessageLine = (result: ExecResult) => string | undefined;
 
-/** Returns the first line of the standard output. Without one it is the last of the errors, as for a Python traceback. */
+/**
+ * Returns the first line of stdout. If there is none, returns the last line of stderr, which suits a Python traceback.
+ */
 export function firstLine(result: ExecResult): string | undefined {
   return result.stdout.trim().split("\n")[0]!.trim().slice(0, 300) || lastLine(result);
 }
@@ -123,7 +126,7 @@ export function assertEndedWell(verb: string, program: string, result: ExecResul
   });
 }
 
-/** Most characters of a message; longer ones are cut. */
+/** The maximum length of a message; longer ones are truncated. */
 const MAX_MESSAGE = 500;
 
 const REPORT = z.object({

@@ -1,6 +1,6 @@
 /**
- * Repeats changes in a cloud until their deadline, so that a second of errors there delays an activation by a second,
- * and does not make it start all over.
+ * Retries changes in the cloud until their deadline, so that a second of errors there delays an activation by a second,
+ * instead of making it start over.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
-/** The first and the longest pause between two attempts, in milliseconds; the pause doubles each time. */
+/** The first and the maximum delay between attempts. The delay doubles each time. */
 const FIRST_PAUSE_MS = 200;
 const LONGEST_PAUSE_MS = 2_000;
 
@@ -17,8 +17,8 @@ const LONGEST_PAUSE_MS = 2_000;
 type Trying = Pick<PluginContext, "signal" | "log">;
 
 /**
- * Waits before attempt number `round` (the second has number 1): between half and the whole of a doubling time, so that
- * servers don't retry in step.
+ * Waits before retry number `round` (from 1): exponential backoff with jitter (50 to 100%), so that servers don't retry
+ * in step.
  */
 export function growingPause(round: number, signal: AbortSignal): Promise<void> {
   const ms = Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(round - 1, 8));
@@ -26,9 +26,9 @@ export function growingPause(round: number, signal: AbortSignal): Promise<void> 
 }
 
 /**
- * Runs `attempt`, which must be idempotent, until it succeeds. Ends at once for failures that a retry does not change
- * (denied, not found, full). At the deadline of `signal` throws a `Fault` with the latest failure. `what` names the
- * change in messages.
+ * Runs `attempt`, which must be idempotent, until it succeeds. Throws at once for permanent failures (denied, not
+ * found, quota exceeded). At the deadline of `signal` throws a `Fault` with the latest failure. `what` names the change
+ * in messages.
  */
 export async function persist<T>(what: string, { signal, log }: Trying, attempt: () => Promise<T>): Promise<T> {
   let latest: Fault | undefined;
@@ -51,9 +51,9 @@ export async function persist<T>(what: string, { signal, log }: Trying, attempt:
 }
 
 /**
- * Makes `change` until `seen` finds it done. When the answer was lost, it first checks whether the change was made.
- * When a read does not show the change, it repeats it, because a late call of the former carrier may have undone it. A
- * failed read says nothing, and is repeated.
+ * Makes `change` until `seen` confirms it. If the response was lost, it first checks whether the change was made. If a
+ * read does not show the change, it repeats the change, because a delayed call of the former active server may have
+ * undone it. A failed read is inconclusive, and is retried.
  */
 export async function persistUntilSeen(
   what: string,
@@ -80,7 +80,7 @@ export async function persistUntilSeen(
   });
 }
 
-/** Without the id of the request, which differs each time. */
+/** Returns the message without the request ID, which differs each time. */
 function said(fault: Fault | undefined): string | undefined {
   return fault?.message.replace(/, request [\w-]+/g, "");
 }

@@ -1,4 +1,4 @@
-/** The verdicts for a service that does not serve a check. */
+/** The verdict of a monitor whose request to a service has failed. */
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { Symptom } from "../../core/base/symptom.ts";
 import type { Verdict } from "../../core/plugin/verdict.ts";

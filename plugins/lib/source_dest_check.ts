@@ -1,5 +1,6 @@
 /**
- * The source/destination check of an ENI. While it is on, EC2 drops packets for a VIP.
+ * Handles the source/destination check of an EC2 network interface (ENI), for `aws-vip`. While it is on, EC2 drops
+ * packets for the virtual IP.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import { pause } from "../../core/base/deadline.ts";
 import { Fault } from "../../core/base/fault.ts";
 import { freshInterface } from "./eni_waiting.ts";
 
-/** The number of reads after the check was switched off, and the pause between them in milliseconds. */
+/** The number of reads to confirm that the check was switched off. */
 const LOOKS = 5;
 const LOOK_PAUSE_MS = 300;
 

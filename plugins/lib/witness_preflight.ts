@@ -1,3 +1,8 @@
+/**
+ * The preflight that all witnesses share. A witness is an additional quorum vote, stored in S3, DynamoDB or etcd.
+ *
+ * @module
+ */
 import { lacksRights } from "../../core/aws/failure.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext, PreflightContext, WitnessPlugin } from "../../core/plugin/contract.ts";
@@ -7,8 +12,8 @@ import { broken, type Finding, findingOfThrown, fine } from "../../core/plugin/f
 const NO_RECORD = "~preflight";
 
 /**
- * Checks that the store can be reached and read. When an operator waits, also checks that it can be written and honours
- * conditions. That leaves a small record, so a scheduled preflight does not do it.
+ * Checks that the store is reachable and readable. If an operator runs the preflight (`thorough`), also checks that it
+ * is writable and enforces conditional writes. That leaves a small record behind, so a scheduled preflight skips it.
  */
 export async function witnessPreflight<Options>(
   plugin: WitnessPlugin<Options>,
@@ -43,8 +48,8 @@ export async function witnessPreflight<Options>(
   }
 }
 
-// Tests whether a store really compares before it swaps. Some accept a condition and ignore it, and a witness on such a
-// store gives its vote to both sides. Ordinary answers do not show that.
+// Tests whether a store really implements compare-and-swap. Some accept a condition and ignore it, and a witness on
+// such a store gives its vote to both sides of a partition. Ordinary responses don't reveal that.
 
 /** The result of the test. */
 interface ConditionsVerdict {
@@ -60,7 +65,7 @@ function scratchKey(): string {
 
 /**
  * Makes writes that must succeed and writes that must not, and checks the result. Leaves one small record in the store
- * each time. Throws the plugin's `Fault` when the store can't be asked.
+ * each time. Throws the plugin's `Fault` when the store can't be reached.
  */
 export async function probeConditions<Options>(
   plugin: WitnessPlugin<Options>,

@@ -1,7 +1,8 @@
 /**
- * Copes with MySQL's connection control. After a few failed logins of an account, it delays every answer to that
- * account, by one more second each time. The server's thread keeps its connection slot for the whole delay, even if the
- * client has left, so a check that kept trying would in time lock the real clients out.
+ * Lets the `mysql` monitor cope with MySQL's connection control. After a few failed logins of an account, the server
+ * delays every response to that account, by one more second each time. The server's thread keeps its connection slot
+ * for the whole delay, even if the client has left, so a check that kept trying would in time lock the real clients
+ * out.
  *
  * A monitor therefore keeps a delayed connection open, and makes no other for that account until it has ended. A
  * restart of the server ends it at once.
@@ -11,7 +12,7 @@
 import { atMost, until } from "../../core/base/deadline.ts";
 import { LoginDelayed } from "../lib/database_session.ts";
 
-/** A later answer counts as delayed. Connection control can't be set to a delay below 1 s. */
+/** A slower response counts as delayed. Connection control can't be set to a delay below 1 s. */
 const PROMPT_ANSWER_MS = 700;
 /** A connection is held for twice as long as the previous one, plus this. A hang is noticed only afterwards. */
 const HOLD_MARGIN_MS = 2_000;
@@ -31,7 +32,7 @@ export class Account {
     return this.#held !== undefined;
   }
 
-  /** Waits briefly for an answer after the greeting. A late login that was never rejected is a hang, not a delay. */
+  /** Waits briefly for the response after the greeting. A slow login that was never rejected is a hang, not a delay. */
   async isDelaying(answered: Promise<void>): Promise<boolean> {
     if (this.isLogin && !this.wasRejected) return false;
     if (!await atMost(PROMPT_ANSWER_MS, answered)) return true;

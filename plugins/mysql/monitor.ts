@@ -1,6 +1,6 @@
 /**
- * Checks MySQL or MariaDB. The driver is loaded with this module, when the configuration is read and not during a
- * failover.
+ * The `mysql` monitor, for MySQL and MariaDB. The driver is loaded with this module, when the configuration is read and
+ * not during a failover.
  *
  * @module
  */
@@ -14,8 +14,9 @@ import type { Session } from "../lib/database_session.ts";
 import { accountOf } from "./connection_control.ts";
 
 /**
- * The user of a handshake. Hanging up after the greeting would count towards `max_connect_errors`, so the check goes on
- * until it is rejected. Both servers can log an unknown user, but not these accounts, which they install locked.
+ * The user name for a check without a login. Hanging up after the greeting would count towards `max_connect_errors`, so
+ * the check continues until it is rejected. Both servers may log an unknown user, but not these accounts, which they
+ * install locked.
  */
 const HANDSHAKE_USER = { mariadb: "mariadb.sys", mysql: "mysql.sys" };
 
@@ -47,7 +48,7 @@ async function ask(request: Request, session: Session): Promise<Role | undefined
   connection.on("error", session.fail);
   const answered = new Promise<void>((resolve, reject) => connection.once("connect", resolve).once("error", reject));
   const greetedByMysql = new Promise<void>((resolve) =>
-    // Ahead of the driver, which answers the greeting at once.
+    // Runs before the driver's listener, which responds to the greeting at once.
     stream.prependOnceListener("data", (greeting) => {
       if (greeting.includes("MariaDB")) return;
       if (!login) connection.config.user = HANDSHAKE_USER.mysql;

@@ -1,5 +1,6 @@
 /**
- * One OCF agent: its file, its environment, its actions.
+ * Runs the actions of an OCF resource agent, with the environment that the standard defines. In this directory, "agent"
+ * means an OCF agent.
  *
  * @module
  */
@@ -9,13 +10,13 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import type { OcfMetaData } from "./meta_data.ts";
 import { parameterOf } from "./options.ts";
 
-/** The place of an agent, and its meta-data. */
+/** The location of an agent, and its meta-data. */
 export interface OcfAgent {
   /** The provider in `ocf:heartbeat:Dummy`. */
   provider: string;
   name: string;
   file: string;
-  /** The folder that the standard calls OCF_ROOT. */
+  /** The directory that the standard calls OCF_ROOT. */
   root: string;
   metaData: OcfMetaData;
 }
@@ -31,7 +32,7 @@ export function agentEnvironment(agent: Pick<OcfAgent, "provider" | "name" | "ro
     OCF_RA_VERSION_MINOR: "1",
     OCF_RESOURCE_PROVIDER: agent.provider,
     OCF_RESOURCE_TYPE: agent.name,
-    // A service manager may set a short PATH, but agents need these folders for their tools.
+    // A service manager may set a short PATH, but agents need these directories for their tools.
     PATH: `${Deno.env.get("PATH") ?? ""}:/usr/sbin:/sbin:/usr/bin:/bin`,
     // Empty, so that agents write their messages to standard error, where Baton reads them.
     HA_LOGFACILITY: "",
@@ -46,7 +47,7 @@ export function actionEnvironment(
   action: OcfActionName,
   { name, server, options }: Pick<PluginContext, "name" | "server" | "options">,
   limitMs: number | undefined,
-  /** A companion monitor has a name of its own, but checks the instance of its resource. */
+  /** The name of the resource. Its automatic monitor has a different name, but checks the same instance. */
   instance: string = name,
 ): Record<string, string> {
   const timeoutMs = limitMs ?? agent.metaData.actions.get(action)?.timeoutMs;
@@ -75,9 +76,10 @@ export function runAction(
   instance?: string,
 ): Promise<ExecResult> {
   const leftMs = remainingMs(context.signal);
-  // Agents divide by 1,000, and would lose a second to the moments since the call began.
+  // Rounded up: agents truncate to seconds, and would lose a whole one for the moments since the call began.
   const callMs = leftMs === undefined ? undefined : Math.ceil(leftMs / 100) * 100;
-  // An emergency stop may get more time while it runs, and Baton itself kills at its end.
+  // A stop gets its configured timeout: self-fencing may be extended while it runs, and Baton enforces that limit
+  // itself.
   const limitMs = action === "stop" ? context.deactivation?.timeoutMs ?? callMs : callMs;
   return context.exec([agent.file, action], { env: actionEnvironment(agent, action, context, limitMs, instance) });
 }

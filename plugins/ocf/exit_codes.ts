@@ -49,7 +49,8 @@ export function ocfSucceeded(status: number): boolean {
 }
 
 /**
- * Returns true when the agent could not do its work here, as it reports itself, or as a shell or the kernel does.
+ * Returns true if the agent could not run the action on this server, according to its own status or that of a shell or
+ * signal.
  */
 export function ocfUnable(status: number): boolean {
   return (status >= 2 && status <= 6) || couldNotLook(status);

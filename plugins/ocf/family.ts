@@ -1,5 +1,5 @@
 /**
- * The types `ocf:PROVIDER:NAME`: all installed agents of the Open Cluster Framework.
+ * Creates the resource and monitor types `ocf:PROVIDER:NAME` from the installed OCF resource agents.
  *
  * @module
  */
@@ -15,12 +15,15 @@ import { ocfMonitor } from "./monitor.ts";
 import { ocfResource } from "./resource.ts";
 
 const TYPE = /^ocf:([A-Za-z0-9][A-Za-z0-9_.-]{0,62}):([A-Za-z0-9][A-Za-z0-9_.-]{0,62})$/;
-/** The folder of agents in the standard. */
+/** The standard directory of OCF agents. */
 const OCF_ROOT = "/usr/lib/ocf";
 /** The time limit for printing the meta-data, in milliseconds. */
 const META_DATA_MS = 10_000;
 
-/** Returns the family of the agents below `root`. The default is `OCF_ROOT` in the environment, or the usual folder. */
+/**
+ * Returns the family of the agents below `root`. The default is `OCF_ROOT` in the environment, or the standard
+ * directory.
+ */
 export function ocfFamily(os: Pick<Os, "exec">, root: string = Deno.env.get("OCF_ROOT") || OCF_ROOT): PluginFamily {
   const agents = new Map<string, Promise<OcfAgent>>();
   return async (type, kind) => {
@@ -45,7 +48,7 @@ export function ocfFamily(os: Pick<Os, "exec">, root: string = Deno.env.get("OCF
     try {
       return kind === "resource" ? ocfResource(type, await agent) : ocfMonitor(await agent);
     } catch (error) {
-      // Not kept, because the agent may be installed later.
+      // Not cached, because the agent may be installed later.
       agents.delete(type);
       throw error;
     }
@@ -103,7 +106,7 @@ async function namesIn(folder: string): Promise<string[]> {
   try {
     for await (const { name } of Deno.readDir(folder)) if (names.length < 1_000) names.push(name);
   } catch {
-    // Without the folder there are no agents.
+    // Without the directory there are no agents.
   }
   return names;
 }

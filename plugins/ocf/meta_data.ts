@@ -46,7 +46,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   h: 3_600_000,
 };
 
-/** Parses meta-data. Throws an error with one sentence when it is not valid. */
+/** Parses meta-data. Throws if it is not valid. */
 export function parseMetaData(xml: string): OcfMetaData {
   // Some agents print a log line before the XML.
   const start = xml.search(/<\?xml|<resource-agent/);

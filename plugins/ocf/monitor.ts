@@ -8,7 +8,7 @@ import { type OcfAgent, runAction } from "./agent.ts";
 import { OCF, ocfReason, ocfSymptom, ocfWords } from "./exit_codes.ts";
 import { optionsOf } from "./options.ts";
 
-/** Returns the monitor of an agent, which runs its action `monitor`. */
+/** Returns the monitor type for an OCF resource agent, which runs the agent's `monitor` action. */
 export function ocfMonitor(agent: OcfAgent): MonitorPlugin {
   const { parameters, actions, description } = agent.metaData;
   const { intervalMs = 10_000, timeoutMs = 20_000 } = actions.get("monitor") ?? {};
@@ -45,8 +45,8 @@ export function ocfVerdict(name: string, result: ExecResult): Verdict {
   if (status === OCF.degraded || status === OCF.degradedPromoted) {
     return { status: "warning", code: FAULT_CODES.program, symptom, message };
   }
-  // As in Pacemaker, every other status is a failure: agents also say "not installed" when the disk of the service is
-  // gone. Only an agent without this action, or one that a signal has ended, has said nothing.
+  // As in Pacemaker, every other status is a failure: agents also report "not installed" when the disk of the service
+  // is gone. The result is unknown only if the agent lacks this action, or was killed by a signal.
   if (status === OCF.unimplemented || (status > 128 && couldNotLook(status))) {
     return { status: "unknown", code: FAULT_CODES.internal, symptom, message };
   }

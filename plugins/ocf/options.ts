@@ -6,7 +6,7 @@
 import type { OptionSpec, OptionSpecs } from "../../core/plugin/options.ts";
 import type { OcfParameter } from "./meta_data.ts";
 
-/** The keys of every resource or monitor. A parameter of the same name gets the prefix `ocf_`. */
+/** The configuration keys that every resource or monitor has. A parameter of the same name gets the prefix `ocf_`. */
 export const TAKEN_KEYS: readonly string[] = [
   "type",
   "individually",
@@ -29,7 +29,7 @@ const SECRET = /passw|passwd|secret|token|credential|(?:^|_)(?:pass|key)$/i;
 
 const TYPES: Readonly<Record<string, OptionSpec["type"]>> = { integer: "integer", boolean: "boolean" };
 
-/** Returns the option for a parameter. */
+/** Returns the name of the option for an OCF parameter. */
 export function parameterOf(name: string): string {
   return TAKEN_KEYS.includes(name) ? `ocf_${name}` : name;
 }

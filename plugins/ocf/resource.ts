@@ -1,3 +1,8 @@
+/**
+ * Wraps an OCF resource agent as a Baton resource type. In this file, "agent" on its own means the OCF agent.
+ *
+ * @module
+ */
 import { join } from "node:path";
 import { measured } from "../../core/base/durations.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
@@ -12,18 +17,20 @@ import { isSecret, optionsOf, parameterOf } from "./options.ts";
 
 /** A monitor action without an interval is a probe, which expects nothing to run. */
 const PROBE = { OCF_RESKEY_CRM_meta_interval: "0" };
-/** Runs a probe. Only one status says that nothing runs. */
+/** A shell script that runs a probe, and succeeds only if it reports "not running". */
 const SAYS_NOT_RUNNING = `"$@"; [ $? -eq ${OCF.notRunning} ]`;
 /** The message of `check_binary` in the agents' shell library. */
 const MISSING_COMMAND = /couldn't find command: (\S+)/;
 const PATH = /(?<![\w/])\/[\w./-]*\w/;
 
-/** Returns the resource of an agent, which runs its actions `start` and `stop`. */
+/** Returns the resource type for an OCF resource agent, which runs the agent's `start` and `stop` actions. */
 export function ocfResource(type: string, agent: OcfAgent): ResourcePlugin {
   const { parameters, actions, description } = agent.metaData;
   const secrets = parameters.filter(({ name }) => isSecret(name)).map(({ name }) => parameterOf(name));
   const sealed = new SealedEnvironment();
-  /** Returns the command line of an action for the dead man's switch. */
+  /**
+   * Returns the command line of an action for the dead man's switch, which stops the resource if Baton's agent dies.
+   */
   const alone = async (action: "stop" | "monitor", context: PluginContext, limitMs?: number) => {
     const env = { ...actionEnvironment(agent, action, context, limitMs), ...action === "monitor" ? PROBE : {} };
     const command = [agent.file, action];
@@ -107,7 +114,8 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
     remedy,
     "program-failed",
   );
-  // Agents differ in the status for a missing file. "Not configured" means wrong on every server, unless it names one.
+  // Agents differ in their status for a missing file. "Not configured" means that the parameters are wrong on every
+  // server, unless the message names a path.
   const missing = MISSING_COMMAND.exec(said)?.[1] ??
     (result.status === OCF.notConfigured ? PATH.exec(said)?.[0] : true);
   return missing === undefined ? finding : { ...finding, missing };
@@ -122,10 +130,10 @@ function actionFault({ name }: OcfAgent, action: string, result: ExecResult): Fa
   });
 }
 
-// The claims of OCF agents. Their meta-data says that a parameter is unique, but not what it names. This table adds the
-// agents that claim the same kinds of things as other types.
+// Claims are the things that a resource uses exclusively. An agent's meta-data marks a parameter as unique, but does
+// not say what kind of thing it is. This table supplies that for agents that can conflict with other types.
 
-/** By agent. IPaddr2 puts an address on an interface that awsvip assigns to it, so these are different claims. */
+/** Claims by agent. IPaddr2 configures the address that awsvip assigns to the interface, so their claims differ. */
 const KNOWN: Readonly<Record<string, readonly Claim[]>> = {
   "heartbeat:IPaddr": [{ what: "IP address", options: ["ip"], within: "cluster" }],
   "heartbeat:IPaddr2": [{ what: "IP address", options: ["ip"], within: "cluster" }],
@@ -149,13 +157,13 @@ function ocfClaims({ provider, name, metaData: { parameters } }: OcfAgent): Clai
   return [...known, ...told];
 }
 
-// Passes environments with secrets to the dead man's switch. Its commands are arguments of a process, which everybody
-// can read as long as it lives. So the environment is in a file that only the agent's account can read.
+// Passes environments with secrets to the dead man's switch. Its commands are process arguments, which any user can
+// read. So the environment is written to a file that only the account of Baton's agent can read.
 
 /** Reads lines `NAME=value`, exports them unchanged, and replaces itself by the program that follows. */
 const EXPORT = 'while IFS= read -r line; do export "$line"; done <"$0"; exec "$@"';
 
-/** The files of one type. */
+/** The environment files of the resources of one type. */
 class SealedEnvironment {
   readonly #folders = new Map<string, string>();
 

@@ -1,5 +1,6 @@
 /**
- * Checks the network connection: pings several addresses, of which one has to answer, or all if so configured.
+ * The `ip` monitor: checks network connectivity by pinging several addresses. One has to reply, or all if so
+ * configured.
  *
  * @module
  */

@@ -3,16 +3,16 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 
-/** The number of addresses that have to answer. */
+/** How many of the addresses have to reply. */
 export type PingNeed = "any" | "all";
 
 /**
- * Pings all addresses at the same time, each for at most `timeoutMs`.
+ * Pings all addresses in parallel, each for at most `timeoutMs`. Used by the `ip` monitor and the `ping` tie-breaker.
  *
- * - `any`: normal when one answers; an error only when all could be asked and none answered.
- * - `all`: an error as soon as one that could be asked does not answer.
+ * - `any`: normal if one replies; an error only if all pings could be sent and none got a reply.
+ * - `all`: an error if any ping that could be sent got no reply.
  *
- * Unknown when the result depends on addresses that could not be asked.
+ * The verdict is unknown if it depends on pings that could not be sent.
  */
 export async function pingAny(
   context: PluginContext,

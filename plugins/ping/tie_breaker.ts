@@ -1,5 +1,6 @@
 /**
- * A tie-breaker that answers pings: a NAT instance, a router, or any other host that both servers can reach.
+ * The `ping` tie-breaker: an additional quorum vote for any server that can ping a NAT instance, a router, or another
+ * host that both servers normally reach.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * Checks PostgreSQL. The driver is loaded with this module, when the configuration is read and not during a failover.
+ * The `postgresql` monitor. The driver is loaded with this module, when the configuration is read and not during a
+ * failover.
  *
  * @module
  */
@@ -32,10 +33,10 @@ async function ask({ host, port, tls, login, timeoutMs }: Request, session: Sess
   try {
     await session.wait(client.connect());
   } catch (error) {
-    // A TLS connection that is cut would be logged.
+    // Close gracefully, because the server would log an aborted TLS connection.
     client.connection.stream.end();
     await session.closed();
-    // The handshake only guesses the name of the database.
+    // A check without a login only guesses the name of the database, so a wrong name is no failure.
     const { code, message } = error as Error & { code?: string };
     if (!login && (code === "3D000" || message.startsWith("no such database"))) return undefined;
     throw error;

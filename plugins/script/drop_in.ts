@@ -1,5 +1,6 @@
 /**
- * The monitor type of a drop-in script: the `script` monitor with a fixed command, and with options as variables.
+ * Creates a monitor type from a drop-in script, which a user has put in the `plugins` directory. It works like the
+ * `script` monitor with a fixed command, and passes its options as environment variables.
  *
  * An edit takes effect at the next check, if it parses. Otherwise the last good version runs, from a hidden copy in the
  * same directory, so that it still finds the files beside it.
@@ -27,7 +28,7 @@ const OPTION_NAME = /^[A-Za-z][\w-]{0,62}$/;
 /** A script can't declare a secret, so the name of the option decides. */
 const SECRET_NAME = /pass|secret|token|key|credential/i;
 
-/** The interpreters of scripts that name none. Windows starts `.ps1` and `.bat` by their extension. */
+/** The interpreters for scripts without a shebang line. Windows starts `.ps1` and `.bat` by their extension. */
 const INTERPRETERS: Readonly<Record<"unix" | "windows", Partial<Record<ScriptExtension, string[]>>>> = {
   unix: { ".sh": ["sh"], ".py": ["python3"], ".ps1": ["pwsh", "-NoLogo", "-NoProfile", "-NonInteractive", "-File"] },
   windows: { ".sh": ["sh"], ".py": ["py", "-3"], ".ps1": [], ".bat": [] },
@@ -76,7 +77,7 @@ function typeWith(versions: ScriptFile, source: string, own: readonly string[]):
   };
 }
 
-/** The versions of one script. */
+/** Tracks the current and the last good version of one script. */
 class ScriptFile {
   /** The latest text that was parsed, and its error. */
   #parsed: { source: string; error: Promise<string | undefined> } | undefined;
@@ -85,14 +86,16 @@ class ScriptFile {
   /** `good`: the text in use. The first one counts as good, because the configuration was loaded with it. */
   constructor(readonly file: string, private good: string) {}
 
-  /** Returns the command of the latest version that parses, and the text that the file has. Throws a `Fault`. */
+  /**
+   * Returns the command for the latest version that parses, and the file's current text (`found`). Throws a `Fault`.
+   */
   async usable(
     { exec, signal }: { exec: RunParser; signal: AbortSignal },
   ): Promise<{ command: string[]; found: string }> {
     const found = await readScript(this.file);
     const interpreter = await interpreterOf(this.file, found);
     const error = found === this.good ? undefined : await this.#parse(interpreter, found, exec);
-    // A parser that was cut short has found nothing.
+    // An aborted parser has proved nothing, so don't cache its result.
     if (signal.aborted) this.#parsed = undefined;
     signal.throwIfAborted();
     const copy = join(dirname(this.file), `.last-good.${basename(this.file)}`);

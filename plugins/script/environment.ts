@@ -1,10 +1,15 @@
+/**
+ * The environment variables of the start and stop programs of the `script` and `exec` resources.
+ *
+ * @module
+ */
 import { dirname, isAbsolute } from "node:path";
 import type { ActivationReason, DeactivationReason, PluginContext } from "../../core/plugin/contract.ts";
 import { scriptOf } from "../../core/plugin/program_finding.ts";
 
 /**
- * The events of EXPRESSCLUSTER. Its scripts handle a restart as `START`. `RECOVER` means a server's return to the
- * cluster there, at which they do nothing or fail.
+ * The values of `CLP_EVENT`, for scripts written for NEC EXPRESSCLUSTER. They handle a restart as `START`. Its
+ * `RECOVER` is not used: there it means that a server has rejoined the cluster, and scripts do nothing or fail.
  */
 const EVENTS: Readonly<Record<ActivationReason | DeactivationReason, "START" | "FAILOVER">> = {
   start: "START",
@@ -16,10 +21,10 @@ const EVENTS: Readonly<Record<ActivationReason | DeactivationReason, "START" | "
   "emergency-stop": "FAILOVER",
 };
 
-/** Facts that only an activation has. */
+/** The values that only an activation has. */
 export interface ScriptFacts {
   epoch?: number;
-  /** The server that was lost while it carried the group. */
+  /** The previous active server, if it was lost. */
   lostServer?: string;
 }
 
@@ -42,7 +47,8 @@ export function scriptEnvironment(
     BATON_RESOURCE: context.name,
     BATON_SERVER: context.server,
     ...(epoch === undefined ? {} : { BATON_EPOCH: String(epoch) }),
-    // A script starts only after the storage below it, and must also stop when that has failed.
+    // Always a success: a script starts only after the storage that it depends on, and must stop even if that has
+    // failed.
     CLP_DISK: "SUCCESS",
     CLP_EVENT: EVENTS[reason],
     CLP_GROUPNAME: group,

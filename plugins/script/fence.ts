@@ -1,5 +1,6 @@
 /**
- * Runs a program that stops a server: for power switches, hypervisors and others.
+ * The `script` fence: runs a user's program that powers off another server, for example through a power switch or a
+ * hypervisor.
  *
  * @module
  */
@@ -99,7 +100,9 @@ function run(
   return context.exec(command as [string, ...string[]], { env: environment(context, action) });
 }
 
-/** The target's own options tell the program which machine to stop. A list has one value per line. */
+/**
+ * Returns the program's environment. The target's options identify the machine to stop; a list has one value per line.
+ */
 function environment(context: FenceContext<ScriptOptions>, action: "stop" | "ready"): Record<string, string> {
   const options = Object.entries(context.targetOptions)
     .filter(([name, value]) => value !== undefined && name !== "command" && name !== "ready")

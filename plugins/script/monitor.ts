@@ -1,5 +1,5 @@
 /**
- * Runs a program that checks something.
+ * The `script` monitor: runs a user's program as a health check.
  *
  * @module
  */
@@ -51,10 +51,10 @@ const script: MonitorPlugin<ScriptOptions> = {
   check: (context) => checkWith(context, context.options.command),
 };
 
-/** How the check of a drop-in script differs. */
+/** The settings by which a drop-in script (`drop_in.ts`) customizes the check. */
 export interface CheckManner {
   variables?: Readonly<Record<string, string>>;
-  /** The name in a message. Default: the first word of the command. */
+  /** The program's name in messages. Default: the first word of the command. */
   program?: string;
   lineOf?: MessageLine;
 }

@@ -1,5 +1,5 @@
 /**
- * A pair of programs: one starts the service of a group, the other stops it.
+ * The `script` resource: a pair of user programs, one that starts a service and one that stops it.
  *
  * @module
  */
@@ -54,7 +54,8 @@ const script: ResourcePlugin<ScriptOptions> = {
 
   stopPlan(context): Promise<StopCommands> {
     const stop = context.options.stop as [string, ...string[]];
-    // The switch can't set variables, but env(1) can. For the script, the death of the agent is a failover.
+    // The dead man's switch, which runs this command if the agent dies, can't set variables, but env(1) can. The script
+    // sees the death of the agent as a failover.
     const variables = Object.entries(scriptEnvironment(context, "emergency-stop", stop)).map(([name, value]) =>
       `${name}=${value}`
     );

@@ -1,5 +1,6 @@
 /**
- * Finds syntax errors in a drop-in script with the parser of its own interpreter. The script does not run.
+ * Finds syntax errors in a drop-in script (a monitor in the user's `plugins` directory) with the parser of its own
+ * interpreter. The script does not run.
  *
  * @module
  */
@@ -18,7 +19,10 @@ const POWERSHELL = "$e = $null; " +
   "if ($e) { [Console]::Error.Write($env:BATON_SCRIPT + ': line ' + $e[0].Extent.StartLineNumber + ': ' + " +
   `$e[0].Message); exit ${INVALID} }`;
 
-/** Returns the error; undefined if there is none, or no parser. `interpreter`: the words that run the script. */
+/**
+ * Returns the syntax error, or undefined if there is none or no parser is available. `interpreter` is the command that
+ * runs the script.
+ */
 export async function syntaxErrorOf(
   interpreter: readonly string[],
   file: string,

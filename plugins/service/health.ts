@@ -1,5 +1,5 @@
 /**
- * The state of a service, for the resource `service` and its monitor.
+ * Reads the state of a systemd unit or Windows service, for the `service` resource and its monitor.
  *
  * @module
  */
@@ -13,7 +13,7 @@ export interface ServiceOptions {
   readyOn?: "start" | "check";
 }
 
-/** Returns how the service is. */
+/** Returns the health of the service. */
 export async function serviceHealth(
   { options: { service }, os, signal }: PluginContext<ServiceOptions>,
 ): Promise<ServiceHealth> {
@@ -23,7 +23,7 @@ export async function serviceHealth(
   return { state: detail === "running" ? detail : isChanging ? "changing" : "down", detail, restarts: 0 };
 }
 
-/** Returns the state in a sentence, with the part that it is about. */
+/** Describes the health for messages, naming the unit that it refers to. */
 export function healthText(service: string, { unit = service, detail }: ServiceHealth): string {
   const isItself = unit === service || unit === `${service}.service`;
   return isItself ? `the service ${service} is ${detail}` : `the unit ${unit} of the service ${service} is ${detail}`;

@@ -1,5 +1,6 @@
 /**
- * Watches a service of the operating system; also the companion monitor of the resource `service`.
+ * The `service` monitor: checks a systemd unit or a Windows service. Baton also adds this monitor automatically for
+ * each `service` resource.
  *
  * @module
  */
@@ -17,7 +18,7 @@ export interface ServiceMonitorOptions extends ServiceOptions {
   restarts: number;
 }
 
-/** The time for which a restart by the service manager counts, in milliseconds. */
+/** The window in which restarts by the service manager are counted. */
 const REMEMBERED_MS = 300_000;
 
 const service: MonitorPlugin<ServiceMonitorOptions> = {
@@ -37,7 +38,7 @@ const service: MonitorPlugin<ServiceMonitorOptions> = {
         "reports an error",
     },
   },
-  // The manager knows for certain whether a process has ended, so one answer is enough.
+  // The service manager knows for certain whether a process has exited, so there are no retries.
   defaults: { intervalMs: 1_000, timeoutMs: 30_000, retries: 0, startDelayMs: 0, timing: "active" },
 
   async *events({ options, os, signal }) {
@@ -67,7 +68,10 @@ function unwell(status: "error" | "warning", symptom: Symptom, message: string):
   return { status, code: FAULT_CODES.service, symptom, message };
 }
 
-/** Returns how many restarts were seen lately. `total` is the manager's count, which a start by Baton resets. */
+/**
+ * Returns the number of restarts within the window. `total` is the service manager's count, which a start by Baton
+ * resets.
+ */
 async function recentRestarts(state: PluginState, total: number): Promise<number> {
   const nowMs = performance.now();
   const known = await state.get() as { total: number; seenMs: number[] } | null;

@@ -1,5 +1,5 @@
 /**
- * A service of the operating system: a systemd unit or a Windows service.
+ * The `service` resource: a systemd unit or a Windows service.
  *
  * @module
  */
@@ -71,7 +71,7 @@ const service: ResourcePlugin<ServiceOptions> = {
     const { state, runningPart } = health;
     const message = healthText(service, health);
     if (state === "running") return normal(message);
-    // On its way it says nothing yet.
+    // While the service is starting or stopping, the result is unknown.
     const status = runningPart !== undefined ? "warning" : state === "changing" ? "unknown" : "error";
     const part = runningPart === undefined ? "" : `, but ${runningPart} is running`;
     return { status, code: FAULT_CODES.requestFailed, symptom: "not-on-server", message: message + part };

@@ -1,6 +1,6 @@
 /**
- * Sends a request over TCP and waits for a text in the response. A connection alone proves little: the kernel accepts
- * it for a hung service too.
+ * For the `tcp` monitor: sends a request over TCP and waits for a text in the response. A connection alone proves
+ * little: the kernel accepts it for a hung service too.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Checks a TCP port.
+ * The `tcp` monitor: connects to a TCP port, and optionally checks the response to a request.
  *
  * @module
  */

@@ -3,14 +3,14 @@ import { withDeadline } from "../../core/base/deadline.ts";
 import { faultVerdict, normal, type Verdict } from "../../core/plugin/verdict.ts";
 import type { OptionSpecs } from "../../core/plugin/options.ts";
 
-/** Options of a TCP probe. */
+/** Options of a TCP probe, which the `tcp` monitor and the `tcp` tie-breaker share. */
 export interface TcpOptions {
   host: string;
   port: number;
   connectTimeout: number;
 }
 
-/** Returns their declaration. */
+/** Returns the declaration of these options. */
 export function tcpOptions(what: string, connectTimeout: string): OptionSpecs {
   return {
     host: { type: "string", required: true, description: `host name or IP address of ${what}` },
@@ -26,8 +26,8 @@ export function tcpOptions(what: string, connectTimeout: string): OptionSpecs {
 }
 
 /**
- * Connects and closes the connection. Returns normal with `connectMs`; an error when the port refuses or does not
- * answer; unknown when it could not try.
+ * Connects and closes the connection. Returns normal with `connectMs`; an error if the connection is refused or times
+ * out; unknown if it could not be attempted.
  */
 export async function tcpProbe(context: PluginContext<TcpOptions>): Promise<Verdict> {
   const { options: { host, port, connectTimeout }, signal, tcp } = context;

@@ -1,5 +1,6 @@
 /**
- * A tie-breaker that listens on a TCP port, such as port 443 of the regional EC2 endpoint.
+ * The `tcp` tie-breaker: an additional quorum vote for any server that can connect to a TCP port, such as port 443 of
+ * the regional EC2 endpoint.
  *
  * @module
  */
