@@ -1,5 +1,6 @@
 /**
- * Keys of the top level that the agent uses as they are written. `ClusterConfig` has their types from here.
+ * Declares the top-level keys of `cluster.yaml` whose values the agent uses unchanged. `ClusterConfig` derives their
+ * types from these declarations.
  *
  * @module
  */

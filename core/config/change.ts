@@ -1,11 +1,11 @@
 /**
- * Determines what a change of the configuration needs while the cluster runs. A change may need nothing; running agents
- * may adopt it; groups may have to move once; or the agents may have to restart one after the other. Some groups may
- * have to be down for it, and some changes are not possible in a running cluster.
+ * Compares two configurations and determines what it takes to apply the change to a running cluster. A change may need
+ * nothing; running agents may adopt it; groups may have to move once; or the agents may have to restart one after the
+ * other. Some changes require groups to be offline, and some are not possible in a running cluster.
  *
- * For a while, servers with the old and with the new file work together. `core/cluster/files` says why that is safe.
- * Votes change one at a time (`core/cluster/votes/voter_set.ts` explains why). A group is stopped before it is removed,
- * so that no slip of an edit ends a service.
+ * While a change is applied, servers with the old and the new configuration work together. `core/cluster/files`
+ * explains why that is safe. Voters change one at a time (`core/cluster/votes/voter_set.ts` explains why). A group must
+ * be stopped before it is removed, so that an editing mistake can't stop a service.
  *
  * @module
  */
@@ -21,7 +21,10 @@ import { commonServers, differenceBetween, meaningOn } from "./outline.ts";
 import { Problems } from "./problem.ts";
 import { toSpec } from "./spec.ts";
 
-/** The effect of a change on a running agent. */
+/**
+ * How disruptive a change is: it has no effect, is adopted live, requires groups to move, or requires agents to
+ * restart.
+ */
 export type Reach = "nothing" | "live" | "groups" | "agent";
 
 /** A change of the configuration. */
@@ -33,43 +36,47 @@ export interface Change {
   groups: string[];
   /** The groups among them that have to stop on a server before it can start them with the new definition. */
   moves: string[];
-  /** Server -> the groups that have to be down there. */
+  /** For each server, the groups that must be offline there before it applies the change. */
   movesOn: Record<string, string[]>;
   /** The servers whose agents have to restart. */
   restarts: string[];
-  /** The `heirs` may get a resource of the `givers`, and start only when these are down. */
+  /**
+   * `givers` are groups that lose a resource, and `heirs` are groups that may be gaining that resource. The heirs may
+   * start only after the givers are offline.
+   */
   givers: string[];
   heirs: string[];
   /** True when the timing changed. */
   timing: boolean;
   /** True when the tie-breakers changed. */
   tieBreakers: boolean;
-  /** True when the same witness has another name here, or another time limit. */
+  /** True when the witness settings changed, for example its name or timeout. */
   witness: boolean;
   /** True when the witness was removed. */
   dropsWitness: boolean;
   /**
-   * Groups that must be down first. `lasts`: they must stay down until all servers run the new file.
+   * Groups that must be offline first. If `lasts` is true, they must stay offline until all servers run the new
+   * configuration.
    */
   down: { groups: string[]; why: DownWhy; lasts: boolean }[];
-  /** Groups whose mirrored data leaves servers, and the servers that keep their copy. */
+  /** Groups that lose a replica of their mirrored data, with the servers that lose it and those that keep theirs. */
   copies: { group: string; leave: string[]; stay: string[] }[];
   /** Servers that were removed. */
   gone: string[];
   added: string[];
   /** Servers that have none of their former addresses. They must be down. */
   replaced: string[];
-  /** Reasons why the change is not possible in a running cluster, with what would be right; sentences. */
+  /** Messages that explain why the change is not possible in a running cluster, and what to do instead. */
   refusals: string[];
-  /** True when groups may stay active while some servers run the old file and some the new one. */
+  /** True when groups may stay online while some servers run the old configuration and some the new one. */
   bearable: boolean;
-  /** Allowed, but worth knowing; sentences. */
+  /** Messages about aspects of the change that are allowed but risky. */
   warnings: string[];
 }
 
 /**
- * Compares two configurations of the same cluster. `presented`: every server has started with the new one, so that any
- * number of votes may change, unless a server is removed.
+ * Compares two configurations of the same cluster. `allRestarted` means that every agent was restarted with the new
+ * configuration; any number of voters may then change, unless a server is removed.
  */
 export function changeOf(before: ClusterConfig, after: ClusterConfig, presented = false): Change {
   const common = commonServers(before, after);
@@ -78,7 +85,7 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig, presented 
   const [old, next] = [names(before.servers), names(after.servers)];
   const movesOn = Object.fromEntries(old.map((server) => [server, movesOf(before, after, server)]));
   const restarts = common.filter((server) => restartsFor(before, after, server));
-  // A server that is replaced does not run now.
+  // A server that is being replaced is not running.
   const staying = common.filter((server) => !replaced.includes(server));
   const moves = names(before.groups).filter((name) =>
     !removed.includes(name) && staying.some((server) => movesOn[server]!.includes(name))
@@ -121,7 +128,7 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig, presented 
   };
 }
 
-/** Returns the groups that must be down on a server before it takes the file up. */
+/** Returns the groups that must be offline on a server before it applies the new configuration. */
 function movesOf(before: ClusterConfig, after: ClusterConfig, server: string): string[] {
   return names(before.groups.filter((group) => {
     const next = after.groups.find(({ name }) => name === group.name);
@@ -133,7 +140,7 @@ function movesOf(before: ClusterConfig, after: ClusterConfig, server: string): s
 function leavingCopies(before: ClusterConfig, after: ClusterConfig): Change["copies"] {
   return before.groups.filter(isMirrored).flatMap(({ name, servers }) => {
     const next = after.groups.find((group) => group.name === name);
-    // Without a mirror the data stays on the disks, and Baton decides nothing about it any more.
+    // If the mirror is removed, the data stays on the disks and Baton no longer manages it.
     if (next === undefined || !isMirrored(next)) return [];
     const leave = servers.filter((server) => !next.servers.includes(server));
     return leave.length === 0 ? [] : [{ group: name, leave, stay: servers.filter((one) => !leave.includes(one)) }];
@@ -149,7 +156,10 @@ function isMirrored({ resources }: GroupConfig): boolean {
   return resources.some(({ plugin }) => plugin.mirrored !== undefined);
 }
 
-/** Things that were opened at the start stay open, and the engine keeps for its life what it has promised. */
+/**
+ * Returns whether the agent on `server` must restart for the change. An agent can't replace what it opened at startup,
+ * and its engine must keep its promises for as long as it runs.
+ */
 function restartsFor(before: ClusterConfig, after: ClusterConfig, server: string): boolean {
   const [old, next] = [before, after].map((config) => meaningOn([server], opened(config, server)));
   const mirrors = ({ groups }: ClusterConfig, of: ClusterConfig) =>
@@ -158,13 +168,13 @@ function restartsFor(before: ClusterConfig, after: ClusterConfig, server: string
     otherOptions(before, after) || mirrors(before, after) !== mirrors(after, before);
 }
 
-/** Returns the configuration without the place of the file and the remarks about it. */
+/** Returns the configuration without its path, digest and warnings. */
 function meaning(config: ClusterConfig): Partial<ClusterConfig> {
   const { path: _path, digest: _digest, warnings: _warnings, ...rest } = config;
   return rest;
 }
 
-/** Returns the configuration without the parts that a running agent can exchange. */
+/** Returns the settings that are fixed at startup, that is, those that a running agent can't change. */
 function opened(config: ClusterConfig, server: string): unknown {
   const { groups: _g, monitors: _m, exclusions: _e, lastServer: _l, maxPowerActions: _p, ...rest } = meaning(config);
   const { quorum: _q, tieBreaker: _t, plugins: _r, notify: _n, timing: _i, killStopMs: _k, ...kept } = rest;
@@ -183,7 +193,9 @@ function isLocalOrAll(host: string): boolean {
   return host === "127.0.0.1" || host === "0.0.0.0";
 }
 
-/** Returns true when a drop-in that is in use before and after has lost an option. Its running code still has it. */
+/**
+ * Returns true when a drop-in that both configurations use has lost an option. Its running code still has that option.
+ */
 function otherOptions(before: ClusterConfig, after: ClusterConfig): boolean {
   const next = new Map(typed(after).map(({ plugin, type }) => [`${plugin.kind} ${type}`, plugin.options]));
   return typed(before).some(({ plugin: { kind, options, remote }, type }) =>
@@ -192,20 +204,20 @@ function otherOptions(before: ClusterConfig, after: ClusterConfig): boolean {
 }
 
 /**
- * Returns true when the permissions of a type changed that is in use before and after. Its code was loaded with the old
- * permissions, so without a restart a revoked one would still be in force.
+ * Returns true when the permissions changed for a type that both configurations use. Its code was loaded with the old
+ * permissions, so without a restart a revoked permission would stay in effect.
  */
 function otherRights(before: ClusterConfig, after: ClusterConfig): boolean {
   const [old, next] = [typesOf(before), typesOf(after)];
   return [...old].some((type) => next.has(type) && rights(before, type) !== rights(after, type));
 }
 
-/** Returns the types that a configuration names. */
+/** Returns the plugin types that a configuration uses. */
 export function typesOf(config: ClusterConfig): Set<string> {
   return new Set(typed(config).map(({ type }) => type));
 }
 
-/** Returns the file of each drop-in that a configuration names, by its type. */
+/** Returns the source file of each drop-in that a configuration uses, by type. */
 export function dropInsIn(config: ClusterConfig): Map<string, string> {
   return new Map(
     typed(config).flatMap(({ type, plugin }) => {
@@ -229,19 +241,22 @@ function tieBreakers({ quorum, tieBreaker }: ClusterConfig): unknown {
   return { quorum, tieBreaker };
 }
 
-/** Returns whether a server starts a resource as it started the `former` one. */
+/** Returns whether a server starts `resource` with the same settings as `former`. */
 export function isSameResource(former: ResourceConfig | undefined, resource: ResourceConfig, server: string): boolean {
   const [before, after] = [former, resource].map((one) => one && meaningOn([server], startedWith(one, server, former)));
   return before === after;
 }
 
-/** Returns the number of resources, from the first on, that a change leaves as they are on a server. */
+/** Returns how many leading resources of a group a change leaves unchanged on a server. */
 export function unchangedCount(before: GroupConfig, after: GroupConfig, server: string): number {
   const index = after.resources.findIndex((one, at) => !isSameResource(before.resources[at], one, server));
   return index === -1 ? after.resources.length : index;
 }
 
-/** The default of an option that the type of the `former` resource did not have means what the type did before. */
+/**
+ * Returns the settings with which a server starts a resource. An option that the type of `former` did not have is
+ * ignored unless it is set explicitly, because its default stands for the type's earlier behavior.
+ */
 function startedWith(resource: ResourceConfig, server: string, former: ResourceConfig | undefined): unknown {
   const { name, type, options, written, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, pausable } = resource;
   const known = former?.plugin.options ?? {};
@@ -251,7 +266,7 @@ function startedWith(resource: ResourceConfig, server: string, former: ResourceC
   return { name, type, own, activateTimeoutMs, deactivateTimeoutMs, keepsLeftovers, ...pausable && { pausable } };
 }
 
-/** Returns whether two versions of a monitor run the same check on a server, whatever its consequences are. */
+/** Returns whether two versions of a monitor run the same check on a server, regardless of their recovery settings. */
 export function isSameCheck(former: MonitorConfig | undefined, monitor: MonitorConfig, server: string): boolean {
   const [before, after] = [former, monitor].map((one) =>
     one && JSON.stringify([one.type, one.options.get(server), one.timeoutMs])
@@ -262,7 +277,7 @@ export function isSameCheck(former: MonitorConfig | undefined, monitor: MonitorC
 /** Returns the settings with which a server starts and stops the resources of a group. */
 function started(config: ClusterConfig, group: GroupConfig, server: string, former = group): string {
   const resources = group.resources.map((resource, index) => startedWith(resource, server, former.resources[index]));
-  // A mirror knows its peers, and has its times from the detection time.
+  // A mirror also depends on its peers, and derives its timeouts from the detection time.
   const mirror = isMirrored(group) && group.servers.includes(server) && [
     config.timing,
     config.servers.filter(({ name }) => group.servers.includes(name)),
@@ -359,7 +374,7 @@ function changedNames(
   after: readonly { name: string }[],
   common: readonly string[],
 ): string[] {
-  // A server that comes or goes is no change of everything that runs on all servers.
+  // Adding or removing a server must not count as a change to everything that runs on all servers.
   const text = (one: { name: string; servers?: readonly string[] }) =>
     meaningOn(common, { ...one, servers: one.servers?.filter((server) => common.includes(server)) });
   const old = new Map(before.map((one) => [one.name, text(one)]));
@@ -387,7 +402,7 @@ const ORDERED = /^(?:servers|groups|quorum|groups\.[^.]+\.resources)$/;
 /** Replaces the value of a secret. */
 const HIDDEN = "(secret)";
 
-/** Returns the names of the options that the types of these files declare as secret. */
+/** Returns the names of the options that the plugin types of these configurations declare as secret. */
 export function secretOptions(...configs: readonly ClusterConfig[]): Set<string> {
   const secrets = new Set<string>();
   for (const { groups, monitors, quorum, witness, fence } of configs) {
@@ -429,7 +444,7 @@ export function keyChangeLine({ key, from, to }: KeyChange): string {
   return plainText(`~ ${key}: ${from} -> ${to}`);
 }
 
-/** Returns the values of a text by their key paths. Throws a `ConfigError` that begins with `label`. */
+/** Returns the values in a YAML text by key path. Throws a `ConfigError` whose lines begin with `label`. */
 export function valuesByKey(text: string, label: string): Map<string, string> {
   const problems = new Problems(label);
   const top = parseYaml(text.replace(/^\uFEFF/, ""), problems);

@@ -1,5 +1,6 @@
 /**
- * `check` under a resource: the monitor that says whether the resource serves.
+ * Parses the `check` key of a resource in `cluster.yaml`: a monitor that must pass before the resource counts as
+ * started, and that keeps monitoring it afterwards.
  *
  * @module
  */
@@ -16,9 +17,12 @@ import { readRecovery, type TargetGroup } from "./recovery.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
 
-/** The service is on this server. */
+/** The default `host` of a check, because the service runs on this server. */
 const HOST = "127.0.0.1";
-/** The longest default times. Those of a type are meant for any use, and would hide a hang for minutes. */
+/**
+ * Upper limits for the default interval and timeout. A monitor type's own defaults are general-purpose, and could hide
+ * a hang for minutes.
+ */
 const INTERVAL_MS = 5_000;
 const TIMEOUT_MS = 20_000;
 
@@ -103,7 +107,10 @@ export async function readCheck(
   };
 }
 
-/** Reports `readyOn: check` without a check that shows whose processes answer. `at` is the resource's section. */
+/**
+ * Reports `readyOn: check` unless the check connects to a loopback port, which lets Baton verify whose processes
+ * respond. `at` is the resource's section.
+ */
 export function checkReadyOn(
   at: Cursor,
   resource: ResourceConfig,

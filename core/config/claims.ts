@@ -1,7 +1,7 @@
 /**
- * Checks the unique things that resources claim. Two resources that take the same address, record or service would take
- * it from each other for ever, and each would look healthy right after its turn. No server can notice that at run time,
- * so such a file is rejected.
+ * Rejects a configuration in which two resources claim the same thing, such as an address, a DNS record or a service.
+ * (Each resource type declares what its resources claim.) Such resources would take it from each other forever, and
+ * each would look healthy right after taking it, so no server could detect the conflict at run time.
  *
  * @module
  */
@@ -20,7 +20,7 @@ const ADDRESS = "IP address";
 /** The kind of claim that is also compared with the ports of the interconnect, which uses them for UDP and TCP. */
 const PORT = "TCP port";
 
-/** For claims whose values can be written in several ways: functions that bring them to one spelling. */
+/** Functions that normalize the values of claims that can be written in several ways. */
 const SPELLINGS: Readonly<Record<string, (values: readonly string[]) => readonly string[]>> = {
   [ADDRESS]: addressOf,
   "secondary private IP": addressOf,
@@ -39,7 +39,7 @@ interface Claimed {
   claim: Claim;
   resource: ResourceConfig;
   server: string;
-  /** The values that name it, for people. */
+  /** The claimed values, formatted for messages. */
   shown: string;
   place: Place;
 }
@@ -94,7 +94,7 @@ export function checkClaims(
   }
 }
 
-/** Returns a text for each thing that a resource claims on one of these servers. */
+/** Returns a normalized string for each thing that a resource claims on any of these servers. */
 export function claimedBy(resource: ResourceConfig, servers: readonly string[]): string[] {
   const volumes = servers.flatMap((server) => volumesOn(resource, server));
   const claimed = (resource.plugin.claims ?? []).flatMap((claim) =>
@@ -114,7 +114,7 @@ function namesOf({ what, options: names }: Claim, options: Readonly<Record<strin
   });
 }
 
-/** Returns a description for people: `eni-1 without privateIp`. */
+/** Formats a claim for messages, for example `eni-1 without privateIp`. */
 function textOf(
   { options: [first = "", ...others] }: Claim,
   value: string,

@@ -1,5 +1,6 @@
 /**
- * The top level of `cluster.yaml`: its keys, and the order in which its parts are read.
+ * Parses and validates the top level of `cluster.yaml`: declares its keys, and calls the readers of its sections in
+ * order.
  *
  * @module
  */
@@ -157,24 +158,24 @@ export const CLUSTER_SHAPE: SectionShape<typeof KEYS> = {
   keys: KEYS,
 };
 
-/** The facts about a file that are known before it is read. */
+/** The text of a `cluster.yaml`, and what is known about it before it is parsed. */
 export interface ClusterFile {
-  /** The name that the caller gave; every problem begins with it. */
+  /** The file name as the caller gave it. Every problem message begins with it. */
   label: string;
   /** Absolute path. */
   path: string;
-  /** The absolute path of the folder that paths in the file are relative to. */
+  /** The absolute path of the directory that paths in the file are relative to. */
   baseDir: string;
   text: string;
   /** The SHA-256 of the file in hex. */
   digest: string;
-  /** The folder for state when the file names none. */
+  /** The state directory to use if the configuration sets none. */
   defaultStateDir: string;
-  /** The name of this server, which must be in the file. */
+  /** The name of this server, which the configuration must list. */
   server?: string;
 }
 
-/** Checks the text of a `cluster.yaml`. Throws a `ConfigError` with all problems. */
+/** Parses and validates a `cluster.yaml`. Throws a `ConfigError` with all problems. */
 export async function readCluster(file: ClusterFile, plugins: PluginLoader): Promise<ClusterConfig> {
   const problems = new Problems(file.label);
   const top = parseYaml(file.text, problems);
@@ -300,12 +301,15 @@ function readAws(at: Cursor | undefined, context: FileContext): AwsConfig {
   };
 }
 
-// Limits that come from what other things can hold: a heartbeat, and the file of DRBD.
+// Limits imposed by the size of a heartbeat and by DRBD's configuration file.
 
-/** A heartbeat has 256 KiB for its groups. More than `most` never fit; up to `safe` do while all of them run. */
+/**
+ * Limits on the number of groups, for which a heartbeat has 256 KiB. More than `most` never fit; up to `safe` fit while
+ * all of them are running.
+ */
 export const GROUPS = { safe: 400, most: 1_280 } as const;
 
-/** Reports what passes a limit. */
+/** Reports too many groups, and host names that a mirror disk can't use. */
 function checkLimits(
   written: ReadonlyMap<string, Cursor>,
   servers: readonly ServerConfig[],
@@ -338,9 +342,8 @@ function checkLimits(
 
 // `preflight`: how often a running agent checks whether it could take over its groups.
 
-/** The default, in milliseconds. */
 const DEFAULT_MS = 600_000;
-/** The shortest interval, in milliseconds: enough for every use, and far below EC2's rate limits. */
+/** Short enough for any purpose, and far below EC2's rate limits. */
 const LEAST_MS = 60_000;
 
 /** Reads `preflight`. */

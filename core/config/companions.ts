@@ -1,5 +1,7 @@
 /**
- * Companions: monitors that are added automatically for a resource.
+ * Builds the companion monitors of a configuration. A companion is a monitor that Baton adds automatically for a
+ * resource. The resource's type defines it, and the resource's `monitor` key in `cluster.yaml` can adjust or disable
+ * it.
  *
  * @module
  */
@@ -23,12 +25,12 @@ export function companionName(resource: string): string {
   return resource.replace(/\d*$/, (digits) => `w${digits}`);
 }
 
-/** A companion, as the type of its resource asks for it. */
+/** A companion as the resource's type requests it, with its options for each server. */
 type Asked = Omit<CompanionMonitor, "options"> & { options: PerServer };
 
 /**
- * Reads the companions of all resources. `written`: the monitors of the file. All other names must be claimed by now,
- * because some companions give way to them.
+ * Builds the companions of all resources. `written` holds the monitors that the user defined. All other names must
+ * already be registered, because a companion with `yieldsBy` takes another name if its own is in use.
  */
 export async function readCompanions(
   resources: readonly ReadResource[],
@@ -57,7 +59,10 @@ export async function readCompanions(
   return companions;
 }
 
-/** Returns whether a monitor of the file looks at the same thing as a companion that gives way, on all its servers. */
+/**
+ * Returns whether a user-defined monitor makes a companion redundant: it has the same type, and the same values for the
+ * `yieldsBy` options on all of the companion's servers.
+ */
 function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): boolean {
   return yieldsBy !== undefined && monitor.type === type && [...options].every(([server, values]) => {
     const theirs = monitor.options.get(server);
@@ -65,7 +70,7 @@ function replaces(monitor: MonitorConfig, { type, options, yieldsBy }: Asked): b
   });
 }
 
-/** Returns whether the companion of a resource runs the action `monitor` of the resource's own program. */
+/** Returns whether the companion of a resource runs the `monitor` action of the resource's own program. */
 function asksProgram(resource: ResourceConfig): boolean {
   return [...resource.options.keys()].some((server) => traitsOf(resource, server).monitorsItself);
 }
@@ -75,7 +80,7 @@ function asksTheSame(monitor: MonitorConfig, { type, options }: ResourceConfig):
   return replaces(monitor, { type, options, yieldsBy: [...options.values()].flatMap(Object.keys) });
 }
 
-/** Returns whether the type of a resource has a companion, and the file does not turn it off. */
+/** Returns whether the type of a resource has a companion, and the configuration does not disable it. */
 function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext): boolean {
   if (monitorAt?.form === "scalar" && readValue(monitorAt, COMPANION_SHAPE.word, context) !== true) return false;
   if (config.plugin.companion === undefined && config.plugin.remote?.companion === undefined) {
@@ -92,7 +97,10 @@ function hasCompanion({ config, monitorAt }: ReadResource, context: FileContext)
   return true;
 }
 
-/** `asked` is undefined if the type could not be asked; then only the mistakes of the section are reported. */
+/**
+ * Builds one companion. `request` is undefined if the type could not be queried; the function then only reports errors
+ * in the `monitor` section.
+ */
 async function readCompanion(
   name: string,
   resource: ReadResource,
@@ -118,11 +126,12 @@ async function readCompanion(
   }
   if (asked === undefined || plugin === undefined) return undefined;
   const { timing: _, ...times } = monitorTimes(section?.values ?? {}, plugin as MonitorPlugin);
-  // An address or a mirror is in place when its activation ends. If it is not, to wait only makes the outage longer.
+  // An address or a mirror is in place as soon as its activation ends. If it is not, a grace period would only prolong
+  // the outage.
   const graceless = asked.grace === false || config.address || config.plugin.mirrored !== undefined;
   const hasOwnPace = section?.values.interval !== undefined || section?.values.retries !== undefined;
   const isWatched = !hasOwnPace && asksProgram(config) && !written.some((monitor) => asksTheSame(monitor, config));
-  // A configuration that says how the recovery begins gets exactly that.
+  // If the configuration specifies the first recovery steps, add no in-place repair to them.
   const hasOwnSteps = ["target", "script", "reactivations", "before"].some((key) => recoveryAt?.get(key) !== undefined);
   const symptoms = hasOwnSteps ? undefined : config.plugin.repair?.symptoms;
   const tolerated = section?.values.retries ?? 0;
@@ -154,7 +163,7 @@ async function readCompanion(
   };
 }
 
-/** Asks the plugin for the companion on every server. */
+/** Queries the resource's plugin for its companion on each server. */
 async function askEach(
   config: ResourceConfig,
   resource: ReadResource,

@@ -1,6 +1,6 @@
 /**
- * A valid `cluster.yaml` from the view of one server: all values are checked, defaults are added, and the server's own
- * values replace the common ones.
+ * The types of a parsed `cluster.yaml`. All values have been validated, defaults have been filled in, and per-server
+ * overrides have been merged with the common values.
  *
  * @module
  */
@@ -28,7 +28,7 @@ import type {
   WitnessPlugin,
 } from "../plugin/contract.ts";
 
-/** The whole file: the part that the engine knows, and the part that only the agent needs. */
+/** The whole configuration: the part that the engine uses, and the part that only the agent needs. */
 export interface ClusterConfig
   extends Omit<ClusterSpec, "servers" | "tieBreaker" | "witness" | "fence">, ValuesOf<typeof AGENT_KEYS> {
   /** The absolute path of the file. */
@@ -40,7 +40,7 @@ export interface ClusterConfig
   servers: ServerConfig[];
   /** The absolute path of the key that authenticates the interconnect. */
   keyFile: string;
-  /** The absolute path of the folder for state and journal. */
+  /** The absolute path of the directory for state and journal. */
   stateDir: string;
   /** The status endpoint for other machines. */
   https?: HttpsConfig;
@@ -50,12 +50,12 @@ export interface ClusterConfig
   quorum: QuorumConfig[];
   /** `any`: one answer is enough; `all`: each tie-breaker must answer. */
   tieBreaker: "any" | "all";
-  /** The witness, which has one more, sound vote. */
+  /** The witness, which adds one strong vote. */
   witness?: WitnessConfig;
-  /** The fence, which stops silent servers for certain. */
+  /** External fencing (STONITH) of unreachable servers. */
   fence?: FenceConfig;
   groups: GroupConfig[];
-  /** The monitors in the file, and the companions of the resources. */
+  /** The user-defined monitors, and the companions (monitors that Baton adds automatically for resources). */
   monitors: MonitorConfig[];
   exclusions: ExclusionSpec[];
   /** The receivers of notifications. */
@@ -64,9 +64,9 @@ export interface ClusterConfig
   plugins: ReadonlyMap<string, PluginSettings>;
   aws: AwsConfig;
   preflight: PreflightConfig;
-  /** The watchdog, which resets the machine when nobody supervises its groups any more. */
+  /** The watchdog, which resets the machine when no Baton process supervises its groups any more. */
   watchdog?: WatchdogConfig;
-  /** Remarks about a valid configuration: sentences with their key path. */
+  /** Warnings about the configuration. Each message begins with its key path. */
   warnings: string[];
 }
 
@@ -78,7 +78,7 @@ export interface HttpsConfig {
   key: string;
 }
 
-/** The preflights of running agents. */
+/** The periodic preflight, in which an agent checks that its server could run its groups. */
 export interface PreflightConfig {
   /** The time from one preflight to the next, in milliseconds; 0: only on request. */
   intervalMs: number;
@@ -86,9 +86,9 @@ export interface PreflightConfig {
 
 /** A watchdog device. */
 export interface WatchdogConfig {
-  /** As in `/dev/watchdog`. */
+  /** For example `/dev/watchdog`. */
   device: string;
-  /** The time without feeding after which it resets the machine. */
+  /** How long the device may go without being fed before it resets the machine. */
   timeoutMs: number;
   /** False: the agent only warns when the device is missing. */
   required: boolean;
@@ -102,9 +102,9 @@ export interface AwsConfig {
   region?: string;
   /** The deadline of one call, in milliseconds. */
   callTimeoutMs: number;
-  /** True: the agents ask EC2 about each other's instances. */
+  /** True: the agents query EC2 for the state of each other's instances. */
   watchInstances?: true;
-  /** The proxy and the certificates. Absent: as the environment says. */
+  /** How to reach AWS: the proxy and the CA certificates. Absent: taken from the environment. */
   way?: NonNullable<PluginContext["way"]>;
 }
 
@@ -133,7 +133,7 @@ export interface WitnessConfig {
   type: string;
   plugin: WitnessPlugin;
   options: PerServer;
-  /** The time limit of one read or write. */
+  /** The timeout of one read or write. */
   timeoutMs: number;
 }
 
@@ -142,9 +142,9 @@ export interface FenceConfig extends FenceSpec {
   type: string;
   plugin: FencePlugin;
   options: PerServer;
-  /** The time limit of a whole attempt with its confirmation. */
+  /** The timeout of one fencing attempt, including its confirmation. */
   timeoutMs: number;
-  /** The time between two checks whether the fence would work. */
+  /** The interval between checks that fencing would work. */
   intervalMs: number;
 }
 
@@ -163,13 +163,16 @@ export interface ResourceConfig extends ResourceSpec {
   written: WrittenOptions;
   activateTimeoutMs: number;
   deactivateTimeoutMs: number;
-  /** True if processes that outlive the stop command are meant to stay. */
+  /** True if processes that outlive the stop command are left running (`leftovers: keep`). */
   keepsLeftovers?: true;
-  /** True if the processes of its programs are all there is to it. */
+  /** True if the resource is declared to consist only of its programs' processes (`pausable: true`). */
   pausable?: true;
-  /** True if the final action of the deactivation is written, so it also holds while the resource is new. */
+  /**
+   * True if `deactivation.finalAction` is set explicitly, so that it also applies to a resource that has never been
+   * online.
+   */
   explicitFinalAction?: true;
-  /** True if the timeout of the activation is written, so every restart gets all of it. */
+  /** True if `activation.timeout` is set explicitly, so that every restart gets the full timeout. */
   explicitTimeout?: true;
 }
 
@@ -178,17 +181,17 @@ export interface MonitorConfig extends MonitorSpec {
   type: string;
   plugin: MonitorPlugin;
   options: PerServer;
-  /** True when the monitor was added for its resource. */
+  /** True when Baton added the monitor automatically for a resource. */
   companion: boolean;
   /** The name of that resource. */
   companionOf?: string;
-  /** True for a companion that has no grace after a start. */
+  /** True for a companion that has no grace period after a start. */
   graceless?: true;
-  /** True if the number of reactivations is written, so none is skipped. */
+  /** True if the number of reactivations is set explicitly, so that none is skipped. */
   explicitReactivations?: true;
-  /** The resource whose crash brings the checks of this companion forward. Absent: they keep their interval. */
+  /** The resource whose crash makes this companion check early. Absent: the checks keep their interval. */
   watches?: { group: string; resource: string };
-  /** True if the events of its type bring the checks of this companion forward. */
+  /** True if events from the monitor's type make this companion check early. */
   followsEvents?: true;
   intervalMs: number;
   timeoutMs: number;
@@ -209,10 +212,13 @@ export interface RecoveryScript {
 /** The options of every server: the common values overlaid with the server's own, validated, with defaults. */
 export type PerServer = ReadonlyMap<string, Readonly<Record<string, unknown>>>;
 
-/** For every server, the options that the file has, and where it has each of them first. All others are defaults. */
+/**
+ * For each server, the options that are set explicitly, and where: among the common options, or only under
+ * `individually`. All other options have their defaults.
+ */
 export type WrittenOptions = ReadonlyMap<string, ReadonlyMap<string, "common" | "individually">>;
 
-/** Returns the options of a resource on a server: once, or once for each volume of a mirror. */
+/** Returns the options of a resource on a server: one set, or one set for each volume of a mirror. */
 export function volumesOn({ options, plugin }: ResourceConfig, server: string): Readonly<Record<string, unknown>>[] {
   const written = options.get(server);
   return written === undefined ? [] : plugin.mirrored?.volumes?.(written) ?? [written];

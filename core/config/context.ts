@@ -1,5 +1,5 @@
 /**
- * The context that the readers of the parts of a file share.
+ * The context shared by the functions that parse the sections of `cluster.yaml`.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import type { Names } from "./names.ts";
 import type { Owned } from "./owned.ts";
 import type { ReadContext } from "./shape/read.ts";
 
-/** Finds the plugin of a type. A thrown error is reported as a problem of the file, with its message. */
+/** Loads the plugin of a type. If it throws, the error message is reported as a configuration problem. */
 export type PluginLoader = <Kind extends PluginKind>(
   type: string,
   kind: Kind,
@@ -22,7 +22,7 @@ export function pluginLoader(sources: PluginSources): PluginLoader {
   return (type, kind, settings) => loadPlugin(type, kind, sources, settings);
 }
 
-/** The shared context. */
+/** The state of parsing one `cluster.yaml`. */
 export interface FileContext extends ReadContext {
   plugins: PluginLoader;
   /** Returns the settings of a drop-in type. */
@@ -31,8 +31,8 @@ export interface FileContext extends ReadContext {
   servers: readonly string[];
   /** The names that must be unique in the cluster. */
   names: Names;
-  /** The things that each server has for itself. */
+  /** The values that must differ between servers, such as network interfaces. */
   owned: Owned;
-  /** Sentences with their key path, for `ClusterConfig.warnings`. */
+  /** Messages that begin with their key path, for `ClusterConfig.warnings`. */
   warnings: string[];
 }

@@ -1,5 +1,6 @@
 /**
- * `startAfter` and `stopAfter`: the groups that a group waits for.
+ * Parses and validates the relations between groups in `cluster.yaml`: `startAfter` and `stopAfter` (the groups that a
+ * group waits for), and `exclusions`.
  *
  * @module
  */
@@ -74,7 +75,7 @@ export const STOP_AFTER_SHAPE = {
   section: STOP,
 } as const satisfies WordOrSectionShape;
 
-/** The values of a group that is given by its name alone. */
+/** The defaults for a `startAfter` entry that is just a group name. */
 const START_DEFAULTS = {
   sameServer: START_AFTER_KEYS.sameServer.default,
   onTimeout: START_AFTER_KEYS.onTimeout.default,

@@ -1,3 +1,9 @@
+/**
+ * Formats the timing report of `baton check --verbose`: how long detection, self-fencing, starts, stops and failovers
+ * can take with a given configuration.
+ *
+ * @module
+ */
 import { duration, noLess, noMore } from "../base/durations.ts";
 import { EMERGENCY_STOP_SHARE } from "../cluster/stopping/emergency_stop.ts";
 import { emergencyStopBudget, emergencyStopMs, endMs, powerMs, switchMs } from "../cluster/stopping/stop_budget.ts";
@@ -73,7 +79,9 @@ function describeWitness({ witness, timing: { leaseMs } }: ClusterConfig): strin
   ];
 }
 
-/** Describes the shares of the stop time, that is, the time a stop script really gets after the lease has ended. */
+/**
+ * Describes how the stop time is divided, and so how much time a stop script really gets after the lease has expired.
+ */
 function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: ClusterConfig): string[] {
   const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
   const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
@@ -150,12 +158,15 @@ function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDe
   }) * (1 + ${retries} retries) = ${longest}${start}${look}`;
 }
 
-// Says how long EC2 needs for the routes of all groups, if one server takes them over at once.
+// How long EC2 needs to change the routes of all groups, if one server takes them all over at once.
 
 /** The token bucket of mutating actions: "Request throttling for the Amazon EC2 API", in the EC2 Developer Guide. */
 const [AT_ONCE, A_SECOND] = [50, 5];
 
-/** Returns the line for `check`; none if EC2 takes all changes at once. A resource that names no table counts for one. */
+/**
+ * Returns the line for `baton check`, or none if EC2 accepts all changes at once. A resource that names no route table
+ * counts as one change.
+ */
 export function describeRouteLoad({ groups }: Pick<ClusterConfig, "groups">): string[] {
   const changes = groups.flatMap(({ resources }) => resources).flatMap(({ plugin, options }) => {
     const [own] = options.values();

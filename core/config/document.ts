@@ -1,5 +1,5 @@
 /**
- * Parses the YAML of a configuration file, and keeps the place of every value.
+ * Parses the YAML of a configuration file, and keeps the location (`Place`) of every value for error messages.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { presentKey } from "../compat/keys.ts";
 import { lookAlike, valueDoubt } from "./near_misses.ts";
 import type { Place, Problems } from "./problem.ts";
 
-/** Most bytes of a file: far more than 32 servers with hundreds of resources need. */
+/** The size limit of a configuration file: far more than 32 servers with hundreds of resources need. */
 export const MAX_FILE_BYTES = 256 * 1024;
 
 /** The form of a value in the file. */
@@ -18,12 +18,15 @@ export type Form = "map" | "list" | "scalar" | "nothing";
 /** A key of a map with its value. */
 export interface Entry {
   key: string;
-  /** The place of the key. */
+  /** The location of the key. */
   place: Place;
   value: Cursor;
 }
 
-/** The most maps that one map merges, directly or not. Without a limit, circles and repetitions would never end. */
+/**
+ * The maximum number of maps that one map may merge (`<<`), directly or indirectly. Without a limit, cyclic or repeated
+ * merges would never finish.
+ */
 const MAX_MERGES = 64;
 
 interface Source {
@@ -35,13 +38,13 @@ interface Source {
   problems: Problems;
 }
 
-/** A value of the file. */
+/** A value in the YAML document, with its location. */
 export class Cursor {
   readonly form: Form;
-  /** True for an alias without its anchor; that is already reported. */
+  /** True for an alias whose anchor is missing, which has already been reported. */
   readonly broken: boolean;
   readonly #node: Node | null;
-  /** Kept, so that a problem with a key is reported only once however often the map is read. */
+  /** Cached, so that a problem with a key is reported only once however often the map is read. */
   #entries: Entry[] | undefined;
 
   constructor(
@@ -49,7 +52,7 @@ export class Cursor {
     node: Node | null,
     private readonly path: readonly string[],
     private readonly offset: number,
-    /** The place of the key that has this value, for problems with the value as a whole. */
+    /** The location of this value's key, for problems with the value as a whole. */
     readonly keyPlace: Place,
   ) {
     this.#node = isAlias(node) ? source.anchored.get(node) ?? null : node;
@@ -70,13 +73,13 @@ export class Cursor {
       : "nothing";
   }
 
-  /** The place of the value, or of its key when there is no value. */
+  /** The location of the value, or of its key when there is no value. */
   get place(): Place {
     if (this.form === "nothing" && !this.broken) return this.keyPlace;
     return placeAt(this.source, this.offset, this.path);
   }
 
-  /** Returns the place of a key that is missing in this map. */
+  /** Returns the location at which to report a key that is missing from this map. */
   missing(key: string): Place {
     return { ...this.keyPlace, keyPath: [...this.path, key].join(".") };
   }
@@ -95,7 +98,7 @@ export class Cursor {
     return typeof scalar === "number" ? (isScalar(this.#node) && this.#node.source) || String(scalar) : scalar;
   }
 
-  /** Returns a sentence with its key path for each text of the file that is probably not what its author means. */
+  /** Returns a warning, with its key path, for each string in the document that is probably a mistake. */
   doubts(): string[] {
     const found: string[] = [];
     visit(this.source.document, {
@@ -125,7 +128,9 @@ export class Cursor {
     });
   }
 
-  /** Returns the keys of a map with their values. Reports and drops keys that are not words, and repeated ones. */
+  /**
+   * Returns the keys of a map with their values. Reports and drops duplicate keys, and keys that are not plain text.
+   */
   entries(): Entry[] {
     this.#entries ??= this.#readEntries();
     return this.#entries;
@@ -149,7 +154,7 @@ export class Cursor {
         continue;
       }
       const key = presentKey(this.path, written);
-      // Problems name the key as it is written.
+      // Problems show the key as it is written, even if that is an outdated name for it.
       const path = [...this.path, written];
       const place = placeAt(this.source, keyOffset, path);
       const first = entries.get(key);
@@ -168,7 +173,7 @@ export class Cursor {
     const merged = entries.get("<<");
     if (merged === undefined) return [...entries.values()];
     entries.delete("<<");
-    // Own keys count first, then the maps in their order.
+    // The map's own keys take precedence, then the merged maps in their order.
     const all = new Map<string, Entry>();
     for (const map of merged.value.form === "list" ? merged.value.items() : [merged.value]) {
       const isSound = map.form === "map" && merges.left-- > 0;
@@ -191,12 +196,12 @@ function placeAt(source: Source, offset: number, path: readonly string[]): Place
   return { line, column: col, keyPath: path.join(".") };
 }
 
-/** Returns a text whose lines end with CR alone with the line ends that YAML knows. */
+/** Converts CR-only line endings to LF, which the YAML parser understands. */
 export function withLineFeeds(text: string): string {
   return text.trimEnd().includes("\n") ? text : text.replace(/\r(?!\n)/g, "\n");
 }
 
-/** Finds all anchors in one walk. The library walks the whole document for each alias. */
+/** Resolves all aliases in one traversal. The library would traverse the whole document for each alias. */
 function anchorsOf(document: Document): Source["anchored"] {
   const [latest, anchored] = [new Map<string, Node>(), new Map<Node, Node | undefined>()];
   visit(document, {
@@ -208,7 +213,7 @@ function anchorsOf(document: Document): Source["anchored"] {
   return anchored;
 }
 
-/** Errors of the parser, in words that name their usual cause. */
+/** Messages for parser errors that name their usual cause. */
 const CAUSES: Readonly<Record<string, string>> = {
   MULTIPLE_DOCS: "the file contains more than one YAML document; remove the line ---",
   BAD_DQ_ESCAPE: "a backslash starts an escape sequence in double quotes; put Windows paths in single quotes",
@@ -222,7 +227,7 @@ export function parseYaml(saved: string, problems: Problems): Cursor | undefined
   const lines = new LineCounter();
   let document: Document;
   try {
-    // Unique keys are checked in this module, which knows the place of the first one.
+    // This module checks for duplicate keys itself, so that it can report the location of the first one.
     document = parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false, schema: "core" });
   } catch (error) {
     const said = error instanceof RangeError ? "it is nested too deeply" : (error as Error).message;

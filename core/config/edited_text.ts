@@ -1,5 +1,6 @@
 /**
- * Writes the values of a form into a YAML text. What has not changed keeps its comments and its place.
+ * Writes edited values, such as those from a form in the console, back into a YAML text. Unchanged parts keep their
+ * comments and their position.
  *
  * @module
  */
@@ -7,7 +8,10 @@ import { isDeepStrictEqual } from "node:util";
 import { type Document, isMap, parseDocument, stringify, visit } from "yaml";
 import { withLineFeeds } from "./document.ts";
 
-/** Returns the values of a text, with servers in their long form; none for an empty one. Throws if it is not YAML. */
+/**
+ * Returns the values in a YAML text, with the servers expanded to their long form. Returns `{}` for an empty text, and
+ * throws if the text is not YAML.
+ */
 export function valuesIn(text: string): unknown {
   const document = parsed(text);
   if (document.errors.length > 0) throw document.errors[0];
@@ -18,7 +22,7 @@ export function valuesIn(text: string): unknown {
   return { ...values, servers: Object.fromEntries(servers) };
 }
 
-/** Returns `text` with these values. */
+/** Returns `text`, edited so that it contains `values`. */
 export function editedText(text: string, values: unknown): string {
   const before = valuesIn(text);
   if (isDeepStrictEqual(before, values)) return text;
@@ -28,13 +32,17 @@ export function editedText(text: string, values: unknown): string {
     const edited = document.toString({ lineWidth: 0 });
     if (isDeepStrictEqual(valuesIn(edited), values)) return edited;
   } catch {
-    // An anchor is gone that an alias needs.
+    // The edit removed an anchor that an alias needs.
   }
-  // A change of an anchor would reach its aliases too. The values count more than the comments.
+  // The edit affected an anchor, and so its aliases too. Rewrite the text, because correct values matter more than
+  // comments.
   return stringify(values, { lineWidth: 0 });
 }
 
-/** Parses a text. A number that would be written differently, such as `0027`, becomes text, so that it stays as typed. */
+/**
+ * Parses a text. A number that would be serialized differently, such as `0027`, becomes a string, so that it stays as
+ * typed.
+ */
 function parsed(text: string): Document {
   const document: Document = parseDocument(withLineFeeds(text), { merge: true });
   visit(document, {
@@ -54,7 +62,7 @@ function edit(document: Document, path: string[], before: unknown, after: unknow
     for (const key of Object.keys(before)) if (!Object.hasOwn(after, key)) node.delete(key);
     for (const [key, value] of Object.entries(after)) edit(document, [...path, key], before[key], value);
   } else if (path.length === 0) document.contents = document.createNode(after);
-  // A plain value goes into the present node, which keeps its comment.
+  // A scalar is stored in the existing node, which keeps its comment.
   else document.setIn(path, typeof after === "object" ? document.createNode(after) : after);
 }
 

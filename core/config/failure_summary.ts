@@ -1,6 +1,6 @@
 /**
- * The short answer of `baton check`: how a group responds to the common failures, and how soon. The times leave out
- * the group's own stop and start, which the configuration does not determine.
+ * The summary that `baton check` prints: how each group responds to the common failures, and how soon. The times
+ * exclude the group's own stop and start, which the configuration does not determine.
  *
  * @module
  */
@@ -41,7 +41,7 @@ function onCrash(group: GroupConfig, own: readonly MonitorConfig[]): string {
     crash: crashBound(monitor),
     hang: recoveryBound(monitor, 0),
   }));
-  // Any of them may be the only one that notices the failure, so the slowest one is the honest answer.
+  // Any of these monitors may be the only one that detects the failure, so report the slowest.
   const [slowest] = bounds.sort((a, b) => b.hang.totalMs - a.hang.totalMs);
   if (slowest === undefined) return "not detected by this group's monitors; add a monitor for the service";
   const { monitor, crash, hang } = slowest;

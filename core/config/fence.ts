@@ -1,5 +1,5 @@
 /**
- * `fence`: how to stop a silent server for certain.
+ * Parses the `fence` section of `cluster.yaml`: how to power off an unreachable server (STONITH).
  *
  * @module
  */
@@ -13,9 +13,12 @@ import { type Quorum, voteWarnings } from "./quorum.ts";
 import type { SectionShape, ShapeKeys } from "./shape/shape.ts";
 import { readTyped } from "./typed.ts";
 
-/** The default timeout, in milliseconds. To stop an instance and see it stopped takes minutes at worst. */
+/** Stopping an instance and confirming that it has stopped takes minutes at worst. */
 const TIMEOUT_MS = 300_000;
-/** The default interval, in milliseconds. A revoked permission should be noticed long before it is needed. */
+/**
+ * The default interval between checks that fencing would work. A revoked permission should be noticed long before it is
+ * needed.
+ */
 const INTERVAL_MS = 300_000;
 
 const KEYS = {
@@ -41,7 +44,7 @@ const KEYS = {
   individually: INDIVIDUALLY_SHAPE,
 } as const satisfies ShapeKeys;
 
-/** The section. */
+/** The declaration of the `fence` section. */
 export const FENCE_SHAPE: SectionShape<typeof KEYS> = {
   form: "section",
   description:
@@ -77,8 +80,8 @@ export async function readFence(at: Cursor | undefined, context: FileContext): P
 }
 
 /**
- * Returns what the number of votes means for a crash in a cluster with a fence: sentences with their key path. Two
- * servers without a further vote are safe then, because a server that is certainly off does not need its vote.
+ * Like `voteWarnings`, for a cluster with a fence. Two servers without a witness or tie-breaker need no warning then,
+ * because the vote of a server that is confirmed to be off is not needed.
  */
 export function fencedVoteWarnings(servers: number, quorum: Quorum): string[] {
   const alone = quorum.quorum.length === 0 && quorum.witness === undefined;

@@ -1,6 +1,6 @@
 /**
- * The times that differ from group to group: `stopTime`, `maxPause`, and the long lease of groups that need little time to stop
- * (`groupTiming` in `core/cluster/timing.ts`).
+ * Parses, checks and describes the per-group timing: `stopTime`, `maxPause`, and the longer lease of groups that can be
+ * fenced quickly (`groupTiming` in `core/cluster/timing.ts`).
  *
  * @module
  */
@@ -37,16 +37,16 @@ export const MAX_PAUSE_SHAPE = {
 } as const;
 
 /**
- * The least time to kill a group and confirm it, with the final action, in milliseconds; and its least share of the
- * detection time. At `standard` it leaves a lease that outlasts a blip of 6 s, which may begin two intervals after the
- * latest heartbeat that was confirmed.
+ * The minimum time to kill a group and confirm it, including the final action: in milliseconds, and as a share of the
+ * detection time. With `timing: standard`, this leaves a lease that outlasts a network outage of 6 s, even one that
+ * begins two intervals after the last acknowledged heartbeat.
  */
 const KILL_STOP = { ms: 680, share: 0.068 } as const;
 /** The part of that time that does not depend on the number of resources, in milliseconds. */
 const KILL_BASE_MS = 280;
 /**
- * The part of each resource, in milliseconds. Linux fences with a write to a cgroup or a netlink message, so the least
- * time covers 40 resources. Windows needs a kill and a stop.
+ * The part of that time for each resource, in milliseconds. On Linux, fencing a resource is one write to a cgroup or
+ * one netlink message, so the minimum time covers 40 resources. Windows needs a kill and a stop.
  */
 const KILL_RESOURCE_MS = Deno.build.os === "windows" ? 2 * STOP_COMMAND_MS : 10;
 
@@ -63,8 +63,8 @@ function having(
 }
 
 /**
- * Returns whether a group pauses when its lease expires, and whether it can be fenced at once. The start of a service
- * may still show that it can't. A `stopTime` asks for a graceful stop instead of a pause.
+ * Returns how a group self-fences: whether it is paused when its lease expires, and whether it can be fenced instantly.
+ * Starting a service may still reveal that it can't. A `stopTime` requests a graceful stop instead of a pause.
  */
 export function selfFencingOf(
   resources: readonly ResourceConfig[],
@@ -99,7 +99,10 @@ function namesOf(resources: readonly ResourceConfig[]): string {
   return names && `the resource${resources.length === 1 ? "" : "s"} ${names}`;
 }
 
-/** Returns the stop time that is enough to kill a group; undefined if the file states its times, which then hold. */
+/**
+ * Returns the stop time that is enough to kill a group. Returns undefined if the configuration sets `timing.lease` or
+ * `timing.stop`, which then apply unchanged.
+ */
 export function killStopMs(
   timingAt: Cursor | undefined,
   timing: Timing,
@@ -111,7 +114,7 @@ export function killStopMs(
   return Math.max(KILL_STOP.ms, Math.round(KILL_STOP.share * timing.detectionMs), loadMs);
 }
 
-/** Reports a `stopTime` that voters can't wait for. */
+/** Reports a `stopTime` that is longer than the voters can wait. */
 export function checkStopTimes(
   at: Cursor | undefined,
   timing: Timing,
@@ -132,7 +135,7 @@ export function checkStopTimes(
   }
 }
 
-/** Returns the line of `check` about the times of a group. */
+/** Returns the line of `baton check` about the timing of a group. */
 export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): string {
   const times = groupTiming(config, group);
   const { leaseMs, stopMs, detectionMs, stopTimeMs, killsFirst } = times;
@@ -161,7 +164,10 @@ export function describeGroupTimes(config: ClusterConfig, group: GroupConfig): s
     `gets ${duration(stopMs)} to ${halt}. (2) At ${duration(detectionMs)}, a standby may take over${more}`;
 }
 
-/** Returns the line about the wait after the death of a carrier's agent; undefined if no other server would follow. */
+/**
+ * Returns the line of `baton check` about how soon a standby takes over after the active server's agent dies. Returns
+ * undefined if no other server would take over.
+ */
 export function describeRelease(config: ClusterConfig, group: GroupConfig): string | undefined {
   if (group.servers.length < 2 || !survivesLoss(config, group)) return undefined;
   const head = `group ${group.name}: if the agent on the active server dies,`;
@@ -201,9 +207,10 @@ function gain(config: ClusterConfig, now: Timing): string {
     : "";
 }
 
-/** Returns the longest time without any vote that ends no lease, in milliseconds. */
+/** Returns the longest loss of quorum that a lease survives, in milliseconds. */
 export function blipMs(times: Timing & { killsFirst?: boolean }): number {
-  // The latest confirmation may be two intervals old. Afterwards heartbeats go at their usual pace, or hurry.
+  // The last acknowledgement may be two intervals old when the outage begins. After the outage, the next heartbeat
+  // follows within one interval, or sooner for a group with a long lease.
   const afterMs = times.killsFirst ? times.intervalMs / HURRY : times.intervalMs;
   return Math.max(0, Math.floor(times.leaseMs - 2 * times.intervalMs - afterMs - ROUND_TRIP_MS));
 }

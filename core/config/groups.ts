@@ -1,5 +1,5 @@
 /**
- * `groups`: the failover groups.
+ * Parses and validates the `groups` section of `cluster.yaml`.
  *
  * @module
  */
@@ -67,7 +67,7 @@ export const GROUPS_SHAPE = {
   of: GROUP,
 } as const satisfies TableShape;
 
-/** A group, and the values from which the companion monitors of its resources are read. */
+/** A parsed group, with the YAML nodes needed later to build the monitors that Baton adds for its resources. */
 export interface ReadGroup {
   config: GroupConfig;
   resources: ReadResource[];
@@ -127,7 +127,7 @@ async function readGroup({ key: name, place, value }: Entry, context: FileContex
   };
 }
 
-/** Returns whether the group has mirrored data. Reports what a mirror can't do. */
+/** Returns whether the group has mirrored data. Reports configurations that a mirror does not support. */
 function isMirrored(resources: readonly ReadResource[], servers: readonly string[], context: FileContext): boolean {
   const [first, ...others] = resources.filter(({ config }) => config.plugin.mirrored !== undefined);
   if (first === undefined) return false;

@@ -1,5 +1,6 @@
 /**
- * `status` and `https`: where the agent answers requests. `status` is not encrypted, so it is meant for loopback.
+ * Parses and checks the keys `status` and `https`: the addresses on which the agent serves HTTP requests. `status` is
+ * not encrypted, so it is meant for loopback.
  *
  * @module
  */
@@ -41,7 +42,7 @@ export function readHttps(at: Cursor | undefined, context: FileContext): HttpsCo
   return listen && certificate !== undefined && key !== undefined ? { at: listen, certificate, key } : undefined;
 }
 
-/** Warns of a `status` that other machines can reach, and reports two listeners at one port. */
+/** Warns if other machines can reach `status`, and reports two listeners on the same port. */
 export function checkListeners(
   status: Endpoint,
   https: HttpsConfig | undefined,

@@ -83,7 +83,8 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   for (const [key, child] of Object.entries(shape.keys)) properties[key] = shapeSchema(child, catalogue);
   const required = Object.entries(shape.keys).filter(([, child]) => child.required).map(([key]) => key);
   const base = { type: "object", description: shape.description, ...(required.length > 0 ? { required } : {}) };
-  // A drop-in may have an option of the same name, so these keys are only checked for built-in types.
+  // A drop-in may have an option with the same name as one of these keys, so they are validated only for built-in
+  // types.
   const later: Record<string, JsonSchema> = {};
   for (const key of shape.later ?? []) {
     later[key] = properties[key]!;
@@ -96,7 +97,7 @@ function sectionSchema(shape: SectionShape, catalogue: Catalogue): JsonSchema {
   return {
     ...base,
     properties,
-    // A branch allows the keys of `properties` above only when it names them too.
+    // Because of `additionalProperties: false`, each branch must list the common keys again to allow them.
     allOf: [
       ...types.map(([type, plugin]) => ({
         if: { properties: { type: { const: type } }, required: ["type"] },
@@ -130,7 +131,7 @@ function optionsSchema(
       },
     },
     additionalProperties: false,
-    // An option that each server has for itself may be missing among the common ones.
+    // A required option may be set under `individually` instead of among the common options.
     ...(required.length > 0 ? { anyOf: [{ required }, { required: ["individually"] }] } : {}),
   };
 }

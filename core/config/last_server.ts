@@ -1,5 +1,5 @@
 /**
- * `lastServer`: whether final actions run when no other server could carry the group.
+ * Parses the `lastServer` key of `cluster.yaml`: whether final actions run when no other server could run the group.
  *
  * @module
  */

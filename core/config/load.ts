@@ -14,7 +14,7 @@ import type { PluginLoader } from "./context.ts";
 import { MAX_FILE_BYTES, parseYaml } from "./document.ts";
 import { ConfigError, Problems } from "./problem.ts";
 
-/** The content of a configuration, where it is not the file and its folder `plugins`. */
+/** Content to use instead of what is on disk: `text` replaces the file, and `staged` its `plugins` directory. */
 export interface ConfigSource extends Pick<PluginSources, "staged"> {
   text?: string | undefined;
 }
@@ -22,13 +22,16 @@ export interface ConfigSource extends Pick<PluginSources, "staged"> {
 /** Options of {@linkcode loadConfig}. */
 export interface LoadOptions {
   plugins: PluginLoader;
-  /** The name of this server. A name that is not in the file is a problem of the file. */
+  /** The name of this server. It is an error if the configuration does not list it. */
   server?: string;
-  /** Takes the place of the file's content. */
+  /** Used instead of the file's content. */
   text?: string | undefined;
 }
 
-/** Reads and checks a file. Throws a {@linkcode ConfigError} with all problems, and no other error for any content. */
+/**
+ * Reads and validates a configuration file. Throws a {@linkcode ConfigError} with all problems; no content causes any
+ * other error.
+ */
 export async function loadConfig(path: string, options: LoadOptions): Promise<ClusterConfig> {
   const bytes = options.text === undefined ? await readBytes(path) : new TextEncoder().encode(options.text);
   const absolute = resolve(path);
@@ -44,14 +47,17 @@ export async function loadConfig(path: string, options: LoadOptions): Promise<Cl
   return await readCluster(file, options.plugins);
 }
 
-/** Returns the text of a file, with its byte order mark, so that it has the file's digest. Throws a `ConfigError`. */
+/**
+ * Returns the text of a file, including any byte order mark, so that the text has the same digest as the file. Throws a
+ * `ConfigError`.
+ */
 export async function readConfigText(path: string): Promise<string> {
   const bytes = await readBytes(path);
   decode(path, bytes);
   return new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes);
 }
 
-/** Returns the value of a top-level key, also if the text is invalid elsewhere. */
+/** Returns the value of a top-level key, even if the text is invalid elsewhere. */
 export function topLevelValue(text: string, key: "state" | "status"): string | undefined {
   const value = parseYaml(text.replace(/^\uFEFF/, ""), new Problems(""))?.get(key);
   if (value?.form === "scalar") return String(value.scalar);
@@ -59,13 +65,15 @@ export function topLevelValue(text: string, key: "state" | "status"): string | u
   return line?.slice(1).find((one) => one !== undefined);
 }
 
-/** Returns the state folder of the file at `path`, also if its text is invalid elsewhere. */
+/**
+ * Returns the state directory set in `text`, the content of the file at `path`, even if the text is invalid elsewhere.
+ */
 export function stateDirIn(text: string, path: string): string {
   const state = topLevelValue(text, "state");
   return resolve(dirname(resolve(path)), state ?? defaultStateDir(Deno.build.os, (name) => Deno.env.get(name)));
 }
 
-/** Returns the folder for state when the file names none. */
+/** Returns the state directory to use if the configuration sets none. */
 export function defaultStateDir(os: typeof Deno.build.os, env: (name: string) => string | undefined): string {
   return os === "windows" ? join(env("ProgramData") ?? "C:\\ProgramData", "baton") : "/var/lib/baton";
 }

@@ -1,6 +1,6 @@
 /**
- * Tells the settings that concern only one server from those that all servers must share. Local settings decide nothing
- * about who may run a group, so a server can change them by itself.
+ * Separates the settings that affect only one server from those that all servers must share. Local settings have no
+ * influence on which server may run a group, so a server can change them on its own.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { digestOf } from "../base/synced_files.ts";
 import { valuesByKey } from "./change.ts";
 import type { ClusterConfig } from "./config.ts";
 
-/** The local keys, and their fields. */
+/** The local keys of `cluster.yaml`, and the corresponding fields of `ClusterConfig`. */
 const LOCAL = {
   key: "keyFile",
   state: "stateDir",
@@ -22,7 +22,7 @@ const LOCAL = {
   aws: "aws",
 } as const satisfies Record<string, keyof ClusterConfig>;
 
-/** In another region, the same name can be another witness. */
+/** The one shared key under `aws`: in another region, the same name can refer to a different witness. */
 const REGION = "aws.region";
 
 /** Returns a digest of the shared settings of a valid file. Comments and layout don't count. */
@@ -32,11 +32,13 @@ export function sharedDigest(text: string): Promise<string> {
   return digestOf(JSON.stringify(shared.sort(([a], [b]) => a < b ? -1 : 1)));
 }
 
-/** Returns the shared settings of `committed` with the local ones of `own`. */
+/**
+ * Combines the shared settings of `committed`, the cluster's agreed configuration, with the local settings of `own`.
+ */
 export function withLocalSettings(committed: ClusterConfig, own: ClusterConfig): ClusterConfig {
   const { region: _, ...access } = own.aws;
   const { region } = committed.aws;
-  // The watchdog's timeout was checked against the timing of its own file.
+  // The watchdog's timeout was validated against the timing of `own`, so it is only usable with that timing.
   const hasSameTiming = JSON.stringify(committed.timing) === JSON.stringify(own.timing);
   const fields = Object.values(LOCAL).filter((field) => field !== "watchdog" || hasSameTiming);
   return {

@@ -1,7 +1,7 @@
 /**
- * The longest outages of a group that follow from the file: `baton check` promises them, and `baton drill` compares
- * what it measures with them. They hold for one fault in a cluster that is well, and for the time that servers need.
- * How long a VPC or DNS takes to follow is not in them.
+ * Computes the worst-case outages of a group from the configuration. `baton check` prints them, and `baton drill`
+ * compares its measurements with them. They assume a single fault in a healthy cluster, and cover only the time that
+ * the servers need, not the time that a VPC or DNS takes to propagate a change.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { HEAD_START_MS } from "../cluster/stopping/fencing.ts";
 import { CLOCK_DRIFT, groupTiming, ROUND_TRIP_MS } from "../cluster/timing.ts";
 import type { ClusterConfig, GroupConfig } from "./config.ts";
 
-/** The time limit of one attempt to start or stop a resource, in milliseconds, and how often it is repeated. */
+/** The timeout of one attempt to start or stop a resource, and the number of retries. */
 export interface Attempts {
   timeoutMs: number;
   retries: number;
@@ -20,19 +20,19 @@ export interface Attempts {
 export interface LongestOutage {
   deactivationMs: number;
   activationMs: number;
-  /** The waits of the start for checks and monitors. */
+  /** How long the start waits for checks and monitors to pass. */
   graceMs: number;
   /** Until another server has won the votes. */
   votesMs: number;
   /** The detection time on a slow clock. */
   silenceMs: number;
-  /** Until the fence has stopped a silent server; 0 if the failover does not wait for that. */
+  /** Until fencing has stopped the unreachable server; 0 if the failover does not wait for that. */
   fenceMs: number;
   moveMs: number;
   lossMs: number;
 }
 
-/** The parts of a file on which these times depend, besides the group. */
+/** The parts of the configuration on which these times depend, besides the group. */
 type Cluster = Pick<ClusterConfig, "timing" | "servers" | "quorum" | "witness" | "fence" | "monitors">;
 
 /** Returns the attempts to start the resources of a group. */
@@ -51,12 +51,12 @@ export function deactivationOf({ resources }: GroupConfig): Attempts[] {
   }));
 }
 
-/** Returns the time that all attempts take together, with the pauses between them, in milliseconds. */
+/** Returns the time that all attempts take together, with the delays between them, in milliseconds. */
 export function attemptsMs(steps: readonly Attempts[]): number {
   return steps.reduce((sum, { timeoutMs, retries }) => sum + timeoutMs * (retries + 1) + pausesMs(retries), 0);
 }
 
-/** Returns the sum of the pauses between the attempts for one resource, in milliseconds. */
+/** Returns the sum of the delays between the attempts for one resource, in milliseconds. */
 export function pausesMs(retries: number): number {
   return Array.from({ length: retries }, (_, index) => tryPauseMs(index + 2)).reduce((sum, ms) => sum + ms, 0);
 }
@@ -68,8 +68,8 @@ export function longestOutage(config: Cluster, group: GroupConfig): LongestOutag
   const deactivationMs = attemptsMs(deactivationOf(group));
   const activationMs = attemptsMs(activationOf(group));
   const graceMs = graceOf(config, group);
-  // Those who come before get an interval to settle, and the next heartbeat says so. Then the claim goes out, and the
-  // yes comes back. The witness is read three times in a lease, and then written.
+  // Servers that rank higher get one interval to settle, and the next heartbeat reports the result. Then the vote
+  // request goes out and the vote comes back. The witness is read three times per lease, and then written.
   const witnessMs = witness === undefined ? 0 : Math.ceil(leaseMs / 3) + 2 * witness.timeoutMs;
   const votesMs = 2 * intervalMs + 2 * ROUND_TRIP_MS + witnessMs;
   const silenceMs = Math.ceil(detectionMs / (1 - CLOCK_DRIFT));
@@ -86,7 +86,7 @@ export function longestOutage(config: Cluster, group: GroupConfig): LongestOutag
   };
 }
 
-/** Checks wait one after the other, the other monitors side by side. */
+/** The grace periods of resource checks run one after the other; those of the other monitors run in parallel. */
 function graceOf({ monitors }: Cluster, { name }: GroupConfig): number {
   const own = monitors.filter(({ recovery: { target } }) => "group" in target && target.group === name);
   const checksMs = own.reduce((sum, { checks, graceMs = 0 }) => checks ? sum + graceMs : sum, 0);
@@ -94,22 +94,24 @@ function graceOf({ monitors }: Cluster, { name }: GroupConfig): number {
 }
 
 /**
- * Returns whether another server takes the group over by itself when its server is lost. Of two servers without a
- * further vote or a fence, the other one has no majority.
+ * Returns whether another server takes the group over automatically when the active server is lost. With two servers
+ * and no witness, tie-breaker or fence, the survivor has no majority.
  */
 export function survivesLoss({ servers, quorum, witness, fence }: Cluster, { failover }: GroupConfig): boolean {
   const enough = servers.length > 2 || quorum.length > 0 || witness !== undefined || fence !== undefined;
   return enough && failover === "auto";
 }
 
-/** Returns whether a failover waits until the fence has stopped the silent server, by the same rule as the engine. */
+/**
+ * Returns whether a failover waits until the fence has stopped the unreachable server, by the same rule as the engine.
+ */
 export function waitsForFence({ fence, servers, quorum, witness }: Cluster): boolean {
   if (fence === undefined || servers.length === 1) return false;
   const alone = servers.length === 2 && quorum.length === 0 && witness === undefined;
   return fence.wait === "always" || quorum.length > 0 || alone;
 }
 
-/** Each server gives those before it a head start, then the stop takes at most its time limit. */
+/** Each server gives the servers ranked before it a head start, and then fencing takes at most its timeout. */
 function fenceWaitMs(config: Cluster): number {
   return waitsForFence(config) ? (config.servers.length - 1) * HEAD_START_MS + config.fence!.timeoutMs : 0;
 }

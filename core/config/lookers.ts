@@ -1,12 +1,13 @@
 /**
- * Finds the monitors and types that can see whether a resource is active. A group can only be frozen if all its
- * resources can be seen, because the next agent must find out what runs.
+ * Determines whether Baton can detect that a resource is active, through a monitor or through the `check` function of
+ * its type. A group can be frozen (`baton freeze`) only if that is true for all its resources, because the next agent
+ * must find out what is running.
  *
  * @module
  */
 import type { GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
-/** Returns the monitors that have the resource itself as their target, and its check. */
+/** Returns the monitors whose recovery target is the resource itself, and the resource's check. */
 export function lookersOf(
   { name, group }: Pick<ResourceConfig, "name" | "group">,
   monitors: readonly MonitorConfig[],
@@ -16,7 +17,10 @@ export function lookersOf(
   );
 }
 
-/** Returns a resource of the group that nobody can see on one of its servers; undefined if there is none. */
+/**
+ * Returns the name of a resource whose state can't be detected on one of the group's servers, or undefined if there is
+ * none.
+ */
 export function unseenIn({ resources, servers }: GroupConfig, monitors: readonly MonitorConfig[]): string | undefined {
   return resources.find((resource) => {
     if (resource.plugin.check) return false;

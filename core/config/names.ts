@@ -1,3 +1,9 @@
+/**
+ * The names that `cluster.yaml` declares: checks that they are unique, lists them for shell completion, and formats the
+ * message for an unknown name.
+ *
+ * @module
+ */
 import { isMap, isScalar, parseDocument } from "yaml";
 import { FAULT_CODES } from "../base/fault.ts";
 import { nearest } from "../base/nearest.ts";
@@ -60,13 +66,13 @@ export class Names {
   }
 }
 
-// Reads names from `cluster.yaml`, also from one that is not valid: what completes words while somebody types must be
-// quick and must not complain, so it loads no types and no drop-ins.
+// Reads the names in a `cluster.yaml`, even an invalid one, for shell completion. Completion must be fast and report no
+// errors, so this loads no plugins.
 
 /** The names of groups, servers, monitors and resources, in the order of the file. */
 type DeclaredNames = Record<"groups" | "servers" | "monitors" | "resources", string[]>;
 
-/** Returns no names for text that can't be read. */
+/** Returns the names that a text declares, or empty lists if it can't be parsed. */
 export function declaredNames(text: string): DeclaredNames {
   const document = parseDocument(text);
   const keysOf = (...path: string[]): string[] => {
@@ -78,7 +84,7 @@ export function declaredNames(text: string): DeclaredNames {
   return { groups, servers: keysOf("servers"), monitors: keysOf("monitors"), resources };
 }
 
-/** Returns the sentence about an unknown name, with a similar known one. */
+/** Returns the message for an unknown name, which suggests a similar known one. */
 export function unknownName(
   kind: "server" | "group" | "resource" | "monitor",
   name: string,

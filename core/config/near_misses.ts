@@ -1,6 +1,6 @@
 /**
- * Values as people write them: those that have one meaning although they are not in the canonical form, and those that
- * are accepted although they will fail when they are used.
+ * Handles near misses in configuration values: it converts values that are unambiguous but not in canonical form (such
+ * as `yes` for true), and warns about values that are valid but will probably fail when they are used.
  *
  * @module
  */
@@ -14,11 +14,11 @@ const TRUTH: Readonly<Record<string, boolean>> = {
   off: false,
   false: false,
 };
-/** A shell would do something with these. */
+/** Characters that have a special meaning in a shell. */
 const SHELL_SIGNS = /["'`$&|;<>()*?~\\\n]/;
 const SHELL_OPERATOR = /^(?:\d?>>?(?:&\d|\/\S+)?|<|&&?|\|\|?)$/;
 
-/** Characters that come with text from a web page or a word processor, and look like others or like nothing. */
+/** Characters that get pasted from a web page or a word processor, and are invisible or look like other characters. */
 const LOOK_ALIKES: readonly [RegExp, string][] = [
   [/[\u00a0\u2007\u202f\u3000]/, "a non-standard space; replace it with an ordinary space"],
   [/[\u00ad\u200b-\u200f\u2060\ufeff]/, "an invisible character; retype the line"],
@@ -27,7 +27,7 @@ const LOOK_ALIKES: readonly [RegExp, string][] = [
   [/\uff1a/, "a full-width colon; replace it with :"],
 ];
 
-/** Returns the canonical form of a text that `spec` refuses; undefined if it has none, or several. */
+/** Returns the canonical form of a text that `spec` rejects; undefined if it has none, or is ambiguous. */
 export function meantBy(spec: OptionSpec, text: string): unknown {
   const word = text.trim().toLowerCase();
   if (spec.command) return SHELL_SIGNS.test(text) ? undefined : text.trim().split(/\s+/);
@@ -49,13 +49,13 @@ export function commandDoubt(command: readonly string[]): string | undefined {
     return `this command runs without a shell, so the program receives ${operator} as a literal argument; to use a ` +
       "shell, write [sh, -c, 'COMMAND LINE']";
   }
-  // A space in a folder's name is followed by more of the path.
+  // Don't warn about a space in a directory name, which is followed by more of the path.
   if (!/\s(?:-\S*|[^\s\\/.]+)(?:\s[^\\]*)?$/.test(program) || args.length > 0) return undefined;
   return "the whole string is taken as the program name; separate the program and its arguments with commas: " +
     `[${program.split(/\s+/).join(", ")}]`;
 }
 
-/** Returns why the value of a key will probably fail. `source`: as it stands in the file, with its quotes. */
+/** Returns why the value of a key will probably fail. `source` is the value as written in the file, with its quotes. */
 export function valueDoubt(key: string, value: string, source: string): string | undefined {
   if (source.startsWith('"') && /\b[A-Za-z]:\\(?!\\)/.test(source)) {
     return "in double quotes, a backslash turns the next letter into a control character; put the path in single " +
@@ -73,7 +73,7 @@ export function valueDoubt(key: string, value: string, source: string): string |
   return strange && `contains ${strange}`;
 }
 
-/** Names the first character of a text that is not what it looks like, with the remedy. */
+/** Describes a look-alike or invisible character in a text, and how to fix it. Returns undefined if there is none. */
 export function lookAlike(text: string): string | undefined {
   for (const [pattern, name] of LOOK_ALIKES) {
     const code = pattern.exec(text)?.[0].charCodeAt(0).toString(16).toUpperCase().padStart(4, "0");

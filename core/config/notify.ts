@@ -1,5 +1,5 @@
 /**
- * `notify`: the receivers of notifications, and which ones each gets.
+ * Parses the `notify` section of `cluster.yaml`: the receivers of notifications, and which notifications each one gets.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { type Destination, EVENT_KINDS, type ReceiverConfig, type SecretSource }
 import { readSection, readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
 
-/** The beginning of the place of a secret. */
+/** The prefix of a reference to a secret. */
 const SECRET_PLACE = /^(file|aws):(?=.)/;
 const SECRET = "file:PATH, or aws:NAME for AWS Secrets Manager";
 const ADDRESS = { test: /^[^\s@<>,]+@[^\s@<>,]+$/, expected: "an email address such as ops@example.com" } as const;
@@ -181,7 +181,7 @@ function checkKinds(kinds: string[] | undefined, at: Cursor | undefined, { probl
   }
 }
 
-/** Reads the place of a secret. Reports any other value, without showing it. */
+/** Reads a reference to a secret (`file:` or `aws:`). Reports any other value, without showing it. */
 function readSecret(at: Cursor | undefined, context: FileContext): SecretSource | undefined {
   if (at?.form !== "scalar") return undefined;
   const text = String(at.scalar);
@@ -202,7 +202,7 @@ function readWebhook(at: Cursor | undefined, context: FileContext): Destination 
   }
   if (text === undefined) return undefined;
   const parsed = URL.parse(text);
-  // Slack has no other secret than its URL.
+  // A Slack webhook's URL is itself the secret.
   const isSecret = SECRET_PLACE.test(text) || format === "slack" || (parsed !== null && parsed.password !== "");
   const url = isSecret ? readSecret(written.get("url"), context) : text;
   if (!isSecret && !/^https?:$/.test(parsed?.protocol ?? "")) {

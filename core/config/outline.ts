@@ -1,5 +1,6 @@
 /**
- * The parts of a configuration that decide who may run what (`core/cluster/files/difference.ts`).
+ * Reduces a configuration to its outline, the parts that determine which server may run what, and compares two
+ * configurations by their outlines (`core/cluster/files/difference.ts`).
  *
  * @module
  */
@@ -10,7 +11,7 @@ import type { ClusterConfig, ResourceConfig } from "./config.ts";
 import { endpointText } from "./servers.ts";
 import { toSpec } from "./spec.ts";
 
-/** Compares two configurations. Options count for the servers that both have. */
+/** Compares two configurations. Plugin options are compared only for the servers that are in both. */
 export function differenceBetween(before: ClusterConfig, after: ClusterConfig): Difference {
   const common = commonServers(before, after);
   return differenceOf(outlineOf(before, common), outlineOf(after, common));
@@ -22,14 +23,14 @@ export function commonServers(before: ClusterConfig, after: ClusterConfig): stri
 }
 
 /**
- * Returns a value as text, equal for equal meaning: plugins are compared by type, maps by their sorted entries, and
- * options only for these `servers`.
+ * Serializes a value so that equivalent values give equal strings: plugins are compared by type, maps by their sorted
+ * entries, and options only for these `servers`.
  */
 export function meaningOn(servers: readonly string[], value: unknown): string {
   return JSON.stringify(value, (key, inner) => {
     if (key === "plugin" && typeof inner?.kind === "string") return undefined;
     if (!(inner instanceof Map)) return inner;
-    // A default means the same when it is written out.
+    // It makes no difference whether a default value is written explicitly.
     if (key === "written") return undefined;
     const entries = [...inner].filter(([name]) => key !== "options" || servers.includes(name));
     return Object.fromEntries(entries.sort(([a], [b]) => a < b ? -1 : 1));

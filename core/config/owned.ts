@@ -1,19 +1,21 @@
 /**
- * Things that each server has for itself, such as its network interface, wherever the file names them.
+ * Checks that no two servers are configured with the same value for something that each server needs its own of, such
+ * as a network interface, across all sections of `cluster.yaml`.
  *
  * @module
  */
 import { FAULT_CODES } from "../base/fault.ts";
 import type { Place, Problems } from "./problem.ts";
 
-/** The owners of these things. */
+/** Records which server each such value belongs to. */
 export class Owned {
   readonly #owners = new Map<string, { server: string; place: Place }>();
 
   constructor(private readonly problems: Problems) {}
 
   /**
-   * Registers that `server` has the thing. Reports when another server already has it. `shown` is the value for people.
+   * Registers `value` as belonging to `server`, and reports a problem if it already belongs to another server. `what`
+   * is the kind of value, and `shown` is the value formatted for messages.
    */
   claim(what: string, value: unknown, shown: string, server: string, place: Place): void {
     const key = JSON.stringify([what, value]);

@@ -1,5 +1,6 @@
 /**
- * The options of every server: the common values, overlaid with those under `individually`.
+ * Parses and validates a plugin's options in `cluster.yaml` for each server: the common values, overlaid with the
+ * server's own under `individually`.
  *
  * @module
  */
@@ -28,7 +29,7 @@ export interface PerServerRequest {
   at: Cursor;
   written: ReadonlyMap<string, Cursor>;
   specs: OptionSpecs;
-  /** The servers that the thing runs on. */
+  /** The servers for which the options are needed. */
   servers: readonly string[];
   /** Keys that can't differ between servers; used for a better message. */
   commonKeys: readonly string[];
@@ -38,14 +39,14 @@ export interface PerServerRequest {
   validate?: (options: any) => string[] | Promise<string[]>;
 }
 
-/** Returns the validation of a plugin, wherever its code runs. */
+/** Returns a plugin's validation function, whether the plugin runs in this process or in a drop-in host. */
 export function rulesOf(plugin: PluginOf<PluginKind>): PerServerRequest["validate"] {
   return plugin.remote ? plugin.remote.validate : plugin.validate?.bind(plugin);
 }
 
 type Values = Record<string, unknown>;
 
-/** Parsed values, and the options that were written but are wrong. */
+/** Parsed values, and the names of the options whose values are invalid. */
 interface Layer {
   values: Values;
   broken: Set<string>;
@@ -90,7 +91,7 @@ export async function readPerServer(request: PerServerRequest, context: FileCont
   return result;
 }
 
-/** Returns the options that a section has for every server. */
+/** Returns, for each server, the options that a section sets explicitly. */
 export function writtenOptions(
   { written, specs, servers }: Pick<PerServerRequest, "written" | "specs" | "servers">,
 ): WrittenOptions {
@@ -144,7 +145,7 @@ function readIndividually(request: PerServerRequest, context: FileContext): Map<
   return layers;
 }
 
-/** Keeps the values of the resource that its monitor has options for. */
+/** Filters the values passed by a resource down to those that its monitor has options for. */
 function known(specs: OptionSpecs, given: Readonly<Values> = {}): Values {
   return Object.fromEntries(
     Object.keys(specs).flatMap((name) => given[name] === undefined ? [] : [[name, given[name]]]),
@@ -166,7 +167,7 @@ function defaults(specs: OptionSpecs, at: Cursor, context: FileContext): Values 
   return values;
 }
 
-/** Reports servers that share a value that each must have for itself. */
+/** Reports servers that have the same value for an option that must differ between servers. */
 function reportSharedValues({ at, specs }: PerServerRequest, values: PerServer, context: FileContext): void {
   for (const [name, spec] of Object.entries(specs)) {
     if (!spec.distinct) continue;
@@ -195,12 +196,12 @@ function reportSharedValues({ at, specs }: PerServerRequest, values: PerServer, 
   }
 }
 
-/** Returns the place of an option as one server gets it. */
+/** Returns the location of the value that an option has for one server. */
 export function optionPlace(at: Cursor, option: string, server: string): Place {
   return (at.get("individually")?.get(server)?.get(option) ?? at.get(option))?.place ?? at.missing(option);
 }
 
-/** Runs the plugin's own validation. A sentence that holds for several servers is reported once. */
+/** Runs the plugin's own validation. A message that applies to several servers is reported once. */
 async function validateEach(
   request: PerServerRequest,
   values: PerServer,
@@ -224,7 +225,7 @@ async function validateSafely(request: PerServerRequest, options: Values): Promi
   try {
     return await request.validate(options);
   } catch (error) {
-    // A bug in a drop-in must be reported as a problem of the file, and not end the agent.
+    // A bug in a drop-in must be reported as a configuration problem, and not crash the agent.
     return [`the plugin's validate function failed: ${error instanceof Error ? error.message : String(error)}`];
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Finds the place of a key in a valid file, for later remarks about it.
+ * Finds the line and column of a key in a valid `cluster.yaml`, for warnings that are produced after parsing.
  *
  * @module
  */
 import { type Cursor, parseYaml } from "./document.ts";
 import { type Place, Problems } from "./problem.ts";
 
-/** The text that was parsed last. Each of a thousand warnings asks for its place in the same one. */
+/** Caches the text that was parsed last, because a thousand warnings may each need a location in the same text. */
 let latest: { text: string; top: Cursor | undefined } | undefined;
 
 /**
- * Returns the place of the key at the end of `keyPath`. If the file does not have it: the place of the nearest key
- * above, or that of `near`, or the first line. The `keyPath` of the result says which key was found. A name with dots
- * may be one key or several.
+ * Returns the location of the key at the end of `keyPath`. If the text lacks that key, falls back to its nearest
+ * ancestor, then to `near`, then to the first line. The `keyPath` of the result says which key was found. A name with
+ * dots may be one key or several.
  */
 export function placeOf(text: string, keyPath: readonly string[], near: readonly string[] = []): Place {
   if (latest?.text !== text) latest = { text, top: parseYaml(text, new Problems("")) };
@@ -31,7 +31,7 @@ interface Reached {
   left: number;
 }
 
-/** Returns the value that leaves the fewest parts of `path`. */
+/** Follows `path` as far as possible, and returns the value reached. */
 function deepest(at: Cursor, path: readonly string[]): Reached {
   let best: Reached = { at, left: path.length };
   for (let parts = 1; parts <= path.length && best.left > 0; parts++) {

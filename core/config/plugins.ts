@@ -1,5 +1,6 @@
 /**
- * `plugins`: the permissions of drop-ins on this machine.
+ * Parses the `plugins` section of `cluster.yaml`: the permissions and memory limits of drop-ins (user-supplied
+ * plugins).
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { Cursor } from "./document.ts";
 import { type ReadContext, readSection, readTable } from "./shape/read.ts";
 import type { SectionShape, ShapeKeys, TableShape } from "./shape/shape.ts";
 
-/** Words that replace a list. */
+/** Keywords that may be written instead of a list. */
 const WORDS: Readonly<Record<string, boolean>> = { all: true, none: false };
 
 const ALLOW_KEYS = {
@@ -84,7 +85,7 @@ export class PluginTypes {
     }
   }
 
-  /** The types that the file mentions. */
+  /** The settings of the types that are listed under `plugins`. */
   get written(): ReadonlyMap<string, PluginSettings> {
     return this.#written;
   }
@@ -95,7 +96,7 @@ export class PluginTypes {
     return this.#written.get(type) ?? { allow: {}, memoryMb: DEFAULT_MEMORY_MB, ...this.#folders() };
   }
 
-  /** Returns warnings about types that nothing uses: sentences with their key path. */
+  /** Returns a warning for each listed type that nothing uses. */
   warnings(): string[] {
     return [...this.#unused].map((type) => `plugins.${type}: nothing in the configuration uses the type ${type}`);
   }

@@ -1,12 +1,12 @@
 /**
- * Collects the problems of a configuration file, to report all of them at once, one line each, with their places.
+ * Collects the problems of a configuration file, to report all of them at once, one line each, with their locations.
  *
  * @module
  */
 
 import { explained, FAULT_CODES, type FaultCode } from "../base/fault.ts";
 
-/** A place in the file. Lines and columns are counted from 1. */
+/** A location in the file. Lines and columns are counted from 1. */
 export interface Place {
   line: number;
   column: number;
@@ -18,21 +18,19 @@ export interface Place {
 export interface Problem extends Place {
   /** The file, as the caller named it. */
   file: string;
-  /** The mistake and a valid value, on one line. */
+  /** What is wrong and what would be valid, on one line. */
   message: string;
   /** The code for `baton explain`. */
   code: FaultCode;
 }
 
-/**
- * Returns the line for the operator, which editors can jump to: `file:line:column: key.path: sentence (explain 301)`.
- */
+/** Formats a problem as a line that editors can jump to: `file:line:column: key.path: message (explain 301)`. */
 export function problemLine(problem: Problem): string {
   const key = problem.keyPath === "" ? "" : `${problem.keyPath}: `;
   return explained(`${problem.file}:${problem.line}:${problem.column}: ${key}${problem.message}`, problem.code);
 }
 
-/** A configuration that must not start an agent. */
+/** An invalid configuration, with which an agent must not start. */
 export class ConfigError extends Error {
   override name = "ConfigError";
   constructor(readonly problems: readonly Problem[]) {
@@ -48,13 +46,16 @@ export class ConfigError extends Error {
 /** Collects the problems of one file. */
 export class Problems {
   readonly #found: Problem[] = [];
-  /** Returns a character in a line of the file that nobody sees, and that may be the cause of its problems. */
+  /**
+   * Describes an invisible or look-alike character on a line of the file, which may be the cause of that line's
+   * problems.
+   */
   causeIn: (line: number) => string | undefined = () => undefined;
   constructor(readonly file: string) {}
 
   /** Adds a problem. `code` says what kind of problem it is; by default, a wrong key or value. */
   add(place: Place, message: string, code: FaultCode = FAULT_CODES.fileValue): void {
-    // Sentences may quote what was written or what a library said; one problem stays one line whatever that holds.
+    // A message may quote the file or a library's error. Keep each problem on one line, whatever those contain.
     // deno-lint-ignore no-control-regex -- control characters are what has to go.
     const line = message.replace(/[\x00-\x1f\x7f\u2028\u2029]+/g, " ");
     const cause = this.causeIn(place.line);

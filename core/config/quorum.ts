@@ -1,5 +1,7 @@
 /**
- * `quorum`: one more vote, of tie-breakers (weak) or of a witness (sound).
+ * Parses and validates the `quorum` section of `cluster.yaml`, which adds one vote to the cluster: a weak vote from
+ * tie-breakers, or a strong vote from a witness (`vote: "sound"` in the plugin). Also edits that section for `baton
+ * witness`.
  *
  * @module
  */
@@ -62,7 +64,7 @@ export const QUORUM_SHAPE = {
   of: VOTE,
 } as const satisfies TableShape;
 
-/** The sources of one more vote. */
+/** The sources of the extra vote. */
 export type Quorum = Pick<ClusterConfig, "quorum" | "witness">;
 
 /** An entry whose type could be loaded. */
@@ -74,11 +76,13 @@ interface Entry {
   options: QuorumConfig["options"];
   intervalMs: number | undefined;
   timeoutMs: number | undefined;
-  /** Returns the place of a key of the entry, or undefined when it is not written. */
+  /** Returns the location of a key of the entry, or undefined when it is not written. */
   placeOf(key: "interval" | "timeout"): Place | undefined;
 }
 
-/** Reads `quorum`. `tieBreaker` is the key of that name, which has no meaning without tie-breakers. */
+/**
+ * Reads `quorum`. `tieBreaker` is the value of the top-level key of that name, which is an error without tie-breakers.
+ */
 export async function readQuorum(
   at: Cursor | undefined,
   tieBreaker: Cursor | undefined,
@@ -147,8 +151,9 @@ async function readEntry(name: string, place: Place, value: Cursor, context: Fil
 }
 
 /**
- * Reads a tie-breaker. Its answer counts for one lease, from the heartbeat before the question, as a confirmed
- * heartbeat does. So by default it is asked as often as heartbeats are sent, or more often if its type wants that.
+ * Reads a tie-breaker. Like an acknowledged heartbeat, a successful probe is valid for one lease, counted from the
+ * heartbeat before the probe. So by default it is probed as often as heartbeats are sent, or more often if its type's
+ * default says so.
  */
 function readTieBreaker(
   entry: Entry,
@@ -202,7 +207,7 @@ function readWitness(
   return { name, type, plugin, options, timeoutMs };
 }
 
-/** Returns what the number of votes means for a crash: sentences with their key path. */
+/** Returns warnings if the number of votes is a poor fit for the number of servers. */
 export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: Quorum): string[] {
   const alone = tieBreakers.length === 0 && witness === undefined;
   if (servers > 1 && servers % 2 === 0 && alone) {
@@ -229,7 +234,8 @@ export function voteWarnings(servers: number, { quorum: tieBreakers, witness }: 
   return [];
 }
 
-// Changes the vote in the text of a `cluster.yaml`. Everything else stays as it was written, including comments.
+// Replaces the witness or tie-breakers in the text of a `cluster.yaml`. Everything else stays as it was written,
+// including comments.
 
 /** A witness, as it is written in the file. */
 interface WitnessEntry {
@@ -245,7 +251,7 @@ const ABOVE = `# Network partition resolution: a witness, which stores one small
 # partition can update that object, so a network failure never leaves a group with two active servers.
 `;
 
-/** The lines of a top-level key, with the comment right above it: from, to (excluded). */
+/** The line range of a top-level key, including the comment directly above it. `to` is exclusive. */
 interface Lines {
   from: number;
   to: number;
@@ -258,8 +264,9 @@ export function witnessLines({ name, bucket, region }: WitnessEntry): string {
 }
 
 /**
- * Returns the file with `vote` in place of the present one, or after the servers. Without `vote`, removes the present
- * one. Undefined when the file does not have one key per line; then a person has to change it.
+ * Returns the text with the `quorum` section `vote` in place of the current one, or after `servers` if there is none.
+ * Without `vote`, removes the current one. Returns undefined if the top level is not written with one key per line; the
+ * user must then edit the file by hand.
  */
 export function withVote(text: string, vote = ""): string | undefined {
   const lines = text.split("\n");

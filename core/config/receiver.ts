@@ -6,10 +6,10 @@
 import type { Endpoint } from "../plugin/options.ts";
 import type { Severity } from "../problems/problem.ts";
 
-/** The things that are reported once, when they have happened. Their names differ from those of problems. */
+/** The kinds of events. An event is reported once, after it has happened. These names differ from those of problems. */
 export const EVENT_KINDS = ["failover", "move", "final-action"] as const;
 
-/** The place of a secret: the absolute path of a file, or its name or ARN in AWS Secrets Manager. */
+/** Where a secret is stored: the absolute path of a file, or its name or ARN in AWS Secrets Manager. */
 export type SecretSource = { file: string } | { aws: string };
 
 /** A POST request. */
@@ -22,7 +22,7 @@ export interface WebhookDestination {
   caFile?: string;
 }
 
-/** A mail. */
+/** An email. */
 export interface SmtpDestination {
   kind: "smtp";
   server: Endpoint;
@@ -33,7 +33,7 @@ export interface SmtpDestination {
   caFile?: string;
 }
 
-/** The way to a receiver. */
+/** How notifications are delivered to a receiver. */
 export type Destination =
   | WebhookDestination
   | SmtpDestination
@@ -44,14 +44,14 @@ export type Destination =
 export interface ReceiverConfig {
   name: string;
   to: Destination;
-  /** The least severity that it gets. */
+  /** The minimum severity that the receiver gets. */
   severity: Severity;
   /** Absent: all kinds. */
   kinds?: string[];
   except: string[];
-  /** The time for which a problem has to last, or to be over, in milliseconds. */
+  /** How long a problem must persist, or stay resolved, before a notification is sent. */
   afterMs: number;
-  /** The time limit of one attempt, in milliseconds. */
+  /** The timeout of one delivery attempt. */
   timeoutMs: number;
   link?: string;
 }

@@ -1,5 +1,6 @@
 /**
- * `recovery`: what follows the failure of a monitor.
+ * Parses and validates the `recovery` section of a monitor in `cluster.yaml`: the steps that follow when the monitor
+ * fails.
  *
  * @module
  */
@@ -155,7 +156,7 @@ export interface ReadRecovery {
   explicitReactivations?: true;
 }
 
-/** Reads `recovery`. `home` is the default target, `reactivations` their default number there. */
+/** Reads `recovery`. `reactivations` is the default number of reactivations if the target is `defaultTarget`. */
 export function readRecovery(
   at: Cursor | undefined,
   home: RecoveryTarget,
@@ -271,7 +272,7 @@ function readTarget(
   return undefined;
 }
 
-/** Returns the servers that can carry the target, or undefined when it is not a group or resource. */
+/** Returns the servers that can run the target, or undefined when it is not a group or resource. */
 export function serversOfTarget(target: RecoveryTarget, groups: readonly TargetGroup[]): readonly string[] | undefined {
   if (target.kind !== "group" && target.kind !== "resource") return undefined;
   return groups.find((group) => group.name === target.group)?.servers;

@@ -1,6 +1,6 @@
 /**
- * The time within which a service that is broken on one server fails over to a ready standby. `baton check` prints it,
- * and the simulator holds the engine to it.
+ * Computes the worst-case time until a service that is broken on one server fails over to a ready standby. `baton
+ * check` prints it, and the simulator verifies that the engine stays within it.
  *
  * @module
  */
@@ -14,7 +14,7 @@ type Timed = MonitorSpec & Pick<MonitorConfig, "intervalMs" | "timeoutMs" | "scr
 /** The time between two checks of a resource that is watched for a crash, in milliseconds. */
 export const CRASH_CHECK_MS = 1_000;
 
-/** The time until the failover begins, and its parts, in milliseconds. Stop and start commands come on top. */
+/** The time until the failover begins, and its parts, in milliseconds. Stop and start commands are not included. */
 export interface RecoveryBound {
   errorMs: number;
   scriptsMs: number;
@@ -23,23 +23,26 @@ export interface RecoveryBound {
   totalMs: number;
 }
 
-/** `usualMs`: the time that the service normally needs to start; Infinity if it is unknown, or it shows progress. */
+/**
+ * Returns the bound for a service whose checks time out. `usualMs` is the time that the service normally needs to
+ * start; Infinity if that is unknown, or if the start keeps showing progress.
+ */
 export function recoveryBound(monitor: Timed, usualMs: number): RecoveryBound {
   const { intervalMs, timeoutMs, retries, graceMs, startDelayMs = 0, checks, adaptive, scripts } = monitor;
   const { maxScripts = 0, maxReactivations } = monitor.recovery;
   const errorMs = (intervalMs + timeoutMs) * (retries + 1);
   const restarts = checks || adaptive?.oneRestart ? Math.min(1, maxReactivations) : maxReactivations;
-  // The budget ends with the first failure after it.
+  // The restart is abandoned at the first failed check after its time budget has run out.
   const budgetMs = restartBudgetMs(Math.max(usualMs, startDelayMs)) + GRACE_PAUSE.mostMs + timeoutMs;
   const waitMs = graceMs === undefined ? startDelayMs : Math.min(graceMs, adaptive?.shortRestart ? budgetMs : Infinity);
-  // Outside of a `check`, the failures that `retries` tolerates may come after the wait.
+  // Unless the monitor is a resource's `check`, the failures that `retries` tolerates may come after the wait.
   const restartMs = waitMs + (checks ? 0 : errorMs);
   const scriptsMs = maxScripts * ((scripts?.script?.timeoutMs ?? 0) + intervalMs + timeoutMs) +
     restarts * (scripts?.reactivation?.timeoutMs ?? 0) + (scripts?.failover?.timeoutMs ?? 0);
   return { errorMs, scriptsMs, restarts, restartMs, totalMs: errorMs + scriptsMs + restarts * restartMs };
 }
 
-/** Returns the same for a service that has crashed, so that its checks fail at once. */
+/** Returns the bound for a service that has crashed, so that its checks fail immediately. */
 export function crashBound(monitor: Timed & Pick<MonitorConfig, "watches">): RecoveryBound {
   const bound = recoveryBound({ ...monitor, timeoutMs: 0 }, 0);
   if (monitor.watches === undefined) return bound;
@@ -47,7 +50,7 @@ export function crashBound(monitor: Timed & Pick<MonitorConfig, "watches">): Rec
   return { ...bound, errorMs, totalMs: bound.totalMs - bound.errorMs + errorMs };
 }
 
-/** Returns the lines for `check`; none if the monitor moves no service. */
+/** Returns the lines for `baton check`; none if the monitor does not fail a service over. */
 export function describeRecovery(monitor: MonitorConfig, groups: readonly GroupConfig[]): string[] {
   const { name, adaptive, recovery: { target, maxFailovers } } = monitor;
   const group = groups.find((one) => "group" in target && one.name === target.group);

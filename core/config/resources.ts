@@ -1,5 +1,5 @@
 /**
- * `resources` of a group.
+ * Parses and validates the `resources` of a group in `cluster.yaml`, and determines their start order.
  *
  * @module
  */
@@ -108,7 +108,7 @@ const DEACTIVATION: SectionShape<typeof DEACTIVATION_KEYS> = {
   keys: DEACTIVATION_KEYS,
 };
 
-/** Settings of the companion monitor. */
+/** Settings of the companion, the monitor that Baton adds automatically for a resource. */
 export const COMPANION: SectionShape<typeof COMMON_MONITOR_KEYS> = {
   form: "section",
   description: "settings of the monitor that Baton adds automatically for this resource",
@@ -173,7 +173,7 @@ export const RESOURCES_SHAPE = {
   of: RESOURCE,
 } as const satisfies TableShape;
 
-/** A resource, and the values from which its companion monitor is read. */
+/** A parsed resource, with the YAML nodes needed later to build its companion monitor and its check. */
 export interface ReadResource {
   config: ResourceConfig;
   place: Place;
@@ -185,7 +185,7 @@ export interface ReadResource {
   checkAt: Cursor | undefined;
   dependsOn: readonly string[];
   dependsOnAt: Cursor | undefined;
-  /** False when an option was wrong, so that the plugin can't be asked for its companion. */
+  /** False when an option is invalid, so that the plugin can't be queried for its companion. */
   sound: boolean;
 }
 
@@ -270,7 +270,9 @@ export async function readResource(
   };
 }
 
-/** Reports a wait of the deactivation that leaves no time for the rest of it: then that would never come. */
+/**
+ * Reports an option whose wait during deactivation leaves no time for the remaining steps, which would then never run.
+ */
 function checkDeactivationTime(
   { plugin, options, deactivateTimeoutMs }: ResourceConfig,
   at: Cursor,
@@ -304,8 +306,8 @@ interface Dependent {
 }
 
 /**
- * Sorts the names. Reports unknown names and circles, and keeps the order of the file then. `written` has the names in
- * the file, including resources that could not be read.
+ * Returns the resource names in start order. Reports unknown names and cycles; with a cycle, returns the order of the
+ * file. `written` has all names in the file, including resources that could not be read.
  */
 export function activationOrder(
   resources: readonly Dependent[],
@@ -326,7 +328,7 @@ export function activationOrder(
   const order: string[] = [];
   const left = [...resources];
   while (left.length > 0) {
-    // The first in the file among the possible ones, so that nothing moves without need.
+    // Take the first resource whose dependencies are met, so that nothing is reordered unnecessarily.
     const index = left.findIndex(({ dependsOn }) =>
       dependsOn.every((name) => order.includes(name) || !names.includes(name))
     );
@@ -354,8 +356,8 @@ function dependenciesOf(name: string, resources: readonly Dependent[]): readonly
 }
 
 /**
- * Returns a circle that can be reached from `start`: its names, with the first one repeated at the end. Empty when
- * there is none.
+ * Returns a cycle that can be reached from `start`: its names, with the first one repeated at the end. Empty when there
+ * is none.
  */
 export function circle(start: string, next: (name: string) => readonly string[]): string[] {
   const walk = (path: readonly string[]): string[] => {

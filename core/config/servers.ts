@@ -1,5 +1,6 @@
 /**
- * `servers`: the machines of the cluster and their interconnect addresses.
+ * Parses and validates the `servers` section of `cluster.yaml`: the machines of the cluster and their interconnect
+ * addresses.
  *
  * @module
  */
@@ -19,7 +20,9 @@ import { unknownName } from "./names.ts";
 /** The default UDP and TCP port of the interconnect. */
 const DEFAULT_INTERCONNECT_PORT = 7710;
 
-/** Most servers of a cluster, because each one sends to every other one. */
+/**
+ * The maximum number of servers in a cluster. It is limited because each server sends heartbeats to every other one.
+ */
 export const MAX_SERVERS = 32;
 
 const KEYS = {
@@ -137,7 +140,7 @@ export function zonesOf({ monitors, servers }: ClusterConfig): Map<string, strin
   return zones;
 }
 
-/** Returns the servers with the addresses that they have in `others` after their own. */
+/** Returns `servers`, each with any additional addresses that it has in `others` appended to its own. */
 export function withAddressesOf(servers: readonly ServerConfig[], others: readonly ServerConfig[]): ServerConfig[] {
   return servers.map((server) => {
     const known = server.interconnect.map(endpointText);

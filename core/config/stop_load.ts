@@ -1,6 +1,7 @@
 /**
- * Checks whether the stop time is long enough. When a lease ends, everything that a server carries has to stop within
- * the same time, however many groups there are; and a server that fails hands all of them to the next one.
+ * Checks whether the stop time is long enough for the number of resources. When its lease expires, a server must stop
+ * everything that it runs within the same stop time, however many groups there are. And when a server fails, all its
+ * groups move to the next one.
  *
  * @module
  */
@@ -26,7 +27,8 @@ export interface StopLoad {
 }
 
 /**
- * Returns the server with the most to stop if it carried all of its groups. Undefined when there is nothing to stop.
+ * Returns the server that would have the most to stop if it ran every group that it may run. Undefined when there is
+ * nothing to stop.
  */
 export function largestStopLoad({ servers, groups }: Pick<ClusterConfig, "servers" | "groups">): StopLoad | undefined {
   const loads = servers.map(({ name }): StopLoad => {
@@ -38,7 +40,7 @@ export function largestStopLoad({ servers, groups }: Pick<ClusterConfig, "server
   return largest;
 }
 
-/** Returns the line for `check`. */
+/** Returns the line for `baton check`. */
 export function describeStopLoad(config: ClusterConfig): string[] {
   const load = largestStopLoad(config);
   if (load === undefined) return [];
@@ -75,7 +77,7 @@ function said({ groups, commands }: StopLoad): string {
   return `${commands} stop command${commands === 1 ? "" : "s"} for ${groups} group${groups === 1 ? "" : "s"}`;
 }
 
-/** Returns the time that all stop scripts and services have together in an emergency stop, in milliseconds. */
+/** Returns the time that all stop scripts and services have together during self-fencing, in milliseconds. */
 function stopsMsOf({ emergencyStop }: Pick<ClusterConfig, "emergencyStop">, stopMs: number): number {
   return emergencyStopBudget(emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), emergencyStop)).stopsMs;
 }

@@ -1,5 +1,6 @@
 /**
- * `timing`: one word or a detection time. Everything else is derived from it.
+ * Parses and validates the `timing` key of `cluster.yaml`: a preset, or a detection time. The other times are derived
+ * from it, unless they are set explicitly.
  *
  * @module
  */
@@ -52,7 +53,10 @@ const KEYS = {
   },
 } as const satisfies ShapeKeys;
 
-/** The keys that may have broken an inequality, the likeliest first. The first one that is written is reported. */
+/**
+ * For each time that violates a safety inequality, the keys that may have caused it, the likeliest first. The problem
+ * is reported at the first one that is set.
+ */
 const CULPRITS: Readonly<Record<keyof Timing, readonly (keyof typeof KEYS)[]>> = {
   detectionMs: ["detection", "lease", "stop", "pause"],
   intervalMs: ["interval"],
@@ -122,7 +126,7 @@ export function readTiming(at: Cursor | undefined, context: FileContext): Timing
   return timing;
 }
 
-/** DRBD asks its peer at most once a second, and must notice a loss within the detection time. In milliseconds. */
+/** DRBD pings its peer at most once a second, and must notice the loss of the peer within the detection time. */
 const MIN_MIRROR_DETECTION_MS = 1_500;
 
 /** Reports a detection time that is too short for a mirror. */

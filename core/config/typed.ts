@@ -1,5 +1,6 @@
 /**
- * Sections whose key `type` names a plugin. The plugin's options are written beside the common keys.
+ * Reads the sections of `cluster.yaml` whose `type` key names a plugin, such as resources and monitors. The plugin's
+ * options are written next to the section's common keys.
  *
  * @module
  */
@@ -28,7 +29,7 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
 ): Promise<TypedSection<Keys, Kind>> {
   const typeAt = at.get("type");
   const written = typeAt?.form === "scalar" ? typeAt.scalar : undefined;
-  // Only the types of a family, such as OCF agents, have capital letters in their names.
+  // Type names are lowercased, except those of a family (`ocf:heartbeat:Dummy`), which may contain capital letters.
   const type = typeof written === "string" && !written.includes(":") ? written.toLowerCase() : written;
   let plugin: PluginOf<Kind> | undefined;
   if (typeof type === "string" && type !== "" && typeAt !== undefined) {
@@ -51,7 +52,7 @@ export async function readTyped<const Keys extends ShapeKeys, Kind extends Plugi
   return { ...readBeside(at, shape, plugin, context), type: typeof type === "string" ? type : "", plugin };
 }
 
-/** Returns the keys of a section, with those for single servers. */
+/** Returns the keys of a section, including those under `individually`. */
 function keysIn(at: Cursor): string[] {
   const entries = (map: Cursor | undefined) => map?.form === "map" ? map.entries() : [];
   return [...entries(at), ...entries(at.get("individually")).flatMap(({ value }) => entries(value))].map(({ key }) =>
@@ -59,7 +60,10 @@ function keysIn(at: Cursor): string[] {
   );
 }
 
-/** Reads a section in which the options of `plugin` stand beside the keys. Undefined: it could not be loaded. */
+/**
+ * Reads a section that contains the options of `plugin` next to its own keys. `plugin` is undefined if it could not be
+ * loaded.
+ */
 export function readBeside<const Keys extends ShapeKeys>(
   at: Cursor,
   shape: SectionShape<Keys>,
@@ -71,7 +75,7 @@ export function readBeside<const Keys extends ShapeKeys>(
   return readSection(at, { ...shape, keys }, context, plugin === undefined ? "any" : Object.keys(plugin.options));
 }
 
-/** Loads a plugin. Reports a failure at the place of its name. */
+/** Loads a plugin. Reports a failure as a problem at `at`, where its type is named. */
 export async function loadReported<Kind extends PluginKind>(
   type: string,
   kind: Kind,
@@ -81,7 +85,7 @@ export async function loadReported<Kind extends PluginKind>(
   try {
     return await context.plugins(type, kind, context.settings(type));
   } catch (error) {
-    // A drop-in may throw anything while it is loaded; all of it has to become a problem of the file.
+    // A drop-in may throw anything while it loads; every error must become a configuration problem.
     context.problems.add(at.place, error instanceof Error ? error.message : String(error), FAULT_CODES.fileType);
     return undefined;
   }

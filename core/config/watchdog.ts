@@ -1,12 +1,13 @@
 /**
- * `watchdog`: a device that resets the machine when the agent no longer supervises its leases.
+ * Parses and validates the `watchdog` section of `cluster.yaml`: a device that resets the machine when the agent no
+ * longer supervises its leases.
  *
- * The agent feeds it in the same step that checks the leases, as long as all of them last. So the reset comes at most
- * `timeout` plus one step after the end of a lease. It comes before another server takes over if
+ * The agent feeds the watchdog in the same step that checks the leases, as long as all of them are valid. So the reset
+ * comes at most `timeout` plus one step after a lease expires. It comes before another server takes over if
  *
  *     (lease + timeout + feeding interval) * (1 + drift) / (1 - drift) <= detection                       (safety)
  *
- * and a tolerated pause does not reset a healthy server if
+ * and a tolerated stall of the agent (`pause`) does not reset a healthy server if
  *
  *     feeding interval + pause < timeout                                                                  (liveness)
  *
@@ -73,19 +74,17 @@ export function readWatchdog(
   return { device, timeoutMs, required };
 }
 
-/** Returns how often a device is fed, in milliseconds: four times in its timeout, and twice in a tolerated pause. */
+/** Returns the interval at which the device is fed: at least four times per timeout, and twice per tolerated stall. */
 export function feedEveryMs(timing: Timing, timeoutMs: number): number {
   return Math.max(1, Math.floor(Math.min(timeoutMs / 4, timing.pauseMs / 2)));
 }
 
-/**
- * Returns the time after the end of a lease within which a reset has to come, in milliseconds on this server's clock.
- */
+/** Returns how soon after a lease expires the reset must happen, in milliseconds on this server's clock. */
 export function resetWithinMs({ detectionMs, leaseMs }: Timing): number {
   return Math.floor((detectionMs * (1 - CLOCK_DRIFT)) / (1 + CLOCK_DRIFT)) - leaseMs;
 }
 
-/** Returns the inequalities that a device with this timeout breaks, each a sentence with its numbers. */
+/** Returns a message for each of the two inequalities that this timeout violates. */
 export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   const problems: string[] = [];
   const everyMs = feedEveryMs(timing, timeoutMs);
@@ -109,7 +108,7 @@ export function watchdogProblems(timing: Timing, timeoutMs: number): string[] {
   return problems;
 }
 
-/** Returns the line for `check`. */
+/** Returns the line for `baton check`. */
 export function describeWatchdog(timing: Timing, { device, timeoutMs }: WatchdogConfig): string {
   return `watchdog ${device}: resets a hung server within ${duration(safetyMs(timing, timeoutMs))}. ` +
     `That is in time, because a standby waits ${duration(timing.detectionMs)} before taking over. The reset ` +
@@ -126,7 +125,7 @@ function safety(timing: Timing, timeoutMs: number): string {
     `${duration(feedEveryMs(timing, timeoutMs))}) * ${1 + CLOCK_DRIFT} / ${1 - CLOCK_DRIFT} (margin for clock drift)`;
 }
 
-/** Returns the timeouts that satisfy both inequalities, if there are any. */
+/** Returns advice that names the timeouts that satisfy both inequalities, if there are any. */
 function remedy(timing: Timing): string {
   const sound: number[] = [];
   for (let seconds = 1; seconds <= timing.detectionMs / 1_000; seconds++) {

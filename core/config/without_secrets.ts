@@ -1,16 +1,16 @@
 /**
- * Removes from the text of a `cluster.yaml` what must not leave the servers.
+ * Redacts the secrets in the text of a `cluster.yaml`, so that it can be shared.
  *
  * @module
  */
 import { isPair, isScalar, parseDocument, visit } from "yaml";
 
-/** Takes the place of a secret. */
+/** The replacement for a secret. */
 const HIDDEN = "(secret)";
 
 /**
  * Returns the text without the values of the keys in `secrets`, without the passwords and queries of URLs, and without
- * comments, which may hold anything. Throws for text that is not YAML, because nobody can say what is secret in it.
+ * comments, which may contain anything. Throws for text that is not YAML, because its secrets can't be identified.
  */
 export function withoutSecrets(text: string, secrets: ReadonlySet<string>): string {
   const document = parseDocument(text);
@@ -22,7 +22,7 @@ export function withoutSecrets(text: string, secrets: ReadonlySet<string>): stri
     Node(_, node) {
       node.comment = node.commentBefore = null;
     },
-    // This takes the place of `Node` for scalars.
+    // For scalars, the visitor calls this instead of `Node`.
     Scalar(_, scalar, path) {
       scalar.comment = scalar.commentBefore = null;
       const url = typeof scalar.value === "string" ? URL.parse(scalar.value) : null;

@@ -1,5 +1,6 @@
 /**
- * Reads the values, sections and tables of the file by their declarations. Reports what does not match.
+ * Reads the values, sections and tables of `cluster.yaml` according to their declarations (the shapes of `shape.ts`),
+ * and reports whatever does not match.
  *
  * @module
  */
@@ -19,10 +20,10 @@ import {
   type ValuesOf,
 } from "./shape.ts";
 
-/** The context of reading. */
+/** What every reader needs. */
 export interface ReadContext {
   problems: Problems;
-  /** The absolute path of the folder of the file. */
+  /** The absolute path of the directory that contains the file. */
   baseDir: string;
   warnings?: string[];
 }
@@ -31,7 +32,7 @@ export interface ReadContext {
 export interface Section<Keys extends ShapeKeys> {
   at: Cursor;
   values: ValuesOf<Keys>;
-  /** The value of every written key, for further reading and for problems. */
+  /** The YAML node of every key that is present, for further parsing and for locating problems. */
   written: ReadonlyMap<string, Cursor>;
 }
 
@@ -120,8 +121,9 @@ export function unknownKey(entry: Entry, known: Iterable<string>, context: ReadC
 }
 
 /**
- * Reads a section. `beside` are the options of a plugin that may stand beside the keys; they are only collected in
- * `written`. `any` means that the plugin could not be loaded, so that every key is accepted.
+ * Reads a section. `pluginOptions` names the options of a plugin that may appear next to the section's own keys; they
+ * are only collected in `written`, not parsed. `any` means that the plugin could not be loaded, so that every key is
+ * accepted.
  */
 export function readSection<const Keys extends ShapeKeys>(
   at: Cursor,

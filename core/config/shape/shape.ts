@@ -1,6 +1,6 @@
 /**
- * The language of the declarations of keys in `cluster.yaml`. They validate the file, and the JSON Schema for editors
- * is generated from them, so that the two can't differ.
+ * The types ("shapes") with which the keys of `cluster.yaml` are declared. The same declarations validate the file and
+ * generate the JSON Schema for editors, so that the two can't differ.
  *
  * @module
  */
@@ -25,9 +25,12 @@ export interface SectionShape<Keys extends ShapeKeys = ShapeKeys> {
   plugin?: PluginKind;
   /** The options of a plugin that is named elsewhere are written beside the other keys. */
   open?: boolean;
-  /** Keys that 0.1.0 did not have. A plugin with an option of such a name keeps it, and does without the key. */
+  /**
+   * Keys that are newer than release 0.1.0. If a plugin has an option with such a name, the option takes precedence and
+   * the key is not available.
+   */
   later?: readonly string[];
-  /** Options that need not be written here although the plugin requires them. */
+  /** Options that the plugin requires, but that may be omitted here because Baton supplies a default. */
   filled?: readonly string[];
 }
 
@@ -46,7 +49,7 @@ export interface IndividuallyShape {
   required?: boolean;
 }
 
-/** One word, or a section. */
+/** A single value (`word`), or a section. */
 export interface WordOrSectionShape {
   form: "word-or-section";
   description: string;
@@ -95,7 +98,9 @@ type ValueOf<S> = S extends { oneOf: readonly (infer Word)[] } ? Word
   : S extends { type: infer T extends keyof TypeOfOption } ? TypeOfOption[T]
   : never;
 
-/** The parsed values of a section. Those without a default may be undefined: not written, or wrong and reported. */
+/**
+ * The parsed values of a section. Those without a default may be undefined: missing, or invalid and already reported.
+ */
 export type ValuesOf<Keys> = {
   -readonly [K in keyof Keys as Keys[K] extends { form: string } ? never : K]: Keys[K] extends { default: unknown }
     ? ValueOf<Keys[K]>
