@@ -1,5 +1,6 @@
 /**
- * Lets the instances of a stack install Baton, get the key and the file, and form the cluster.
+ * Implements `baton cloudformation --install`: the parts of a template with which the instances install Baton, get the
+ * cluster key and the configuration, and form the cluster on their own.
  *
  * @module
  */
@@ -19,14 +20,14 @@ import { ref, type Section, sub, type Value } from "./yaml.ts";
 
 /** The things that the instances install. */
 export interface Bootstrap {
-  /** The place of the executable, and its SHA-256 in hex. */
+  /** The URL of the executable, and its SHA-256 in hex. */
   url: string;
   sha256: string;
   /** The text of `cluster.yaml`. */
   file: string;
 }
 
-/** Stands for the stack in the prefix of the witness. The id of the servers' security group replaces it. */
+/** A placeholder that makes the witness prefix unique to a stack. The ID of the servers' security group replaces it. */
 export const STACK_WORD = "sg-ofstack";
 
 /** Returns the bucket and the key of an `s3://` address; undefined for any other. */
@@ -36,8 +37,8 @@ export function objectOf(url: string): { bucket: string; key: string } | undefin
 }
 
 /**
- * Returns the configuration with a prefix of the stack's own for a witness in AWS. Each stack makes a new key, so it would
- * take the records of an earlier try for those of another cluster, and never fail over.
+ * Adds a stack-specific prefix to a witness in S3 or DynamoDB. Each stack generates a new cluster key, so without the
+ * prefix it would treat the records of an earlier attempt as those of another cluster, and never fail over.
  */
 export function withOwnPrefix(text: string, { witness }: ClusterConfig): string {
   if (witness?.type !== "s3" && witness?.type !== "dynamodb") return text;
@@ -47,7 +48,7 @@ export function withOwnPrefix(text: string, { witness }: ClusterConfig): string 
   return editedText(text, { ...values, quorum: { ...values.quorum, [witness.name]: own } });
 }
 
-/** Returns the key of the cluster, and the permission to read it and the executable. */
+/** Returns the resources for the cluster key, and the policy that allows reading the key and the executable. */
 export function keySection({ url }: Bootstrap): Section {
   const object = objectOf(url);
   const allow = (action: string, Resource: Value): Value => ({ Effect: "Allow", Action: [action], Resource });
@@ -74,15 +75,15 @@ export function keySection({ url }: Bootstrap): Section {
   };
 }
 
-/** Returns the parameter with the packages of the service. */
+/** Returns the stack parameter that lists the packages to install for the user's service. */
 export function packagesParameter(system: System): Section["entries"] {
   const AllowedPattern = "^([A-Za-z0-9][A-Za-z0-9_.+-]* ?)*$";
   return { Packages: { Type: "String", Default: "", AllowedPattern, Description: SYSTEMS[system].packages } };
 }
 
-/** Returns the command that shows the cluster from anywhere. */
+/** Returns a command that shows the cluster status from any machine, through Session Manager. */
 export function statusCommand(instance: string, system: System): Value {
-  // The agent of Session Manager has started before PATH was extended.
+  // The Session Manager agent started before Baton was added to PATH.
   const baton = system === "windows" ? "C:\\Progra~1\\Baton\\baton.exe" : "sudo baton";
   return sub(
     `aws ssm start-session --target \${${instance}} --document-name AWS-StartInteractiveCommand ` +
@@ -90,7 +91,7 @@ export function statusCommand(instance: string, system: System): Value {
   );
 }
 
-/** Throws a {@linkcode WorkError} if instances could not run the file by themselves. */
+/** Throws a {@linkcode WorkError} if the instances could not run this configuration without manual steps. */
 export async function refuseUnbootable(config: ClusterConfig, layout: Layout, isNewNetwork: boolean): Promise<void> {
   const { groups, monitors, quorum, witness, fence, notify, keyFile, path } = config;
   const things = [...groups.flatMap(({ resources }) => resources), ...monitors, ...quorum, witness ?? [], fence ?? []]

@@ -17,7 +17,7 @@ import { networkTemplate } from "./template.ts";
 import { witnessTemplate } from "./witness.ts";
 import { type Template, templateData, templateText } from "./yaml.ts";
 
-/** The number of route tables in the guide's VPC. */
+/** The default for `--tables`: the number of route tables in the example VPC of NEC's guide (docs/guide.md). */
 const TABLES = 3;
 const MAX_TABLES = 50;
 
@@ -96,7 +96,10 @@ Exit status: 0 success, 1 the configuration needs nothing in AWS, 2 usage error.
   },
 };
 
-/** The values go into a script, so they must mean nothing to a shell or to CloudFormation. */
+/**
+ * Reads `--install` and `--sha256`. Their values end up in a script, so they must not contain characters that are
+ * special to a shell or to CloudFormation.
+ */
 async function bootstrapOf(options: Options, config: ClusterConfig): Promise<Bootstrap | undefined> {
   const [url, sha256] = [options.string("install"), options.string("sha256")?.toLowerCase()];
   if (url === undefined && sha256 === undefined) return undefined;

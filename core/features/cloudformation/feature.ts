@@ -1,6 +1,8 @@
 import type { Feature } from "../feature.ts";
 
-/** Derives from `cluster.yaml` what it needs in AWS: a stack, and the least policy. */
+/**
+ * Derives from `cluster.yaml` what the cluster needs in AWS: a CloudFormation stack, and a least-privilege IAM policy.
+ */
 export default {
   commands: [
     {

@@ -1,6 +1,6 @@
 /**
- * Builds the smallest IAM policy for a `cluster.yaml`: only the actions that its types call, on the resources that it
- * names.
+ * Builds the least-privilege IAM policy for a `cluster.yaml`: only the actions that its plugins call, on the AWS
+ * resources that it names.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { everywhere, type Permission, secretPermission } from "../../plugin/perm
 import { isLoopback } from "../../base/ip_address.ts";
 import { allPermissions } from "../preflight/plugins.ts";
 
-/** The values for ARNs; absent ones stay placeholders. */
+/** The region and account for the ARNs. Missing values remain placeholders. */
 export interface PolicyPlace {
   region?: string;
   /** The account id, twelve digits. */
@@ -102,7 +102,9 @@ function clusterPermissions({ servers, ...config }: ClusterConfig): Permission[]
   ];
 }
 
-/** Returns the permissions on keys of KMS. S3, SNS and Secrets Manager use data keys, and EC2 makes a grant for a volume. */
+/**
+ * Returns the permissions on KMS keys. S3, SNS and Secrets Manager use data keys, and EC2 creates a grant for a volume.
+ */
 function kmsPermissions({ aws: { kmsKeys: resources } }: ClusterConfig): Permission[] {
   if (resources === undefined) return [];
   const purpose = "using the KMS keys in aws.kmsKeys";
@@ -135,10 +137,13 @@ function filledCondition(condition: NonNullable<Permission["condition"]>, place:
   );
 }
 
-/** An unknown value stays a placeholder that IAM rejects, so that nobody uses an unfinished policy. */
+/**
+ * Fills in the placeholders of an ARN. An unknown value becomes a placeholder that IAM rejects, so that an incomplete
+ * policy can't be used.
+ */
 function filled(arn: string, { region, account }: PolicyPlace): string {
   return arn
-    // IAM knows the VPC of the instance that calls, but not its interfaces.
+    // IAM has a policy variable for the calling instance's VPC, but none for its network interfaces.
     .replace(`/${AUTO_VPC}`, () => "/${aws:Ec2InstanceSourceVpc}")
     .replace(new RegExp(`/${AUTO_ENI}$`), "/*")
     .replaceAll("{partition}", partitionOf(region ?? ""))

@@ -1,18 +1,18 @@
 /**
- * Instances that an update of the stack leaves alone.
+ * Defines the EC2 instances of a CloudFormation template so that a stack update does not restart or replace them.
  *
- * CloudFormation restarts an instance whose type or user data changes. It does so with all instances at once, and
- * `DependsOn` would wait only for EC2, not for the service. So these settings are in a launch template, and the instance
- * stays with its first version.
+ * CloudFormation restarts an instance whose type or user data changes. It restarts all instances at once, and
+ * `DependsOn` would wait only for EC2, not for the service. So these settings are in a launch template, and the
+ * instance is pinned to that template's first version.
  *
- * EC2 looks the name of an image up at the launch, so a new release changes nothing in the stack. Another id would
- * replace the instance, which fails without harm, because its address is in use.
+ * An image given by its SSM parameter name is resolved by EC2 at launch, so a new release of the image changes nothing
+ * in the stack. Changing an image ID would replace the instance, which fails harmlessly because its address is in use.
  *
  * @module
  */
 import { ref, type Section, sub, type Value } from "./yaml.ts";
 
-/** The settings of an instance that apply only at its launch. `image` and `type` name parameters. */
+/** The settings of an instance that apply only at its launch. `image` and `type` are names of stack parameters. */
 export interface LaunchSettings {
   image: string;
   type: string;
@@ -40,7 +40,7 @@ export function launchParameters(
   };
 }
 
-/** Returns the condition that tells the id of an image from a name. */
+/** Returns the condition that distinguishes an AMI ID from an SSM parameter name. */
 export function imageCondition({ image }: LaunchSettings): Section["entries"] {
   const start = { "Fn::Select": [0, { "Fn::Split": ["-", ref(image)] }] };
   return { [`${image}IsFixed`]: { "Fn::Equals": [start, "ami"] } };

@@ -1,6 +1,6 @@
 /**
- * Derives a network from a `cluster.yaml`: the subnets of its addresses, the ports that its servers use, and the
- * services that they ask.
+ * Derives the layout of an AWS network from a `cluster.yaml`, as input for the CloudFormation template: the subnets of
+ * its addresses, the ports that its servers use, and the services that they call.
  *
  * @module
  */
@@ -13,15 +13,18 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { type LaidRouteServer, routeServersOf } from "./route_servers.ts";
 import { witnessBucket, witnessTable } from "./witness.ts";
 
-/** The services that get an endpoint with an interface. */
+/** The AWS services that can get an interface VPC endpoint. */
 const ENDPOINT_SERVICES = ["ec2", "kms", "secretsmanager", "sns", "sts"];
 
-/** A subnet, with its place. */
+/** A subnet, with its Availability Zone. */
 export interface Subnet {
   /** The prefix of its resources in the template: `ServerSubnet1`. */
   id: string;
   block: string;
-  /** The zone in the file, for the parameter Zone1 and so on. Absent: the region's zone with this number. */
+  /**
+   * The zone named in the configuration, which becomes a parameter (Zone1, ...). Absent: the region's zone with the
+   * index `number`.
+   */
   zone?: string;
   number: number;
 }
@@ -33,24 +36,24 @@ export interface LaidServer {
   id: string;
   ip: string;
   subnet: Subnet;
-  /** The network interface in the file, which the template's own replaces. */
+  /** The network interface ID in the configuration. The interface that the template creates replaces it. */
   eni?: string;
-  /** Its instance in the file. */
+  /** The instance ID in the configuration. */
   instance?: string;
-  /** Its further addresses in the interconnect. Each gets a network interface. */
+  /** Its additional interconnect addresses. Each gets a network interface. */
   paths: { ip: string; subnet: Subnet }[];
-  /** The further private addresses of its first interface, to which Elastic IPs lead. */
+  /** The secondary private addresses of its first interface, with which Elastic IPs are associated. */
   secondaries: string[];
 }
 
 /** A data volume of a mirror disk. */
 export interface DataVolume {
-  /** The name of the resource in the file. */
+  /** The name of the mirror disk resource. */
   mirror: string;
   server: LaidServer;
   /** The prefix of its resources in the template: `Server1Data1`. */
   id: string;
-  /** Counts the volumes of the server, from 1. */
+  /** The number of the volume on its server, starting at 1. */
   number: number;
 }
 
@@ -60,17 +63,17 @@ export interface Layout {
   block: string;
   servers: LaidServer[];
   serverSubnets: Subnet[];
-  /** The zones in the file; Zone1 is the first. */
+  /** The zones named in the configuration; Zone1 is the first. */
   zones: string[];
-  /** The virtual addresses whose routes Baton changes. */
+  /** The virtual IPs whose routes Baton changes. */
   vips: string[];
   routeServers: LaidRouteServer[];
-  /** True if route tables lead a virtual address to the servers, in either way. */
+  /** True if route tables direct a virtual IP to the servers, whether through `aws-vip` or through a route server. */
   isRouted: boolean;
-  /** The allocations of Elastic IPs in the file. */
+  /** The allocation IDs of the Elastic IPs in the configuration. */
   allocations: string[];
   vpcId?: string;
-  /** The NAT instances that the file pings, each with its subnet. */
+  /** The NAT instances to create at the configuration's ping targets, each with its subnet. */
   nats: { id: string; ip: string; subnet: Subnet }[];
   /** The subnets for NAT gateways, when no NAT instance is pinged. */
   gatewaySubnets: Subnet[];
@@ -79,22 +82,26 @@ export interface Layout {
   /** The volumes of the mirror disks, and their TCP ports. */
   dataVolumes: DataVolume[];
   mirrorPorts: number[];
-  /** The TCP ports that servers connect to, besides 443. */
+  /** The TCP ports that the servers connect to, besides 443. */
   askedPorts: number[];
   /** The port of the first check of a resource, which is probably that of the service. */
   checkedPort: number | undefined;
   /** True if a tie-breaker or a monitor pings. */
   isPinging: boolean;
-  /** The services of AWS that servers without a public address can reach only through an endpoint in the VPC. */
+  /**
+   * The AWS services that need a gateway VPC endpoint, without which servers with no public address can't reach them.
+   */
   gatewayEndpoints: ("s3" | "dynamodb")[];
-  /** The bucket or the table of the witness, if it is one of AWS. */
+  /** The S3 bucket or DynamoDB table of the witness, if it is in AWS. */
   bucket?: string;
   table?: { name: string; key: string };
-  /** The route tables in the file. */
+  /** The route table IDs in the configuration. */
   tables: string[];
-  /** The services of AWS that the file uses and that have an endpoint with an interface, such as `sns`. */
+  /** The AWS services that the configuration uses and that offer an interface VPC endpoint, such as `sns`. */
   services: string[];
-  /** The hosts that the file names outside of the VPC and of these services, for people. */
+  /**
+   * The destinations in the configuration that are outside the VPC and not among `services`, formatted for messages.
+   */
   beyond: string[];
 }
 
@@ -161,7 +168,7 @@ export function layoutOf(config: ClusterConfig): Layout {
     return { name, id: `Server${at + 1}`, ip, subnet, paths, secondaries: [...new Set(secondaries)], ...ids };
   });
   const natSubnets: Subnet[] = [];
-  // A monitor that checks whether this server can leave its subnet pings the same instances as a tie-breaker.
+  // An `ip` monitor that checks connectivity beyond the server's subnet pings the same NAT instances as a tie-breaker.
   const pingers = [
     ...config.quorum.filter(({ type }) => type === "ping"),
     ...config.monitors.filter(({ type }) => type === "ip"),
@@ -208,7 +215,7 @@ export function layoutOf(config: ClusterConfig): Layout {
   };
 }
 
-/** Returns where the servers have to get to, besides each other and the store of the witness. */
+/** Returns the destinations that the servers must reach, besides each other and the witness. */
 function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "services" | "beyond"> {
   const prefixes = new Set(iamPolicy(config, {}).actions.map(({ action }) => action.split(":")[0]!));
   const hosts = [...config.quorum, ...config.witness ? [config.witness] : [], ...config.monitors]
@@ -222,7 +229,7 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
   const named = [...hosts, ...told].filter((one) => typeof one === "string")
     .map((one) => /^https?:/.test(one) && URL.canParse(one) ? new URL(one).hostname : one)
     .filter((host) => !isLoopback(host) && !(canonicalIp(host) && cidrContains(block, host)));
-  // The private names of an endpoint lead the regional host of its service into the VPC.
+  // With private DNS, a VPC endpoint makes its service's regional host name resolve inside the VPC.
   const serviceAt = (host: string) =>
     ENDPOINT_SERVICES.find((one) =>
       new RegExp(`^${one}\\.${config.aws.region ?? "[a-z\\d-]+"}\\.amazonaws\\.com$`).test(host)
@@ -234,7 +241,7 @@ function destinationsOf(config: ClusterConfig, block: string): Pick<Layout, "ser
   };
 }
 
-/** Throws a {@linkcode WorkError} if a new network could not be created, or would not be enough for the file. */
+/** Throws a {@linkcode WorkError} if a new network could not be created, or would not support the configuration. */
 export function refuseImpossible({ servers, nats, serverSubnets, allocations, beyond }: Layout): void {
   const fourth = serverSubnets.find(({ zone, number }) => zone === undefined && number > 2);
   if (fourth !== undefined) {
@@ -266,7 +273,7 @@ export function refuseImpossible({ servers, nats, serverSubnets, allocations, be
   );
 }
 
-/** Returns the volumes that the mirrors of a file need, and the TCP ports between their servers. */
+/** Returns the volumes that the mirror disks need, and the TCP ports between their servers. */
 function mirrorsOf(config: ClusterConfig, servers: readonly LaidServer[]) {
   const mirrors = config.groups.flatMap((group) =>
     group.resources.filter(({ type }) => type === "mirror-disk").map((resource) => ({ ...resource, on: group.servers }))
@@ -285,7 +292,7 @@ function mirrorsOf(config: ClusterConfig, servers: readonly LaidServer[]) {
   return { dataVolumes, mirrorPorts: [...new Set(ports)] };
 }
 
-/** Returns the /24 of an address, and adds it if it does not exist yet. */
+/** Returns the /24 subnet of an address, and adds it to `subnets` if it is not there yet. */
 function subnetOf(subnets: Subnet[], prefix: string, ip: string, zone: string | undefined): Subnet {
   const block = `${ip.split(".").slice(0, 3).join(".")}.0/24`;
   const found = subnets.find((one) => one.block === block);

@@ -1,6 +1,6 @@
 /**
- * The network of the guide's chapters 4-1 and 5-1: VPC, subnets, gateways, and route tables with a route for each
- * virtual address.
+ * Generates the network resources of the CloudFormation template: VPC, subnets, gateways, and route tables with a route
+ * for each virtual IP. They follow chapters 4-1 and 5-1 of NEC's guide (docs/guide.md).
  *
  * @module
  */
@@ -34,7 +34,7 @@ export function newNetwork(layout: Layout): Section[] {
   ];
 }
 
-/** Returns the routes of the virtual addresses in existing tables: parameters RouteTable1 and so on. */
+/** Returns the routes for the virtual IPs in existing route tables, which are the parameters RouteTable1 and so on. */
 export function rowsInParameters(layout: Layout, tables: number): Section {
   const entries = Array.from({ length: tables }, (_, at) => rows(layout, `RouteTable${at + 1}`));
   return { comment: ROWS_COMMENT, entries: Object.assign({}, ...entries) };
@@ -91,7 +91,10 @@ function gateway(layout: Layout): Section["entries"] {
   };
 }
 
-/** Forwards and masquerades traffic from the VPC. The packages are those of the distribution. */
+/**
+ * The first-boot script of a NAT instance, which forwards and masquerades traffic from the VPC. It installs only the
+ * distribution's own packages.
+ */
 const NAT_SCRIPT = `#!/bin/sh
 set -e
 # Without a signal, the stack fails at its time limit.
@@ -106,7 +109,7 @@ iptables -t nat -A POSTROUTING -s BLOCK -j MASQUERADE
 service iptables save
 `;
 
-/** The parameters with which NAT instances are launched. They run Amazon Linux, whatever the servers do. */
+/** The parameters with which NAT instances are launched. They run Amazon Linux, whatever the servers run. */
 export const NAT_LAUNCH = { image: "NatImageId", type: "NatInstanceType" } as const;
 
 function natInstances(layout: Layout): Section["entries"] {
@@ -190,7 +193,7 @@ function association(subnet: string, routes: string): Value {
   };
 }
 
-/** Returns the routes of the virtual addresses in one table. */
+/** Returns the routes for the virtual IPs in the route table named `routes`. */
 function rows({ vips, servers }: Layout, routes: string): Section["entries"] {
   return Object.fromEntries(vips.map((ip, at) => [`${routes}Vip${at + 1}`, {
     Type: "AWS::EC2::Route",
@@ -226,7 +229,7 @@ function interfaceEndpoint(layout: Layout, service: string): Section["entries"] 
         VpcEndpointType: "Interface",
         ServiceName: sub(`com.amazonaws.\${AWS::Region}.${service}`),
         PrivateDnsEnabled: true,
-        // An endpoint takes one subnet of each zone.
+        // An endpoint accepts only one subnet per zone.
         SubnetIds: layout.serverSubnets.filter(({ zone }, at, all) =>
           zone === undefined || all.findIndex((other) => other.zone === zone) === at
         ).map(({ id }) => ref(id)),

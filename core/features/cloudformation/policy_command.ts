@@ -1,5 +1,5 @@
 /**
- * `baton iam-policy`: prints the smallest policy for the servers' role.
+ * `baton iam-policy`: prints the least-privilege IAM policy for the servers' role.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * The VPC Route Servers of resources of the type `bgp`, with their endpoints, peers and propagations.
+ * Generates the CloudFormation resources for the VPC Route Servers that `bgp` resources use, with their endpoints,
+ * peers and propagations.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { ResourceConfig } from "../../config/config.ts";
 import { WorkError } from "../../cli/command.ts";
 import { attribute, ref, type Section, type Value } from "./yaml.ts";
 
-/** A server, as far as a route server needs it. */
+/** The facts about a cluster server that a route server needs. */
 interface Neighbour {
   name: string;
   id: string;
@@ -20,15 +21,21 @@ interface Neighbour {
 /** A route server. Each `id` is a name in the template. */
 export interface LaidRouteServer {
   id: string;
-  /** Its id in the file, which the template's own replaces. */
+  /** Its ID in the configuration. The route server that the template creates replaces it. */
   written: string;
   asn: number;
-  /** `written` is the address in the file; AWS chooses the real one. `beside` is a server in its subnet. */
+  /**
+   * `configured` is the placeholder address in the configuration; AWS chooses the real one. `subnetServer` is a server
+   * in the endpoint's subnet.
+   */
   endpoints: { id: string; written: string; beside: Neighbour }[];
   peers: { id: string; endpoint: string; ip: string; asn: number; bfd: boolean; isMultihop: boolean }[];
 }
 
-/** Returns the route servers that resources name. Throws a {@linkcode WorkError} if an endpoint has no place. */
+/**
+ * Returns the route servers that these resources use. Throws a {@linkcode WorkError} if an endpoint is in no server's
+ * subnet.
+ */
 export function routeServersOf(resources: readonly ResourceConfig[], servers: readonly Neighbour[]): LaidRouteServer[] {
   const all: LaidRouteServer[] = [];
   const sessions = resources.filter(({ type }) => type === "bgp").flatMap(({ options }) =>
@@ -59,20 +66,20 @@ export function routeServersOf(resources: readonly ResourceConfig[], servers: re
   return all;
 }
 
-/** Returns the first item that fits; or adds `fresh`, and returns that. */
+/** Returns the first item that fits, after adding `fresh` if there is none. */
 function found<Item>(items: Item[], fits: (item: Item) => boolean, fresh: Item): Item {
   if (!items.some(fits)) items.push(fresh);
   return items.find(fits)!;
 }
 
-/** The names in the template of what a route server is attached to. */
+/** The logical IDs of the VPC, route tables and subnets that a route server is attached to. */
 export interface Attachments {
   vpc: string;
   tables: readonly string[];
   subnetOf(server: Neighbour): string;
 }
 
-/** Returns their resources. */
+/** Returns the template resources for these route servers. */
 export function routeServerSection(all: readonly LaidRouteServer[], { vpc, tables, subnetOf }: Attachments): Section {
   const entries: Section["entries"] = {};
   const put = (id: string, kind: string, Properties: Value, after?: string) =>

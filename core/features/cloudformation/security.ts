@@ -1,5 +1,5 @@
 /**
- * Security groups with exactly the rules that the servers need.
+ * Generates the security groups of the CloudFormation template, with exactly the rules that the servers need.
  *
  * @module
  */
@@ -11,8 +11,8 @@ import { routeServerRules } from "./route_servers.ts";
 const ANYWHERE = "0.0.0.0/0";
 
 /**
- * Returns the security groups. `ours` is true when the template also creates NATs and endpoints, which get their own
- * groups.
+ * Returns the security groups. With `isNewNetwork`, the template also creates NAT instances and VPC endpoints, which
+ * get their own groups.
  */
 export function securityGroups(layout: Layout, ours: boolean): Section {
   const vpc = ours ? ref("Vpc") : ref("VpcId");

@@ -1,5 +1,6 @@
 /**
- * The servers: their network interfaces, their role, the Elastic IPs, and on request the instances.
+ * Generates the CloudFormation resources for the servers: their network interfaces, their IAM role, the Elastic IPs,
+ * and optionally the instances.
  *
  * @module
  */
@@ -13,7 +14,7 @@ import { attribute, literal, ref, type Section, sub, type Value } from "./yaml.t
 import type { Layout, Subnet } from "./layout.ts";
 import { tags } from "./network.ts";
 
-/** Returns the network interfaces. For a virtual address they have to accept packets that are not addressed to them. */
+/** Returns the network interfaces. For a virtual IP, they must accept packets that are not addressed to them. */
 export function interfaces(layout: Layout, ours: boolean): Section {
   const entries: Section["entries"] = {};
   for (const [at, server] of layout.servers.entries()) {
@@ -77,21 +78,22 @@ export function elasticIps(layout: Layout, ours: boolean): Section {
   };
 }
 
-/** The parts that the stack creates, and the names of the route tables in it. */
+/** Whether the stack creates the network and the instances, and the logical IDs of its route tables. */
 interface Surroundings {
   ours: boolean;
   instances: boolean;
   tables: readonly string[];
 }
 
-/** Returns the role with the smallest policy, and its instance profile. */
+/** Returns the role with the least-privilege policy, and its instance profile. */
 export function role(
   layout: Layout,
   all: readonly PolicyStatement[],
   { ours, tables, instances }: Surroundings,
 ): Section {
   const known = idsOf(layout, ours);
-  // A table of the file stands for all tables of the stack. In an existing network it may be a real one too.
+  // Replace a route table from the configuration by all tables of the stack. In an existing network it may be a real
+  // table, so keep it too.
   const withTables = (arn: string) => {
     const written = layout.tables.find((id) => arn.endsWith(`/${id}`));
     return written ? [...ours ? [] : [arn], ...tables.map((table) => arn.replace(written, `<${table}>`))] : [arn];
@@ -101,7 +103,8 @@ export function role(
     const resources = [...new Set([one.Resource].flat().flatMap(withTables))];
     return { ...one, Resource: resources.length === 1 ? resources[0]! : resources };
   });
-  // An instance waits for its role, so the role can't wait for the id of the instance.
+  // An instance depends on its role, so the role can't refer to the instance's ID. Such statements go in a separate
+  // policy.
   const later = complete.filter(({ Resource }) => instances && String(Resource).includes(":instance/i-"));
   const statements = complete.filter((one) => !later.includes(one));
   const filled = (value: unknown): Value => {
@@ -141,12 +144,12 @@ export function role(
   return { comment: "The servers' IAM role, with only the policy that baton iam-policy prints", entries };
 }
 
-/** Invented ids may begin like each other: i-1 and i-10. */
+/** Matches an ID only as a whole, because one placeholder ID may be a prefix of another: i-1 and i-10. */
 function whole(id: string): RegExp {
   return new RegExp(RegExp.escape(id) + (/\w$/.test(id) ? "(?!\\w)" : ""), "g");
 }
 
-/** Returns the replacements for the ids in the file: resources of this template, or parameters. */
+/** Maps the AWS IDs in the configuration to references to this template's resources or parameters. */
 function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
   return [
     ["arn:aws:", "arn:${AWS::Partition}:"],
@@ -161,7 +164,7 @@ function idsOf(layout: Layout, ours: boolean): [id: string, now: string][] {
   ];
 }
 
-/** The least that a shell of Session Manager needs. The servers have neither SSH nor RDP. */
+/** The minimum permissions for a shell through Session Manager. The servers have neither SSH nor RDP. */
 const SESSION_POLICY: Value = {
   Type: "AWS::IAM::Policy",
   Properties: {
@@ -216,7 +219,8 @@ export function instances(
       }),
     );
     if (!bootstrap) continue;
-    // Unlike a creation policy, this shows the reason of a failure, and lets what depends on the instance go ahead.
+    // Unlike a creation policy, a wait condition shows the reason for a failure, and does not block the resources that
+    // depend on the instance.
     entries[`${id}Signal`] = { Type: "AWS::CloudFormation::WaitConditionHandle" };
     entries[`${id}Ready`] = {
       Type: "AWS::CloudFormation::WaitCondition",

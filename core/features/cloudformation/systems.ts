@@ -1,12 +1,12 @@
 /**
- * The operating systems that the servers of a stack can have.
+ * The operating systems that the servers of a CloudFormation stack can run.
  *
  * @module
  */
 import type { ClusterConfig } from "../../config/config.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 
-/** By the word of `--os`. `image`: the public SSM parameter of the latest image. */
+/** Keyed by the value of `--os`. `image` is the public SSM parameter for the latest image. */
 export const SYSTEMS = {
   "amazon-linux": {
     image: "/aws/service/ami-amazon-linux-latest/al2023-ami-kernel-default-x86_64",
@@ -28,10 +28,13 @@ export const SYSTEMS = {
 /** The name of a system. */
 export type System = keyof typeof SYSTEMS;
 
-/** A path of Windows, or a service that only Windows has. */
+/** Matches a Windows path, or a service that only Windows has. */
 const OF_WINDOWS = /^(?:[a-z]:(?:\\|$)|W3SVC$|MSSQL(?:SERVER$|\$))/i;
 
-/** Returns the system that the configuration and the executable point to. Amazon Linux has no DRBD. */
+/**
+ * Infers the operating system from the configuration and the executable. A mirror needs Debian, because Amazon Linux
+ * has no DRBD.
+ */
 export function likelySystem({ groups }: ClusterConfig, executable?: string): System {
   const resources = groups.flatMap((group) => group.resources);
   const values = resources.flatMap(({ options }) => [...options.values()]).flatMap(Object.values).flat();

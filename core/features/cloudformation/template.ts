@@ -38,13 +38,13 @@ export interface TemplateOptions {
   tables: number;
   /** Set if the instances install Baton by themselves. */
   bootstrap?: Bootstrap;
-  /** The system of the servers. Absent: the one that the configuration points to. */
+  /** The servers' operating system. Absent: inferred from the configuration. */
   system?: System;
 }
 
 type Options = TemplateOptions & { system: System };
 
-/** Returns the template. Throws a `WorkError` when the file does not describe a network. */
+/** Returns the template. Throws a `WorkError` when the configuration does not describe a network. */
 export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Template {
   const options = { ...given, system: given.system ?? likelySystem(file, given.bootstrap?.url) };
   const config = withInventedIds(file);
@@ -79,7 +79,10 @@ export function networkTemplate(file: ClusterConfig, given: TemplateOptions): Te
   };
 }
 
-/** Adds what new servers need: HTTP for packages, and Session Manager also while they have no public address. */
+/**
+ * Adds what new instances need: outbound HTTP for packages, and VPC endpoints so that Session Manager also works while
+ * they have no public address.
+ */
 function withWayIn(layout: Layout): Layout {
   const isShut = layout.servers.some(({ secondaries }) => secondaries.length === 0);
   return {
@@ -89,7 +92,10 @@ function withWayIn(layout: Layout): Layout {
   };
 }
 
-/** Invents the ids that the file leaves out, so that the role gets those of the stack in their place. */
+/**
+ * Fills in placeholders for the interface and VPC IDs that the configuration omits, so that the role's policy can
+ * replace them with the stack's IDs.
+ */
 function withInventedIds(config: ClusterConfig): ClusterConfig {
   const filled = <Thing extends { options: PerServer }>(thing: Thing): Thing => ({
     ...thing,
@@ -102,7 +108,7 @@ function withInventedIds(config: ClusterConfig): ClusterConfig {
   return { ...config, groups, monitors: config.monitors.map(filled) };
 }
 
-/** Returns the resources for the vote. A new network already has the endpoint. */
+/** Returns the resources for the witness. A new network already includes the VPC endpoint. */
 function witness({ bucket, table, gatewayEndpoints }: Layout, ours: boolean): Section[] {
   return [
     ...(bucket === undefined ? [] : [bucketSection(bucket)]),
@@ -137,7 +143,7 @@ function description({ cluster, isRouted, servers }: Layout): string {
 
 function parameters(layout: Layout, options: Options): Section[] {
   const natDefaults = { ...SYSTEMS["amazon-linux"], instanceType: "t3.micro" };
-  // The bucket with the executable exists already.
+  // If the witness uses the bucket that holds the executable, that bucket already exists.
   const isBucketNew = objectOf(options.bootstrap?.url ?? "")?.bucket !== layout.bucket;
   const service: Section["entries"] = {
     ServicePort: {
@@ -196,7 +202,10 @@ function parameters(layout: Layout, options: Options): Section[] {
   return [{ comment: "The existing network", entries: network }, ...sections];
 }
 
-/** Instances that the stack does not create get their ids later: update the stack then. */
+/**
+ * Returns parameters for the IDs of instances that the stack does not create. The user updates the stack once they are
+ * known.
+ */
 function instanceParameters({ servers }: Layout, { instances }: TemplateOptions): Section["entries"] {
   return Object.fromEntries(
     servers.filter(({ instance }) => instance && !instances).map(({ id, name, instance }) => [
@@ -260,13 +269,15 @@ function outputs(layout: Layout, options: Options, tables: readonly string[]): S
   return entries;
 }
 
-// The data volumes of mirror disks: one for each server, and for each mirror that it has.
+// The data volumes of mirror disks: each server gets the volumes for each of its mirrors.
 
 const COMMENT =
   `The data volumes of the mirror disks: encrypted, and the same size on every server. They are retained when their
 instance or the stack is deleted, so delete them manually when you no longer need the data.`;
 
-/** The parameters: the size, and in an existing network the zone of each server with a volume. */
+/**
+ * Returns the parameters for the volumes: their size and, in an existing network, the zone of each server that has one.
+ */
 function volumeParameters({ dataVolumes }: Layout, ours: boolean): Section["entries"] {
   if (dataVolumes.length === 0) return {};
   const zones = ours ? [] : dataVolumes.filter(({ number }) => number === 1).map(({ server }) => [`${server.id}Zone`, {

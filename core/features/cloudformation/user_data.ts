@@ -1,6 +1,6 @@
 /**
- * The scripts for the first boot of a server, as texts for `Fn::Sub`. Each installs Baton, waits until the service is
- * served, and reports to the stack: success, or the end of its log.
+ * Generates the EC2 user data for the first boot of a server, as text for `Fn::Sub`. Each script installs Baton, waits
+ * until the user's service is online, and signals the stack: either success, or failure with the tail of its log.
  *
  * @module
  */
@@ -16,11 +16,13 @@ export interface FirstBoot extends Bootstrap {
   /** The prefix of its resources in the template. */
   id: string;
   services: readonly string[];
-  /** Words of the configuration, and the names in the template whose values replace them. */
+  /** Placeholders in the configuration, each with the name in the template whose value replaces it. */
   replacements: readonly (readonly [word: string, name: string])[];
 }
 
-/** EC2 takes 16 KiB of user data, and the script needs its part. */
+/**
+ * The size limit for the compressed and encoded configuration. EC2 accepts 16 KiB of user data, including the script.
+ */
 const MAX_FILE = 12_500;
 
 /**
@@ -28,10 +30,13 @@ const MAX_FILE = 12_500;
  * features and the AWS module.
  */
 export const READY_S = { linux: 1_800, windows: 3_600 } as const;
-/** A Windows server that is still not ready reports where it is. The rest of the wait is for the boot. */
+/**
+ * After this time, a Windows server that is still not ready reports its current step. The rest of the stack's timeout
+ * allows for the boot.
+ */
 const WINDOWS_REPORT_S = READY_S.windows - 900;
 
-/** Debian's images lack the agent of Session Manager. */
+/** Installs the Session Manager agent, which Debian's images lack. */
 const SESSION_AGENT =
   `again curl -fsSL -o ssm.deb https://s3.\${AWS::Region}.\${AWS::URLSuffix}/amazon-ssm-\${AWS::Region}/latest/debian_amd64/amazon-ssm-agent.deb
 again dpkg -i ssm.deb
@@ -44,7 +49,10 @@ cd "$folder"
 again() { for attempt in $(seq 30); do "$@" && return; sleep 10; done; return 1; }
 `;
 
-/** Returns the script of a server; undefined if it needs none. Without `boot`, it only opens the way in. */
+/**
+ * Returns the script of a server, or undefined if it needs none. Without `boot`, the script only enables access through
+ * Session Manager.
+ */
 export function userData(system: System, boot?: FirstBoot): string | undefined {
   if (boot === undefined) return system === "debian" ? PRELUDE + SESSION_AGENT : undefined;
   const packed = gzipSync(boot.file).toString("base64");
@@ -89,7 +97,7 @@ again passes health || again passes health
 `;
 }
 
-/** It keeps to PowerShell 5.1, and uses the AWS Tools of Amazon's images. */
+/** Returns the script for Windows. It uses only PowerShell 5.1, and the AWS Tools that Amazon's images include. */
 function powerShell({ url, sha256, name, id, services, replacements }: FirstBoot, packed: string): string {
   const object = objectOf(url);
   const download = object

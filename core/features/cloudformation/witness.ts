@@ -1,6 +1,6 @@
 /**
- * The AWS resources of an S3 witness: a private bucket, a route to it that does not depend on a NAT, and the permission
- * to use it.
+ * Generates the CloudFormation resources for a witness in S3 or DynamoDB: a private bucket or a table, a route to it
+ * that does not depend on a NAT, and the permission to use it.
  *
  * @module
  */
@@ -123,7 +123,10 @@ export function bucketSection(bucket: string): Section {
   };
 }
 
-/** Returns the endpoint of a store in the VPC: routes in route tables, free of charge and without a NAT. */
+/**
+ * Returns a gateway VPC endpoint for S3 or DynamoDB. It adds routes to route tables, is free of charge, and needs no
+ * NAT.
+ */
 export function gatewayEndpoint(service: "s3" | "dynamodb", vpc: Value, tables: Value): Section["entries"] {
   return {
     [service === "s3" ? "S3Endpoint" : "DynamoDbEndpoint"]: {
@@ -138,7 +141,7 @@ export function gatewayEndpoint(service: "s3" | "dynamodb", vpc: Value, tables: 
   };
 }
 
-/** The same for an existing network, and only when route tables are named. */
+/** Returns a gateway endpoint for an existing network, created only if the user lists route tables for it. */
 export function optionalEndpoint(service: "s3" | "dynamodb"): Section["entries"] {
   return Object.fromEntries(
     Object.entries(gatewayEndpoint(service, ref("VpcId"), ref("EndpointTables"))).map(([name, endpoint]) => [
@@ -150,7 +153,7 @@ export function optionalEndpoint(service: "s3" | "dynamodb"): Section["entries"]
 
 /**
  * Returns a template of the witness alone, for existing servers. Throws a {@linkcode WorkError} when the witness is not
- * in a bucket of AWS.
+ * in an AWS S3 bucket.
  */
 export function witnessTemplate(config: ClusterConfig): Template {
   const bucket = witnessBucket(config);

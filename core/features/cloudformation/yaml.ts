@@ -1,5 +1,6 @@
 /**
- * Writes a template as YAML, with quotes wherever a parser could misread a text, or as the data of a JSON document.
+ * Serializes a CloudFormation template, either as YAML with quotes wherever a parser could misread a string, or as data
+ * for JSON.
  *
  * @module
  */
@@ -37,7 +38,7 @@ export function templateData(template: Template): Record<string, Value> {
   };
 }
 
-/** Returns a map in sections. */
+/** Formats one top-level map of the template, with a comment above each section. */
 function sectionsText(key: string, sections: readonly Section[]): string {
   const parts = sections.filter(({ entries }) => Object.keys(entries).length > 0).map(({ comment, entries }) => {
     const lines = comment.split("\n").map((line) => `  # ${line}\n`).join("");
@@ -74,7 +75,7 @@ function scalar(text: string): string {
 export const ref = (name: string): Value => ({ Ref: name });
 /** Refers to an attribute of a resource of the template. */
 export const attribute = (name: string, of: string): Value => ({ "Fn::GetAtt": [name, of] });
-/** Returns a text of a policy, so that `sub` finds no name in it but the region and the account. */
+/** Escapes every `${` in a text, except for the region and the account, so that `Fn::Sub` leaves it alone. */
 export const literal = (text: string): string => text.replace(/\$\{(?!AWS::(?:Region|AccountId)\})/g, () => "${!");
-/** A text with names in `${…}`. */
+/** Wraps a text in `Fn::Sub` if it contains `${…}`. */
 export const sub = (text: string): Value => text.includes("${") ? { "Fn::Sub": text } : text;

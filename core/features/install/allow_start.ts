@@ -1,5 +1,6 @@
 /**
- * `baton allow-start`: lets an administrator start a managed unit on a standby.
+ * `baton allow-start`: lets an administrator start a systemd unit that Baton manages on a standby, where systemd would
+ * otherwise skip the start.
  *
  * @module
  */

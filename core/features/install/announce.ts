@@ -1,5 +1,6 @@
 /**
- * Says what an installation or its removal does to the services of this server.
+ * The messages with which `baton install` and `baton uninstall` explain what will happen to the services on this
+ * server.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { GroupConfig } from "../../config/config.ts";
 import { type ForeignService, SERVICE_NAME } from "../../os/service_manager.ts";
 import { list } from "../../sentences/words.ts";
 
-/** Returns a sentence for each group of which something runs, or may run, at a first installation. */
+/** For a first installation, returns a message for each group that has, or may have, something running here. */
 export function adoptionNotes(found: readonly RunningServices[]): string[] {
   return found.flatMap(({ group: { name, servers, resources }, services, isAdoptable }) => {
     const running = `${list(services)} ${services.length === 1 ? "is" : "are"} running here.`;
@@ -33,7 +34,7 @@ export function adoptionNotes(found: readonly RunningServices[]): string[] {
   });
 }
 
-/** Returns the sentences for a server that joins a cluster that already runs. */
+/** Returns the messages for a server that joins a running cluster. */
 export function joiningNotes(found: readonly RunningServices[]): string[] {
   const services = found.flatMap((one) => one.services);
   return [
@@ -42,7 +43,7 @@ export function joiningNotes(found: readonly RunningServices[]): string[] {
   ];
 }
 
-/** Returns a sentence for each running service that the agent of an earlier installation will stop. */
+/** For a reinstallation, returns a message for each group whose running services the agent will stop when it starts. */
 export function reinstallationNotes(found: readonly RunningServices[]): string[] {
   return found.filter(({ services }) => services.length > 0).map(({ group, services }) =>
     `Baton was installed on this server before, so the agent starts by stopping group ${group.name} here. ` +
@@ -50,7 +51,7 @@ export function reinstallationNotes(found: readonly RunningServices[]): string[]
   );
 }
 
-/** Returns a sentence for each group that is up on this server when its agent is removed. */
+/** Returns a message for each group that is running on this server when its agent is removed. */
 export function removalNotes({ me, groups }: View, configured: readonly GroupConfig[] = []): string[] {
   return groups.filter(({ carrier }) => carrier === me).map(({ name, servers, frozen }) => {
     if (frozen !== undefined) {
@@ -64,7 +65,10 @@ export function removalNotes({ me, groups }: View, configured: readonly GroupCon
   });
 }
 
-/** DRBD holds all writes after the loss of the other replica, and only the active server's agent releases them. */
+/**
+ * Warns about a synchronous mirror. DRBD blocks all writes after the loss of the other replica, and only the active
+ * server's agent unblocks them.
+ */
 function mirrorWarning(group: GroupConfig | undefined, me: string): string {
   const mirror = group?.resources.find(({ type, options }) =>
     type === "mirror-disk" && options.get(me)?.mode === "sync"

@@ -37,7 +37,7 @@ import { closeFirewall, openFirewall } from "./firewall.ts";
 import { placeExecutable, placeFile } from "./places.ts";
 
 const INSTALLER = Deno.build.os === "windows" ? WINDOWS_SERVICE : SYSTEMD;
-/** The time for the service manager, in milliseconds. */
+/** The timeout for requests to the service manager. */
 const INSTALL_MS = 120_000;
 
 /** `baton install`. */
@@ -84,14 +84,15 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const originals = now ? await placeFile(given) : [];
     const path = now ? SYSTEM_FILE : given;
     const program = now && FORM === "executable" ? await placeExecutable() : Deno.execPath();
-    // The service runs them with all rights, and does not trust the account that types this.
+    // The service runs these files with full privileges, so check them against its account, not the one that runs this
+    // command.
     const scripts = FORM === "package" ? [fileURLToPath(Deno.mainModule)] : [];
     for (const file of [program, ...scripts, path]) await trustFile(file, SERVICE_ACCOUNT);
     const contact = await contactCluster(path, await readConfigText(path), options.string("server"));
     const fetched = await addMissingDropIns(path, contact?.dropIns ?? {});
     if (fetched.length > 0) printMessage(`Fetched drop-in plugins from ${contact!.server}: ${fetched.join(", ")}`);
     const config = await openConfig(path).catch(async (thrown) => {
-      // A copy with a mistake would stand in the way of the corrected file.
+      // An invalid installed copy would block the installation of the corrected file.
       if (originals.includes(given) && !wasPlaced) await Deno.remove(path);
       throw thrown;
     });
@@ -109,7 +110,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     if (now) await start(config, options, contact?.isEstablished ? "joins" : isFirst ? "first" : "again", program);
     const moved = options.string("config") === undefined ? originals : [];
     for (const file of moved) await Deno.remove(file);
-    // It stays unless it is empty now.
+    // Removes the directory only if it is empty now.
     if (moved.length > 0) await Deno.remove(join(dirname(given), "plugins")).catch(() => {});
     const whence = moved.length === 0 ? "" : ` (moved from ${dirname(given)})`;
     const text = now
@@ -143,7 +144,7 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
     const signal = AbortSignal.timeout(SERVICE_STOP_MS + INSTALL_MS);
     const status = await AgentClient.find(options, true).then((client) => client.status()).catch(() => undefined);
     const foreign = await INSTALLER.foreign?.(signal);
-    // The agent of a package keeps running, so no group stops.
+    // If a package installed the service, it is not removed. Its agent keeps running, so no group stops.
     if (status && !foreign) {
       // An invalid configuration must not prevent the removal.
       const config = await openConfig(undefined).catch(() => undefined);
@@ -159,7 +160,10 @@ Exit status: 0 success, even if not installed; 1 failure; 2 usage error.`,
   },
 };
 
-/** Says first what would keep the agent from starting, because the service manager would not say why. */
+/**
+ * Starts the service. First reports anything that would keep the agent from starting, because the service manager would
+ * not give the reason.
+ */
 async function start(
   config: ClusterConfig,
   options: Options,
@@ -189,18 +193,21 @@ async function isRunning(): Promise<boolean> {
   return await state.catch(() => undefined) === "running";
 }
 
-/** Its findings stop nothing: some can only be fixed once all servers run, and the agent keeps reporting them. */
+/**
+ * Prints the preflight's findings as warnings. They don't stop the installation: some can only be fixed once all
+ * servers run, and the agent keeps reporting them.
+ */
 async function tellPreflight({ path }: ClusterConfig, options: Options, joins: boolean): Promise<void> {
   const waiting = new Waiting(options.boolean("json"));
   const { own } = await waiting.for("the preflight checks of this server", () => preflightAlone(path, options));
   for (const { status, code, subject, message, remedy } of own?.findings ?? []) {
-    // The records in the witness are those of the cluster that has answered.
+    // The witness records look foreign, but belong to the running cluster that this server is joining.
     if (joins && code === FAULT_CODES.foreign && status === "warning") continue;
     if (status !== "ok") printMessage(`warning: ${subject}: ${message}${remedy === "" ? "" : `; ${remedy}`}`);
   }
 }
 
-/** The window in which the command was typed does not know the new PATH. */
+/** On Windows, uses the full path, because the current terminal does not have the updated PATH. */
 function statusCommand(program: string): string {
   const isUnknown = Deno.build.os === "windows" && FORM === "executable";
   return isUnknown ? `& ${powerShellWord(program)} status` : "baton status";

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Makes the agent a service of its machine. */
+/** Installs, restarts and removes the agent as a system service. */
 export default {
   commands: [
     {

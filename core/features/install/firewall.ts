@@ -1,5 +1,5 @@
 /**
- * The rules of Baton in the firewall of Windows, which drops all that comes in by default.
+ * Manages Baton's rules in the Windows firewall, which drops all inbound traffic by default.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { checked, exec } from "../../os/exec.ts";
 const FIREWALL = ["netsh.exe", "advfirewall", "firewall"] as const;
 const RULE = "name=baton-install";
 
-/** Lets heartbeats, questions and the writes of mirrors in. Replaces the rules of an earlier call. */
+/** Allows inbound heartbeats, RPCs and mirror replication. Replaces the rules of an earlier call. */
 export async function openFirewall({ servers, groups }: ClusterConfig, signal: AbortSignal): Promise<void> {
   const interconnect = servers.flatMap((server) => server.interconnect.map(({ port }) => port));
   const mirrors = groups.flatMap(({ resources }) => resources).flatMap((resource) =>
@@ -21,13 +21,14 @@ export async function openFirewall({ servers, groups }: ClusterConfig, signal: A
     const what = [`protocol=${protocol}`, `localport=${[...new Set(ports)]}`, ...more];
     return checked([...FIREWALL, "add", "rule", RULE, "dir=in", "action=allow", ...what], { signal });
   };
-  // The interconnect is sealed, and a server that joins has a new address. A mirror is not sealed.
+  // The interconnect is open to any address, because it is authenticated and a joining server has a new address. Mirror
+  // traffic is not authenticated, so it is limited to the servers.
   for (const protocol of ["UDP", "TCP"]) await allow(protocol, interconnect);
   const hosts = servers.flatMap((server) => server.interconnect.map(({ host }) => host));
   if (mirrors.length > 0) await allow("TCP", mirrors, `remoteip=${hosts}`);
 }
 
-/** Removes the rules. It is no failure if there are none. */
+/** Removes the rules. Succeeds even if there are none. */
 export async function closeFirewall(signal: AbortSignal): Promise<void> {
   await exec([...FIREWALL, "delete", "rule", RULE], { signal });
 }

@@ -1,5 +1,6 @@
 /**
- * Copies a file, its key, its drop-ins and the executable to where the service finds them, and nobody else can change them.
+ * Implements the copying for `baton install --now`: puts `cluster.yaml`, its key, its drop-ins and the executable in
+ * the system locations, where the service finds them and other users can't change them.
  *
  * @module
  */
@@ -18,19 +19,22 @@ import { mayLackDropIns, outlineOf } from "../apply/first_contact.ts";
 import { readIfThere } from "../../os/machine_files.ts";
 
 const HOME = dirname(SYSTEM_FILE);
-/** The places of the executable; the first is for one that no package has brought. */
+/** The system locations of the executable. The first is for an executable that no package installed. */
 const EXECUTABLES = Deno.build.os === "windows"
   ? [join(HOME, "baton.exe")]
   : ["/usr/local/bin/baton", "/usr/bin/baton"];
 
-/** A folder `plugins` with more files belongs to another program. */
+/** A `plugins` directory with more files than this must belong to another program. */
 const MAX_DROP_IN_FILES = 1_000;
 
-/** Copies the file at `path`, its key and its drop-ins. Returns the originals that may go. Replaces nothing. */
+/**
+ * Copies the configuration at `path`, its key and its drop-ins. Never overwrites a file. Returns the originals that may
+ * be deleted.
+ */
 export async function placeFile(path: string): Promise<string[]> {
   const from = dirname(path);
   if (await isSame(path, SYSTEM_FILE)) return [];
-  // The cluster may have the drop-ins that are missing here.
+  // Tolerate missing drop-ins, because they may be fetched from the cluster later.
   const config = await openConfig(path).catch(async (thrown) => {
     if (!mayLackDropIns(thrown)) throw thrown;
     return await outlineOf(path, await readConfigText(path)).catch(() => Promise.reject(thrown));
@@ -63,7 +67,10 @@ export async function placeFile(path: string): Promise<string[]> {
   return [...apart.flat(), ...used.map((below) => join(from, "plugins", below))];
 }
 
-/** Returns the files below `dir` that the system's folder lacks, each with its place there. Throws if one differs. */
+/**
+ * Returns the files under `dir` that the system's `plugins` directory lacks, each with its target path. Throws if an
+ * existing file differs.
+ */
 async function missingDropIns(dir: string): Promise<[source: string, target: string][]> {
   const names = await readdir(dir, { recursive: true }).catch(() => []);
   if (names.length > MAX_DROP_IN_FILES) {
@@ -79,7 +86,10 @@ async function missingDropIns(dir: string): Promise<[source: string, target: str
   return missing;
 }
 
-/** Writes the file anew, because a copy on Windows would bring the rights of the original. Only its owner may change it. */
+/**
+ * Writes a new file instead of copying, because a copy on Windows would keep the original's permissions. Only the owner
+ * may change it.
+ */
 async function copyDropIn(source: string, target: string): Promise<void> {
   const mode = ((await Deno.stat(source)).mode ?? 0o644) & 0o755;
   await Deno.mkdir(dirname(target), { recursive: true, mode: 0o755 });
@@ -94,18 +104,18 @@ function differs(source: string, target: string): WorkError {
   );
 }
 
-/** Returns whether two paths lead to one file, also through links. */
+/** Returns whether two paths refer to the same file, following links. */
 async function isSame(one: string, other: string): Promise<boolean> {
   const [a, b] = await Promise.all([one, other].map((path) => Deno.realPath(path).catch(() => path)));
   return relative(a!, b!) === "";
 }
 
-/** Copies this executable, unless it is in its place. Returns the place. */
+/** Copies this executable to its system location, unless it is already there. Returns the installed path. */
 export async function placeExecutable(): Promise<string> {
   const [own, place] = [Deno.execPath(), EXECUTABLES[0]!];
   if (EXECUTABLES.some((one) => relative(one, own) === "")) return own;
   await Deno.mkdir(dirname(place), { recursive: true }).catch(notAllowed);
-  // Written anew, because a copy on Windows would bring the rights of the original.
+  // Write a new file, because a copy on Windows would keep the original's permissions.
   await Deno.writeFile(`${place}.new`, (await Deno.open(own)).readable, { mode: 0o755 }).catch(notAllowed);
   // Windows can rename a running program, but not replace it.
   if (Deno.build.os === "windows") await rename(place, join(HOME, "baton.old")).catch(() => {});
@@ -116,7 +126,7 @@ export async function placeExecutable(): Promise<string> {
   return place;
 }
 
-/** Returns whether sudo does not search /usr/local/bin, as in the family of RHEL. */
+/** Returns whether sudo does not search /usr/local/bin, as on RHEL and its derivatives. */
 export function isHiddenFromSudo(sudoers: string): boolean {
   const path = /^Defaults\s+secure_path\s*=\s*"?([^"\s]+)/m.exec(sudoers)?.[1];
   return path !== undefined && !path.split(":").includes("/usr/local/bin");

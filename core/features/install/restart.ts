@@ -1,5 +1,6 @@
 /**
- * `baton restart`: the steps of docs/operating.md as one command, for people and for packages.
+ * `baton restart`: restarts a group or a resource, or restarts the agent while its groups keep running. For the agent,
+ * it automates the steps of docs/operating.md (freeze, restart, thaw), for operators and for package scripts.
  *
  * @module
  */
@@ -21,15 +22,15 @@ import { trustFile } from "../../cli/trust.ts";
 import { VERSION } from "../../cli/version.ts";
 import { Waiting } from "../../cli/waiting.ts";
 
-/** After so long, the status warns of a freeze that this command has left. In milliseconds. */
+/** If this command leaves a group frozen for longer than this, the status shows a warning. */
 const FROZEN_MS = 15 * 60_000;
-/** The pause between two questions to an agent that starts, in milliseconds. */
+/** The interval between status requests to an agent that is starting. */
 const LOOK_MS = 200;
 
-/** The things outside of the command. */
+/** The dependencies of {@linkcode restartFrozen}. */
 export interface RestartParts {
   client: Pick<AgentClient, "status" | "operate">;
-  /** Stops the agent in order, and starts it again. */
+  /** Stops the agent gracefully, and starts it again. */
   restartAgent(): Promise<void>;
   /** The longest wait for each step, in milliseconds. */
   waitMs: number;
@@ -80,7 +81,8 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
       );
     }
     const restartAgent = async () => {
-      // The processes that read the output of daemons are in the agent's cgroup (`kept_output.ts`).
+      // Keep the leftover processes: those that read the output of daemons are in the agent's cgroup
+      // (`kept_output.ts`).
       await os.stopService(SERVICE_NAME, signal, { keepsLeftovers: os.name === "linux" });
       await os.startService(SERVICE_NAME, signal);
     };
@@ -92,11 +94,11 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
   },
 };
 
-/** Throws if this executable could not start in place of the agent that has this status. */
+/** Throws if this executable could not start as the successor of the agent that has this status. */
 async function checkStart(path: string | undefined, { server, version, configDigest }: Status): Promise<void> {
   await trustFile(await configPath(path));
   const config = await openConfig(path);
-  // The next agent would commit the edit without the other servers.
+  // The new agent would commit the edited configuration without the other servers.
   if (lacksCommittedConfiguration(version) && config.digest !== configDigest) {
     throw new WorkError(
       `${config.path} was edited after the running agent (Baton ${version}) read it. Undo the edit, run baton ` +
@@ -109,7 +111,10 @@ async function checkStart(path: string | undefined, { server, version, configDig
   if (wrong) throw new WorkError(`${wrong.message}; ${wrong.remedy}. Nothing was restarted.`, FAULT_CODES.stateFolder);
 }
 
-/** Returns the groups that it has frozen and thawed. Throws a {@linkcode WorkError} that says how it has left them. */
+/**
+ * Freezes the groups that run here, restarts the agent, and thaws them. Returns those groups. On failure, throws a
+ * {@linkcode WorkError} that says what state they are left in.
+ */
 export async function restartFrozen({ client, restartAgent, waitMs, options }: RestartParts): Promise<string[]> {
   const { view } = await client.status();
   const groups = view.groups.filter(({ carrier, frozen }) => carrier === view.me && frozen === undefined)
@@ -118,7 +123,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
   const asked: string[] = [];
   try {
     for (const group of groups) {
-      // A request may be carried out although its answer is lost.
+      // Note the group first, because the request may take effect even if its response is lost.
       asked.push(group);
       await client.operate("freeze", { group, forMs: FROZEN_MS, reason: `baton restart on ${view.me}` });
     }
@@ -156,7 +161,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
   return groups;
 }
 
-/** The service manager of Windows reports a start before the agent answers. */
+/** Waits until the agent responds. The Windows service manager reports a start before that. */
 async function answers(client: RestartParts["client"], waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; performance.now() < untilMs;) {
     if (await client.status().then(() => true, () => false)) return;

@@ -1,5 +1,6 @@
 /**
- * The file that somebody edits with `baton setup`. It is checked, compared and applied by the same code as any other.
+ * The configuration that a user edits in the browser with `baton setup`. It is validated, compared and applied by the
+ * same code as any other configuration.
  *
  * @module
  */
@@ -19,18 +20,18 @@ import { preflightAlone } from "../preflight/command.ts";
 import { trustFile } from "../../cli/trust.ts";
 import { editedText } from "../../config/edited_text.ts";
 
-/** A file, as it was when the command began. */
+/** A configuration being edited. `base` is the file's text when the command started, or null for a new file. */
 export class Draft {
   private constructor(readonly path: string, readonly base: string | null, private readonly options: Options) {}
 
   static async open(path: string, options: Options): Promise<Draft> {
     const base = await textIfThere(path);
-    // The preflight only sees a copy of it.
+    // Check the file's permissions here, because the preflight only sees a copy of it.
     if (base !== null) await trustFile(path);
     return new Draft(path, base, options);
   }
 
-  /** Returns the file for the values, with its mistakes or its changes. */
+  /** Returns the text that results from the form's values, with its errors or its changes. */
   review(values: unknown): Promise<Review> {
     return this.#tried(values, async (trial, text) => {
       try {
@@ -50,7 +51,7 @@ export class Draft {
     return this.#tried(values, async (trial) => {
       const places = placesIn(await openConfig(trial));
       const { own } = await preflightAlone(trial, this.options);
-      // A new cluster gets its key together with its file.
+      // Ignore findings about the key of a new cluster, which is only created together with the file.
       return own!.findings.filter(({ subject }) => this.base !== null || !subject.startsWith("key ")).map((finding) => {
         const { subject, status, message, remedy } = finding;
         const keyPath = places.get(subject.split(" ")[0]!) ?? "";
@@ -59,7 +60,10 @@ export class Draft {
     });
   }
 
-  /** Writes a new file with its key, or applies a changed one. Returns what was done, and what is next. */
+  /**
+   * Writes a new configuration with its key, or applies a changed one. Returns a message that says what was done and
+   * what to do next.
+   */
   async finish(values: unknown, mayRestart: boolean): Promise<string> {
     const { path, base, options } = this;
     if (base === null) {
@@ -77,13 +81,16 @@ export class Draft {
 
   async #changes(after: ClusterConfig, text: string): Promise<string[]> {
     if (this.base === null) return [];
-    // The former file may be what is to be repaired.
+    // The existing file may be invalid, because the user may be repairing it.
     const before = await openConfig(this.path).catch(() => undefined);
     const keys = keyChanges(this.base, text, secretOptions(after, before ?? after)).map(keyChangeLine);
     return before === undefined || keys.length === 0 ? keys : [...keys, describeChange(before, after)];
   }
 
-  /** Paths and drop-ins are found beside a file, so the trial lies beside the real one. */
+  /**
+   * Runs `work` on a temporary file with these values. It is in the same directory as the real file, because relative
+   * paths and drop-ins are resolved from there.
+   */
   async #tried<Result>(values: unknown, work: (trial: string, text: string) => Promise<Result>): Promise<Result> {
     const text = editedText(this.base ?? "", values);
     const trial = join(dirname(this.path), `setup-${crypto.randomUUID().slice(0, 8)}.trial`);
@@ -105,13 +112,13 @@ async function textIfThere(path: string): Promise<string | null> {
   }
 }
 
-/** A warning begins with its key. */
+/** A warning begins with its key path. */
 function noteOfWarning(warning: string): Note {
   const [, keyPath = "", message = warning] = /^(\S+): (.*)$/s.exec(warning) ?? [];
   return { keyPath, status: "warning", message };
 }
 
-/** Returns the key of each thing that a finding can be about, by its name. */
+/** Returns the key path of each thing that a finding can be about, by name. */
 function placesIn({ groups, monitors, quorum, witness }: ClusterConfig): Map<string, string> {
   return new Map([
     ["fence", "fence"],

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Writes `cluster.yaml`: from questions, from an AWS account, or with forms. */
+/** Creates and edits `cluster.yaml`: from prompts, from an AWS account, or with a form in the browser. */
 export default {
   commands: [
     {

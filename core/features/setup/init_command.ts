@@ -42,11 +42,11 @@ const ANSWERS = [
   "final-action",
 ] as const;
 
-/** The time limit for reading the account, in milliseconds. */
+/** The timeout for reading the account. */
 const ACCOUNT_MS = 60_000;
-/** The time limit of one call, also on a slow connection. In milliseconds. */
+/** The timeout of one call, long enough for a slow connection. */
 const CALL_MS = 20_000;
-/** The time limit for asking this machine for its instance id, in milliseconds. */
+/** The timeout for reading this machine's instance ID. */
 const IMDS_MS = 3_000;
 
 /** The command. */

@@ -1,5 +1,5 @@
 /**
- * The requests of the page of `baton setup`, and their answers.
+ * The HTTP routes behind the web page of `baton setup`, and the types of their responses.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { Hono } from "hono";
 import { hashOf } from "../../http/tokens.ts";
 import { fileAnswer } from "../../http/console/files.ts";
 
-/** The beginning. */
+/** The initial data for the page. */
 export interface SetupStart {
   /** The JSON Schema of `cluster.yaml`. */
   schema: unknown;
@@ -17,14 +17,14 @@ export interface SetupStart {
   values: unknown;
 }
 
-/** A remark about a key. `keyPath`: its keys with dots between them; empty for the file as a whole. */
+/** A message about a configuration key. `keyPath` is the key's dotted path; empty for the file as a whole. */
 export interface Note {
   keyPath: string;
   status: "ok" | "warning" | "error" | "unknown";
   message: string;
 }
 
-/** The file that follows from the forms. */
+/** The configuration that results from the form's values, and the result of validating it. */
 export interface Review {
   text: string;
   valid: boolean;
@@ -33,7 +33,7 @@ export interface Review {
   changes: string[];
 }
 
-/** The command's side of the page. */
+/** What the command supplies to the routes. */
 export interface SetupParts {
   draft: {
     review(values: unknown): Promise<Review>;
@@ -41,7 +41,7 @@ export interface SetupParts {
     finish(values: unknown, mayRestart: boolean): Promise<string>;
   };
   start: SetupStart;
-  /** Each request but those for files has to show it. */
+  /** Every request must present this secret, except those for static files. */
   secret: string;
   finished(said: string): void;
   wordsOf(thrown: unknown): string;

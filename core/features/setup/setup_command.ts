@@ -1,6 +1,7 @@
 /**
- * `baton setup`: the wizard of the guide in a browser. It is no part of the agent, because a new cluster has none, and
- * because an agent shows its file to nobody.
+ * `baton setup`: serves a form for editing `cluster.yaml` in a browser, the counterpart of the wizard in NEC's guide
+ * (docs/guide.md). It is not part of the agent, because a new cluster has no agent, and because an agent never exposes
+ * its configuration file.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * `baton witness`: writes a cluster.yaml with a sound vote instead of a weak one, or of none.
+ * `baton witness`: writes a copy of `cluster.yaml` with an S3 witness (a strong vote), which replaces any tie-breakers
+ * (a weak vote).
  *
  * @module
  */
@@ -55,7 +56,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
     const out = options.string("out") ?? besides(path, "witness");
     const lines = witnessLines(entry);
     await writeChecked(out, withVote(text, lines) ?? refuseForm(path, lines));
-    // Votes change one at a time in a running cluster, so the tie-breaker is removed before the witness is added.
+    // A running cluster changes only one voter at a time, so the tie-breaker is removed before the witness is added.
     const between = config.quorum.length === 0 ? undefined : besides(path, "without-vote");
     if (between !== undefined) await writeChecked(between, withVote(text)!);
     const script = stackCommands(out, config.cluster, placeOf(config));
@@ -66,7 +67,7 @@ Exit status: 0 success, 1 failure, 2 usage error.`,
   },
 };
 
-/** Refuses files for which a witness has no use. */
+/** Rejects a configuration that has no use for a witness. */
 function refuseNeedless({ witness, servers }: ClusterConfig, path: string): void {
   if (witness !== undefined) {
     throw new WorkError(
@@ -91,7 +92,7 @@ function refuseForm(path: string, lines: string): never {
   );
 }
 
-/** Returns a name that is not used in the file. */
+/** Returns a name for the witness that the configuration does not use yet. */
 function freeName({ groups, monitors }: ClusterConfig): string {
   const taken = new Set([
     ...groups.flatMap(({ name, resources }) => [name, ...resources.map((one) => one.name)]),
@@ -107,7 +108,8 @@ function besides(path: string, word: string): string {
 }
 
 /**
- * Writes a file if it is valid. It is written to its folder first, because drop-ins and the key are found from there.
+ * Writes a configuration, and removes it again if it is invalid. It must be written to its directory before it is
+ * validated, because drop-ins and the key are found from there.
  */
 async function writeChecked(path: string, text: string): Promise<void> {
   await refuseExisting(path);
@@ -127,7 +129,7 @@ async function writeChecked(path: string, text: string): Promise<void> {
   }
 }
 
-/** Returns what the file says about the place of the witness in AWS. */
+/** Returns the parameters for the witness's stack that the configuration provides. */
 function placeOf({ groups }: ClusterConfig): StackPlace {
   const vip = groups.flatMap(({ resources }) => resources).find(({ type }) => type === "aws-vip");
   const vpc = String([...vip?.options.values() ?? []][0]?.vpc ?? AUTO_VPC);

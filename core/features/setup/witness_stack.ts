@@ -1,17 +1,17 @@
 /**
- * The two commands with which a person creates the AWS resources of a witness.
+ * Formats the two shell commands with which an operator creates the AWS resources of a witness.
  *
  * @module
  */
 
-/** The known facts about the account; unknown ones are placeholders in capitals. */
+/** The known parameters of the witness's stack. Unknown ones are printed as uppercase placeholders. */
 export interface StackPlace {
   vpc?: string;
   tables?: readonly string[];
   roles?: readonly string[];
 }
 
-/** Returns such commands as data: a script for a shell; nothing without commands. */
+/** Returns the commands as a shell script for the JSON output, or nothing if there are none. */
 export function scriptData(commands: readonly string[]): { script?: string } {
   return commands.length === 0 ? {} : { script: commands.map((line) => line.slice(2)).join("\n") };
 }

@@ -1,5 +1,5 @@
 /**
- * Writes the `cluster.yaml` of a plan, with comments that explain its parts.
+ * Generates the text of `cluster.yaml` from the answers to `baton init`, with comments that explain its parts.
  *
  * @module
  */
@@ -80,7 +80,10 @@ function eip({ allocation, servers }: InitPlan): string {
 ${interfaces(servers)}`;
 }
 
-/** Names the network interfaces that their servers would not find by their interconnect addresses. */
+/**
+ * Lists the network interfaces explicitly for the servers that could not discover theirs from their interconnect
+ * address.
+ */
 function interfaces(servers: readonly PlannedServer[]): string {
   const lines = servers.filter(({ interconnect, instance }) => interconnect !== instance.privateIp)
     .map(({ name, instance }) => `          ${name}: { eni: ${instance.eniId} }\n`);

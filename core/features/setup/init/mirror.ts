@@ -1,5 +1,5 @@
 /**
- * The question about a mirror disk, and its part of the file.
+ * The prompt of `baton init` about a mirror disk, and the mirror's part of the generated `cluster.yaml`.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { partitionOf } from "../../../aws/volumes.ts";
 import type { InitPlan, PlannedServer } from "./plan.ts";
 import type { Prompter } from "./prompter.ts";
 
-/** The number of copies of a mirror disk. */
+/** The number of replicas of a mirror disk. */
 const COPIES = 2;
 
 /** Asks for the volumes. Returns undefined if the data needs no mirror, or the cluster can't have one. */
@@ -43,7 +43,7 @@ function problemOf(answer: string, servers: readonly PlannedServer[]): string | 
   return undefined;
 }
 
-/** Returns the resource for the file. */
+/** Returns the YAML of the mirror disk resource. */
 export function mirrorText({ mirror, servers }: Pick<InitPlan, "mirror" | "servers">): string {
   if (mirror === undefined) return "";
   const [first, second] = servers as [PlannedServer, PlannedServer];
@@ -56,7 +56,7 @@ export function mirrorText({ mirror, servers }: Pick<InitPlan, "mirror" | "serve
 `;
 }
 
-/** Returns what the plan still needs for its mirror; sentences. */
+/** Returns messages about what the operator must still do for the mirror. */
 export function mirrorRemarks({ mirror, quorum }: Pick<InitPlan, "mirror" | "quorum">): string[] {
   if (mirror === undefined) return [];
   return [

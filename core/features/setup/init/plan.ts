@@ -1,11 +1,11 @@
 /**
- * The plan of a new cluster: the answers to all questions.
+ * The plan for a new cluster: the answers to all questions of `baton init`.
  *
  * @module
  */
 import type { AccountInstance } from "../../../aws/account.ts";
 
-/** The place of the clients: in the VPC, or on the Internet. */
+/** Where the clients are: in the VPC (`vip`), or on the Internet (`eip`). */
 export type Topology = "vip" | "eip";
 
 /** A server: its name and its instance. */
@@ -15,7 +15,7 @@ export interface PlannedServer {
   interconnect: string;
 }
 
-/** The resolution of network partitions. */
+/** The source of the extra quorum vote. */
 export type PlannedQuorum =
   | { type: "s3"; bucket: string }
   | { type: "ping"; addresses: string[] }
@@ -38,11 +38,14 @@ export interface InitPlan {
   allocation?: { id: string; publicIp: string };
   /** For a mirror disk: the EBS volume of each server, in their order. */
   mirror?: string[];
-  /** The final action of the guide's IP monitor when this server can't leave its subnet; only with `ping`. */
+  /**
+   * The final action of the `ip` monitor, taken when a server can't reach the ping targets outside its subnet; only
+   * with `ping`.
+   */
   finalAction: "none" | "stop-service" | "shutdown" | "reboot";
-  /** For a witness: the parameters of its stack. */
+  /** For a witness: the parameters of its CloudFormation stack. */
   witness?: { vpc: string; tables: string[]; roles?: string[] };
-  /** Things that an operator still has to correct in the account; sentences. */
+  /** Messages about what the operator must still correct in the AWS account. */
   remarks: string[];
 }
 
@@ -57,7 +60,7 @@ export function newBucketName(cluster: string): string {
   return ["baton", ...(word === "" ? [] : [word]), unique].join("-");
 }
 
-/** Returns what is wrong with a bucket name, as a sentence, or undefined. */
+/** Returns a message that says what is wrong with a bucket name, or undefined. */
 export function bucketNameProblem(name: string): string | undefined {
   return NAME.test(name)
     ? undefined

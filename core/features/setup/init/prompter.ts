@@ -1,5 +1,5 @@
 /**
- * Questions and answers, one line each.
+ * Gets the answers to the questions of `baton init`, from command-line options or from a person at a terminal.
  *
  * @module
  */
@@ -12,7 +12,7 @@ export interface Question {
   text: string;
   /** The answer when the input is empty. Absent: an answer is required. */
   suggestion?: string;
-  /** Returns what is wrong with an answer, as a sentence, or undefined. */
+  /** Returns a message that says what is wrong with an answer, or undefined. */
   problem?(answer: string): string | undefined;
 }
 
@@ -21,9 +21,9 @@ export interface Prompter {
   ask(question: Question): Promise<string>;
 }
 
-/** Most wrong answers to one question. */
+/** The maximum number of attempts to answer one question. */
 const MAX_TRIES = 10;
-/** Most characters of an answer. */
+/** The maximum length of an answer, in characters. */
 const MAX_ANSWER = 4_096;
 
 /** Uses the options, and then the suggestions. A question without either is an error that names the option. */

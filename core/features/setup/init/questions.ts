@@ -1,6 +1,6 @@
 /**
- * Asks the questions in the order of the guide's wizard: cluster, servers, interconnect, network partition resolution,
- * group, resource, monitor.
+ * The questions of `baton init`, with suggestions from the AWS account. They follow the order of the wizard in NEC's
+ * guide (docs/guide.md): cluster, servers, interconnect, network partition resolution, group, resource, monitor.
  *
  * @module
  */
@@ -24,7 +24,7 @@ import { askMirror, mirrorRemarks } from "./mirror.ts";
 import type { Prompter } from "./prompter.ts";
 import type { Survey } from "./survey.ts";
 
-/** Most servers in a suggestion. */
+/** The maximum number of servers to suggest. */
 const MOST_PROPOSED = 3;
 
 /** Asks all questions. `show` prints what a person has to see before a question. */
@@ -281,7 +281,7 @@ async function askAllocation(
   return { id: allocationId, publicIp };
 }
 
-/** Returns what the plan still needs in the account. */
+/** Returns messages about what the operator must still correct in the AWS account. */
 function remarks(survey: Survey, plan: Pick<InitPlan, "topology" | "servers" | "vpc" | "ip">): string[] {
   const found: string[] = [];
   for (const { name, instance } of plan.servers) {
@@ -311,7 +311,7 @@ function remarks(survey: Survey, plan: Pick<InitPlan, "topology" | "servers" | "
   return found;
 }
 
-/** Returns the parameters for the endpoint and the policy of the witness, as far as the account has them. */
+/** Returns the stack parameters for the witness's VPC endpoint and policy, as far as the account provides them. */
 function witnessPlace(survey: Survey, vpc: string, servers: readonly PlannedServer[]) {
   const tables = [
     ...new Map(servers.flatMap(({ instance }) => survey.tableOf(instance.subnetId) ?? []).map((one) => [one.id, one]))

@@ -1,5 +1,6 @@
 /**
- * The questions of `baton init --recipe`. They need no account, so the servers may not exist yet.
+ * The questions of `baton init --recipe`, which fills in a ready-made configuration for a common service. They need no
+ * AWS account, so the servers need not exist yet.
  *
  * @module
  */
@@ -65,7 +66,7 @@ function pairsOf(answer: string): [name: string, ip: string][] {
   });
 }
 
-/** The types of addresses, by the word of `--topology`. */
+/** The resource type of the clients' address, by the value of `--topology`. */
 const ADDRESS_TYPES: Readonly<Record<string, string>> = {
   vip: "aws-vip",
   subnet: "aws-secondary-ip",
@@ -78,7 +79,8 @@ async function askAddress(
   isOnAws: boolean,
   recipe: string,
 ): Promise<Pick<Ingredients, "vip" | "address">> {
-  // Servers that connect to the address need to know it.
+  // An Elastic IP is accepted only if the recipe uses the address once. Otherwise the servers connect to it, and need
+  // to know the address itself.
   const isElastic = (answer: string) =>
     /^eipalloc-[0-9a-z]+$/.test(answer) && recipe.split(SAMPLE_ADDRESS).length === 2;
   const ip = await prompter.ask({

@@ -1,5 +1,6 @@
 /**
- * The recipes of `examples/recipes`, and how they get the values of a cluster.
+ * The recipes for `baton init --recipe` (the ready-made configurations in `examples/recipes`), and the substitution of
+ * a cluster's values into them.
  *
  * @module
  */
@@ -28,21 +29,24 @@ export const RECIPES: Readonly<Record<string, string>> = {
   "sql-server": sqlServer,
 };
 
-/** Returns a recipe, also by a name that an earlier release had; undefined if there is none. */
+/** Returns a recipe by its name, or by its name in an earlier release. Undefined if there is none. */
 export function recipeNamed(name: string): string | undefined {
   return name === "windows-service" ? iis : Object.hasOwn(RECIPES, name) ? RECIPES[name] : undefined;
 }
 
-/** The volume that a recipe with a mirror on Linux names. */
+/** The placeholder volume in the recipes with a mirror on Linux. */
 export const SAMPLE_VOLUME = "/dev/sdf";
-/** The address of the clients in all recipes. */
+/** The placeholder for the address that clients connect to, in all recipes. */
 export const SAMPLE_ADDRESS = "10.1.0.20";
 
-/** The values of the lines with these keys, as YAML; and what stands for the samples elsewhere. */
+/**
+ * The values for a recipe. `cluster`, `servers`, `quorum` and `vip` are YAML for the lines with those keys; the others
+ * replace the placeholders.
+ */
 export interface Ingredients {
   cluster: string;
   servers: string;
-  /** Absent: the servers are a majority by themselves. */
+  /** Absent: the servers need no extra vote. */
   quorum?: string | undefined;
   vip: string;
   address?: string | undefined;

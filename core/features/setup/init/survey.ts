@@ -1,6 +1,6 @@
 /**
- * Finds suggestions in an account: instances that could be servers, the NATs that they use, and addresses that the
- * route tables already have a route for.
+ * Derives the suggestions of `baton init` from an AWS account: instances that could be servers, the NATs that they use,
+ * and addresses that the route tables already have a route for.
  *
  * @module
  */
@@ -11,11 +11,11 @@ import type { Topology } from "./plan.ts";
 
 const ANYWHERE = "0.0.0.0/0";
 
-/** An account, with the instance id of this machine. */
+/** The inventory of an AWS account, with the instance ID of this machine. */
 export class Survey {
   readonly account: Account;
 
-  /** Names in an account can be any text. */
+  /** Sanitizes the inventory, because names in an account can be any text. */
   constructor(account: Account, readonly ownId: string | undefined) {
     this.account = plainValue(account);
   }

@@ -1,6 +1,6 @@
 /**
- * Writes a new cluster to disk. The file is written only if it is valid, the key is readable only by its owner, and
- * existing files are never overwritten.
+ * Writes the `cluster.yaml` and the key of a new cluster to disk. The configuration is written only if it is valid, the
+ * key is readable only by its owner, and existing files are never overwritten.
  *
  * @module
  */
@@ -34,7 +34,10 @@ export async function refuseExisting(path: string): Promise<void> {
   }
 }
 
-/** Writes the file and, unless there is one, the key. `secret`: only its owner may read the file too. */
+/**
+ * Writes the configuration and, unless one exists, the key. With `secret`, the configuration is also readable only by
+ * its owner.
+ */
 export async function writeCluster(
   path: string,
   text: string,
