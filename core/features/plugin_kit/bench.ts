@@ -1,5 +1,6 @@
 /**
- * The environment of `baton plugin test`: a host for the plugin, contexts like those of an agent, and a log.
+ * The test bench for `baton plugin test`: a host process for the plugin, contexts like those that an agent provides,
+ * and a log.
  *
  * @module
  */
@@ -14,11 +15,11 @@ import { parseOptions } from "../../plugin/option_values.ts";
 import { DEFAULT_SETTINGS, type PluginSettings } from "../../plugin/settings.ts";
 import { loadFile } from "./drop_in_file.ts";
 
-/** The default deadline of a call to AWS, as in an agent. In milliseconds. */
+/** The default timeout of a call to AWS, as in an agent. */
 const CALL_TIMEOUT_MS = 5_000;
-/** The rest of the simulated lease, in milliseconds. */
+/** The time remaining on the simulated lease. */
 const LEASE_MS = 60_000;
-/** Most lines of the log that are kept. */
+/** The maximum number of log lines that are kept. */
 const MAX_LINES = 1_000;
 
 /** One plugin, ready to be called. */
@@ -38,7 +39,7 @@ export class PluginBench {
     this.#contexts = new Contexts(server, os, { callTimeoutMs: CALL_TIMEOUT_MS }, () => log, () => LEASE_MS);
   }
 
-  /** Loads the plugin. Its state is in a temporary folder, which is removed with the bench. */
+  /** Loads the plugin. Its state is in a temporary directory, which `close` removes. */
   async load(file: string, allow: PluginSettings["allow"]): Promise<void> {
     this.#folder = await Deno.makeTempDir({ prefix: "baton-plugin-" });
     this.plugin = await loadFile(this.#dropIns, file, {
@@ -57,7 +58,8 @@ export class PluginBench {
   context(options: Record<string, unknown>, signal: AbortSignal): PluginContext<Record<string, unknown>> {
     const group = this.plugin.kind === "resource" ? { group: "test", servers: [this.server] } : {};
     const subject = { name: "test1", options: new Map([[this.server, options]]), ...group };
-    // The host uses the folder itself, but the commands of the dead man's switch are built from it too.
+    // The host process uses the plugin's directory itself, but the context needs it too, because the commands for the
+    // dead man's switch are built from it.
     return this.#contexts.of(subject, signal);
   }
 

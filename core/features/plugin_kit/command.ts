@@ -7,7 +7,7 @@ import { nearest } from "../../base/nearest.ts";
 import { type Command, UsageError } from "../../cli/command.ts";
 import { CONFIG_HELP } from "../../cli/options.ts";
 
-/** Loaded on demand, because only these commands need the suites and templates. */
+/** The subcommands. They are loaded on demand, because nothing else needs the test suites and templates. */
 const PARTS: Readonly<Record<string, (argv: string[]) => Promise<number>>> = {
   new: async (argv) => await (await import("./new.ts")).newPlugin(argv),
   test: async (argv) => await (await import("./test.ts")).testPlugin(argv),

@@ -1,6 +1,7 @@
 /**
- * Runs the suites of the built-in types for a drop-in. The author names programs that inspect or break the environment;
- * cases without their program are skipped and reported as skipped.
+ * Implements `baton plugin test --conformance`: runs the conformance tests of the built-in types against a drop-in (a
+ * user-supplied plugin). Its author supplies programs that inspect or break the environment; a case whose program is
+ * missing is reported as skipped.
  *
  * @module
  */
@@ -29,13 +30,13 @@ export interface Hands {
   break?: string;
   /** Repairs it; runs after each case. */
   restore?: string;
-  /** Prevents the plugin from finding out. */
+  /** Prevents the plugin from determining the state. */
   hide?: string;
   /** Makes a call hang. */
   hang?: string;
 }
 
-/** The result of a case. */
+/** The result of a case. The statuses mean passed (`held`), failed (`broken`) and skipped (`left out`). */
 export interface CaseResult {
   title: string;
   status: "held" | "broken" | "left out";
@@ -44,7 +45,7 @@ export interface CaseResult {
   elapsedMs: number;
 }
 
-/** The time limit of a case with all its calls, in milliseconds. */
+/** The timeout of a case with all its calls. */
 const CASE_MS = 120_000;
 
 /** Runs all cases for the plugin's kind, one after the other. */

@@ -1,5 +1,5 @@
 /**
- * Loads a drop-in by its file into a host of its own.
+ * Loads a drop-in (a user-supplied plugin) from a file path into its own host process, for the `baton plugin` commands.
  *
  * @module
  */
@@ -21,7 +21,7 @@ export function typeOfFile(file: string): string | undefined {
   return match !== null && TYPE_NAME.test(match[1]!) ? match[1] : undefined;
 }
 
-/** Loads a file of any kind. Throws a `PluginError`, or a {@linkcode UsageError} about its name. */
+/** Loads a plugin file of any kind. Throws a `PluginError`, or a {@linkcode UsageError} if the file name is invalid. */
 export async function loadFile(dropIns: DropIns, file: string, settings: PluginSettings): Promise<Plugin> {
   const type = typeOfFile(file);
   if (type === undefined) {
@@ -39,7 +39,8 @@ export async function loadFile(dropIns: DropIns, file: string, settings: PluginS
 }
 
 /**
- * Guesses the kind from the text, which saves a process. Returns undefined when the file has to be loaded to find out.
+ * Guesses the plugin's kind from its source text, which avoids starting a process. Returns undefined when the file has
+ * to be loaded to find out.
  */
 async function likelyKind(path: string, file: string): Promise<PluginKind | undefined> {
   let source: string;

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Helps to write and test drop-ins. */
+/** Helps users to write and test their own plugins (drop-ins). */
 export default {
   commands: [
     {

@@ -28,7 +28,7 @@ interface Listed {
   problem: string | null;
 }
 
-/** Most files of a folder that are inspected. */
+/** The maximum number of files that are inspected in a directory. */
 const MAX_FILES = 1_000;
 
 /** Lists the types. */
@@ -69,7 +69,7 @@ async function dropInTypes(configPath: string): Promise<Listed[]> {
         const type = typeOfFile(file)!;
         try {
           const isScript = isScriptFile(file);
-          // Such a script is no type, so it may be a helper of something else.
+          // Such a script can't define a type, so it may be a helper of something else.
           if (isScript && (!mayBeScript(type) || (await dropInFiles(type, [dir])).length > 0)) continue;
           const { kind, description, options } = await (isScript ? scripts(type, file) : dropIns.describe(type, file));
           const problem = isScript ? null : nameProblem(type, kind);
@@ -96,8 +96,8 @@ function nameProblem(type: string, kind: PluginKind): string | null {
 }
 
 /**
- * Returns the drop-ins of a folder. In a checkout of Baton the folder has its source; then these are the files that
- * export a type.
+ * Returns the drop-in files in a directory. In a checkout of Baton, the directory holds the built-in plugins' source,
+ * so only scripts and files with a default export count.
  */
 async function filesIn(dir: string): Promise<string[]> {
   const files: string[] = [];

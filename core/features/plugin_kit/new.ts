@@ -1,5 +1,6 @@
 /**
- * `baton plugin new` and `baton plugin types`.
+ * `baton plugin new` creates a plugin from a template, and `baton plugin types` writes the type declarations of the
+ * plugin API.
  *
  * @module
  */
@@ -20,7 +21,7 @@ import types from "./types.json" with { type: "json" };
 
 const KINDS: readonly PluginKind[] = ["monitor", "resource", "quorum", "fence"];
 
-/** Writes a plugin, its test and the types of the contract. */
+/** Writes a plugin, its test and the type declarations of the plugin API. */
 export async function newPlugin(argv: string[]): Promise<number> {
   const options = readOptions("plugin", argv, { string: ["kind", "dir", "config"], args: ["NAME"] });
   const [given = ""] = options.args;
@@ -43,7 +44,7 @@ export async function newPlugin(argv: string[]): Promise<number> {
   }
   const { plugin, test, yaml, example } = template(kind, name);
   await Deno.mkdir(dir, { recursive: true });
-  // The names of tests have an underscore, which no type name has, so they are never taken for types.
+  // A test's file name has an underscore, which no type name has, so it is never mistaken for a plugin.
   const files = { [join(dir, `${name}.ts`)]: plugin, [join(dir, `${name}_test.ts`)]: test };
   for (const [file, text] of Object.entries(files)) await writeNew(file, text);
   await Deno.writeTextFile(join(dir, TYPES_FILE), typesText());
@@ -65,7 +66,9 @@ export async function newPlugin(argv: string[]): Promise<number> {
   return 0;
 }
 
-/** Returns the folder in which the agent and the commands would find a new plugin, if this account can write there. */
+/**
+ * Returns the directory for a new plugin: the one in which Baton looks for plugins, if this account can write there.
+ */
 async function dirOf(options: Options): Promise<string> {
   const [named, config] = [options.string("dir"), options.string("config")];
   if (named !== undefined) return named;
@@ -93,7 +96,7 @@ async function newScript(options: Options, name: string, extension: ScriptExtens
   return 0;
 }
 
-/** Writes the current types of the contract. */
+/** Writes the current type declarations of the plugin API. */
 export async function writeTypes(argv: string[]): Promise<number> {
   const options = readOptions("plugin", argv, { string: ["dir", "config"] });
   const dir = await dirOf(options);
@@ -104,7 +107,7 @@ export async function writeTypes(argv: string[]): Promise<number> {
   return 0;
 }
 
-/** Returns the types of the contract as a file without imports. */
+/** Returns the type declarations of the plugin API as a file without imports. */
 export function typesText(): string {
   return `${types.lines.join("\n")}\n`;
 }

@@ -1,5 +1,5 @@
 /**
- * The scripts that `baton plugin new NAME.sh` and its like write. Each checks that a path exists.
+ * The monitor scripts that `baton plugin new` writes for NAME.sh, NAME.py and so on. Each checks that a path exists.
  *
  * @module
  */
@@ -50,7 +50,7 @@ if (-not (Test-Path -LiteralPath $path)) {
 }
 Write-Output "$path exists"
 `,
-  // With delayed expansion, signs such as & in a value stay text.
+  // With delayed expansion, characters such as & in a value are not interpreted.
   ".bat": `@echo off
 ${header("rem")}
 setlocal EnableDelayedExpansion

@@ -5,14 +5,14 @@
  */
 import type { PluginKind } from "../../plugin/contract.ts";
 
-/** The file with the types of the contract, beside the plugins; the templates import it by this name. */
+/** The file with the type declarations of the plugin API, next to the plugins. The templates import it by this name. */
 export const TYPES_FILE = "baton-plugin.d.ts";
 
 /** The text of a plugin and of its test. */
 export interface Template {
   plugin: string;
   test: string;
-  /** Its use in `cluster.yaml`. */
+  /** An example of its use in `cluster.yaml`. */
   yaml: string;
   /** Options with which `baton plugin test` can run it. */
   example: string;

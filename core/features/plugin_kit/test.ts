@@ -22,7 +22,7 @@ import { type Tried, tryOut } from "./try.ts";
 const HANDS = ["active", "break", "restore", "hide", "hang"] as const;
 const ALLOWED = ["net", "run", "read", "env"] as const;
 
-/** Runs the plugin once, or through its suite. Returns 0 when everything succeeded. */
+/** Runs the plugin once, or runs the conformance tests on it. Returns 0 when everything succeeded. */
 export async function testPlugin(argv: string[]): Promise<number> {
   const options = readOptions("plugin", argv, {
     string: ["server", ...HANDS],
@@ -122,7 +122,7 @@ function summary(results: readonly CaseResult[]): string {
 
 // Parses options on the command line: the same values as in `cluster.yaml`, written as text.
 
-/** Returns the values of `--option NAME=VALUE`, as they would be in the file. Throws a {@linkcode UsageError}. */
+/** Returns the values of `--option NAME=VALUE`, as they would be in `cluster.yaml`. Throws a {@linkcode UsageError}. */
 export function writtenOptions(specs: OptionSpecs, given: readonly string[]): Record<string, unknown> {
   const written: Record<string, unknown> = {};
   for (const text of given) {
@@ -138,7 +138,8 @@ export function writtenOptions(specs: OptionSpecs, given: readonly string[]): Re
 }
 
 /**
- * Parses a value as YAML would. Lists are separated by commas. An invalid value is left for the declaration to reject.
+ * Parses a value as YAML would. Lists are separated by commas. An invalid value is left for the option's validation to
+ * reject.
  */
 function fromText(spec: OptionSpec | undefined, text: string): unknown {
   switch (spec?.type) {

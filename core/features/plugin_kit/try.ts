@@ -1,5 +1,5 @@
 /**
- * Runs a plugin once as an agent would, for people who want to see its results.
+ * Implements plain `baton plugin test`: calls a plugin once as an agent would, and collects the results for display.
  *
  * @module
  */
@@ -22,14 +22,16 @@ export interface Tried {
   failure?: string;
 }
 
-/** The default deadlines, as in an agent. In milliseconds. */
+/** The default timeouts, as in an agent. */
 const CHECK_MS = 30_000;
 const STEP_MS = 120_000;
 
-/** The name of the server that a fence is asked about. */
+/** The name of the server that a fence under test targets. */
 export const TARGET = "server2";
 
-/** Calls the plugin once. A resource is activated and deactivated, each twice. A fence stops nothing. */
+/**
+ * Calls the plugin once. A resource is activated and deactivated, each twice. A fence is only checked for readiness.
+ */
 export async function tryOut(bench: PluginBench, options: Record<string, unknown>): Promise<Tried[]> {
   const { plugin } = bench;
   const within = (plugin.defaults as { timeoutMs?: number } | undefined)?.timeoutMs ?? CHECK_MS;

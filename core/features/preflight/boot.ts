@@ -1,5 +1,5 @@
 /**
- * Compares the time that a server needs to boot with the time after which the others notice that it is away.
+ * A preflight check that compares a server's boot time with the time that the other servers need to detect its failure.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Timing } from "../../cluster/timing.ts";
 import { FAULT_CODES } from "../../base/fault.ts";
 import { doubtful, type Finding, fine } from "../../plugin/finding.ts";
 
-/** An agent that starts later than this after the boot was not started by the boot. In milliseconds. */
+/** An agent that starts later than this after the boot was not started by the boot. */
 const LONGEST_BOOT_MS = 900_000;
 
 /**
@@ -21,9 +21,9 @@ export function bootTime(uptimeMs: number, agentMs: number): number | null {
 }
 
 /**
- * Returns the finding about a server that crashes and is back before the detection time has passed: the others never
- * saw it away. That is safe, because they can tell its new life from the old one, but it is not what people expect to
- * see.
+ * Warns if a server that crashes would be back before the detection time has passed, so that the others never see it
+ * offline. That is safe, because they can distinguish its new incarnation from the old one, but it is not what
+ * operators expect.
  */
 export function bootFindings(server: string, { detectionMs }: Timing, bootMs: number | null): Finding[] {
   if (bootMs === null) return [];

@@ -1,11 +1,11 @@
 /**
- * Checks what the cluster as a whole needs from AWS: credentials, the route to the regional endpoint, and security
- * groups and network ACLs that allow traffic between the servers.
+ * The preflight checks of what the cluster as a whole needs from AWS: credentials, the route to the regional endpoint,
+ * and security groups and network ACLs that allow traffic between the servers.
  *
- * The load on EC2: for the guide's cluster with a VIP in three route tables and a fence, one preflight makes some 12
- * calls that only read and 5 dry runs, including those of the plugins. Every 10 minutes that is less than 2 calls a
- * minute and server. EC2's token bucket for reads holds 50 to 100 and refills 10 to 20 a second; the one for changes
- * holds 50 and refills 5.
+ * The load on EC2: for the example cluster of docs/guide.md, with a VIP in three route tables and a fence, one
+ * preflight makes about 12 read-only calls and 5 dry runs, including those of the plugins. At one preflight every 10
+ * minutes, that is less than 2 calls per minute and server. EC2's token bucket for reads holds 50 to 100 and refills 10
+ * to 20 a second; the one for changes holds 50 and refills 5.
  *
  * @module
  */
@@ -28,14 +28,17 @@ import type { PreflightParts } from "./parts.ts";
 import { usesAws, usesEc2 } from "./plugins.ts";
 import { lastGoodLookup } from "../../base/resolver.ts";
 
-/** The time limit of each of the three checks, in milliseconds. */
+/** The timeout of each check. */
 const LOOK_MS = 20_000;
-/** The time limit of a connection to the regional endpoint, in milliseconds. */
+/** The timeout of a connection to the regional endpoint. */
 const CONNECT_MS = 5_000;
-/** Credentials that expire sooner than this, and are not renewed, are reported as an error. In milliseconds. */
+/** Credentials that expire sooner than this, and are not renewed, are reported as an error. */
 const SOON_MS = 15 * 60_000;
 
-/** Returns the findings, or none when the configuration does not use EC2. */
+/**
+ * Returns the findings. There are none if the configuration does not use AWS, and only those about the proxy and
+ * certificates if it does not use EC2.
+ */
 export async function cloudFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const way = usesAws(parts.config) ? wayFindings(parts.config.aws).map((each) => ({ ...each, group: "*" })) : [];
   if (!usesEc2(parts.config)) return way;
@@ -61,8 +64,8 @@ export async function cloudFindings(parts: PreflightParts): Promise<ReportedFind
 }
 
 /**
- * Warns if a power-off would probably lose this instance. Its shutdown behaviour is not read: that permission would also
- * show the user data of other instances.
+ * Warns if a power-off would probably get this instance terminated or replaced. Its shutdown behavior is not read,
+ * because that permission would also reveal the user data of other instances.
  */
 export async function powerOffFindings(
   { config, server, context }: Pick<PreflightParts, "config" | "server" | "context">,
@@ -199,11 +202,11 @@ async function filterFindings(
     )
   );
   if (known.length < 2) return findings;
-  // One after the other: of two parallel calls, the second would continue after the first has failed.
+  // Call sequentially: of two parallel calls, the second would keep running after the first has failed.
   const groupIds = [...new Set(known.flatMap(({ eni }) => eni.securityGroupIds))];
   const groups = await inspection.securityGroups(groupIds, { signal });
   const acls = await inspection.networkAcls([...new Set(known.map(({ eni }) => eni.subnetId))], { signal });
-  // Each server reports about itself only; the others report what is between them.
+  // Each server checks only the paths to and from itself; the other servers check the paths among them.
   for (const own of known.filter((end) => end.server === server)) {
     for (const other of known.filter((end) => end.server !== server && end.path === own.path)) {
       findings.push(...pathFindings(own, other, { groups, acls }), ...pathFindings(other, own, { groups, acls }));
@@ -251,9 +254,9 @@ function boundConnect(
   });
 }
 
-// Checks whether security groups and network ACLs let the copies of mirrored data reach each other. Pure.
+// Checks whether security groups and network ACLs let the replicas of a mirror disk reach each other. Does no I/O.
 
-/** Returns the findings for the mirrors of `server`. `ends` are those of all paths of the interconnect. */
+/** Returns the findings for the mirrors of `server`. `ends` are the endpoints of all interconnect paths. */
 export function mirrorPathFindings(
   groups: readonly GroupConfig[],
   server: string,
@@ -267,7 +270,7 @@ export function mirrorPathFindings(
         const { path, port } = mirrored.listensAt(options.get(each)!);
         return ends.filter((end) => end.server === each && end.path === path).map((end) => ({ ...end, port }));
       });
-      // Each copy connects to the other one.
+      // Each replica connects to the other one.
       return copies.flatMap((from) =>
         copies.filter((to) => to !== from).flatMap((to) => pathFindings(from, to, filters, ["TCP"]))
       ).map((found) => ({ ...found, subject: `${name} ${found.subject}` }));
@@ -280,7 +283,7 @@ export function mirrorPathFindings(
 
 const SUBJECT = "route to AWS";
 
-/** Returns a finding even for the default settings, so that nobody has to guess. */
+/** Returns a finding even for the default settings, so that the operator does not have to guess them. */
 function wayFindings({ way }: Pick<AwsConfig, "way">): Finding[] {
   try {
     const found = proxySettings(way);

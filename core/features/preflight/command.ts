@@ -1,5 +1,6 @@
 /**
- * The part of `baton check` that looks beyond the file.
+ * `baton check --here` and `baton check --all`: runs a preflight, which tests whether a server could run its groups, on
+ * this server or on all servers, and prints the findings.
  *
  * @module
  */
@@ -35,9 +36,9 @@ import { Waiting } from "../../cli/waiting.ts";
 import { VERSION } from "../../cli/version.ts";
 import { exitStatus, renderReport } from "./text.ts";
 
-/** The time limit for finding out which server this is, in milliseconds. */
+/** The timeout for determining which server this is. */
 const IDENTIFY_MS = 10_000;
-/** The same for the preflights of all servers. */
+/** The timeout for the agent's response to a preflight request, which may cover all servers. */
 const PREFLIGHT_MS = 90_000;
 
 /** `baton check --here` and `--all`. Returns the exit status. */
@@ -53,7 +54,7 @@ export async function checkServers(options: Options): Promise<number> {
 function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | undefined, options: Options): number {
   const all = options.boolean("all");
   const reports = [...(found.own ? [found.own] : []), ...(all ? Object.values(found.peers) : [])];
-  // Without its agent's answer nothing is known about a server, so the result can't be "all ok".
+  // Nothing is known about a server whose agent did not respond, so the result can't be "all ok".
   const silent = all ? config.servers.filter(({ name }) => !reports.some(({ server }) => server === name)) : [];
   const data = { reports, silent: silent.map(({ name }) => name), readiness: found.readiness };
   printResult(options, { ...data, ...pace && { pace: { ...pace, detectionMs: bornMs(pace) } } }, () => {
@@ -69,7 +70,7 @@ function tellFound(config: ClusterConfig, found: PreflightState, pace: Pace | un
   return Math.max(exitStatus(reports), silent.length > 0 ? 1 : 0);
 }
 
-/** Runs a preflight of this server: by its agent, which knows more, or without one. */
+/** Runs a preflight of this server: through its agent, which has more information, or else without one. */
 export async function preflightHere(config: ClusterConfig, options: Options): Promise<PreflightState> {
   const { client, status } = await runningAgent(config, options) ?? {};
   if (status && !runs(status, config)) {
@@ -77,7 +78,8 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   } else if (client !== undefined) {
     try {
       const found = await askAgent(client, false);
-      // An agent says only whether its own version can read the witness's records.
+      // The agent checks only whether its own version can read the witness's records, so check them for this version
+      // too.
       const other = found.own !== null && found.own.version !== VERSION ? found.own.server : undefined;
       return await withStoredFiles(config, found, other === undefined ? [] : await readRecords(config, other));
     } catch (error) {
@@ -85,7 +87,8 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
       printMessage(`warning: the request to the agent failed, so the checks run without it: ${error.message}`);
     }
   }
-  // An installed configuration has to pass as the agent will judge it.
+  // The installed configuration must pass the same ownership checks as in the agent, so don't trust the sudo user for
+  // it.
   if (resolve(config.path) !== SYSTEM_FILE) await trustSudoUser();
   const waiting = new Waiting(options.boolean("json"));
   const found = await waiting.for(
@@ -95,7 +98,7 @@ export async function preflightHere(config: ClusterConfig, options: Options): Pr
   return await withStoredFiles(config, found, []);
 }
 
-/** Runs preflights of all servers by their agents. Throws a {@linkcode WorkError} when none runs here. */
+/** Runs a preflight on all servers through their agents. Throws a {@linkcode WorkError} when no agent runs here. */
 export async function preflightAll(config: ClusterConfig, options: Options): Promise<PreflightState> {
   const { client, status } = await runningAgent(config, options) ?? {};
   if (client === undefined) {
@@ -123,7 +126,9 @@ async function askAgent(client: AgentClient, all: boolean): Promise<PreflightSta
   return await client.post("preflight", { all }, { timeoutMs: PREFLIGHT_MS, what }) as PreflightState;
 }
 
-/** The agent at the address in the file may belong to another cluster, or be another server of a test. */
+/**
+ * Returns the agent at the configured address, unless it belongs to another cluster or, in a test, is another server.
+ */
 async function runningAgent(
   config: ClusterConfig,
   options: Options,
@@ -139,7 +144,10 @@ async function runningAgent(
   }
 }
 
-/** Runs a preflight of this server without its agent. `beside`: the status of an agent that runs here all the same. */
+/**
+ * Runs a preflight of this server without its agent. `agentStatus` is the status of an agent that is nevertheless
+ * running here.
+ */
 export function preflightAlone(path: string, options: Options, beside?: Status): Promise<PreflightState> {
   return withParts(path, options.string("server") ?? beside?.server, async (parts, contexts) => {
     const { config, server } = parts;
@@ -152,7 +160,7 @@ export function preflightAlone(path: string, options: Options, beside?: Status):
   });
 }
 
-/** Reads the witness's records with this version, and with the rights of this command. */
+/** Reads the witness's records with this version, and with the privileges of this command. */
 async function readRecords({ path, witness }: ClusterConfig, server: string): Promise<ReportedFinding[]> {
   if (witness === undefined) return [];
   try {
@@ -168,7 +176,10 @@ async function readRecords({ path, witness }: ClusterConfig, server: string): Pr
 
 type Work<Result> = (parts: PreflightParts, contexts: Contexts) => Promise<Result>;
 
-/** A preflight may run programs that the file names, with the rights of this command. */
+/**
+ * Runs `work` with the inputs for a preflight without an agent. The file must be trusted, because a preflight may run
+ * the programs that it names with the privileges of this command.
+ */
 async function withParts<Result>(path: string, named: string | undefined, work: Work<Result>): Promise<Result> {
   await trustFile(path);
   const dropIns = new DropIns({ log: () => SILENT, trust: trustDropIn });

@@ -5,12 +5,12 @@ import { preflightQuestion } from "./question.ts";
 import { PreflightRunner } from "./runner.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
-    /** Checks whether this server, or all servers, could take their groups. */
+    /** Checks whether this server, or all servers, could run their groups. */
     preflight(all: boolean): Promise<PreflightState>;
   }
 }
 
-/** Lets an agent run preflights, on a schedule and for somebody who waits. */
+/** Lets an agent run preflights (checks that its server could run its groups), on a schedule and on request. */
 export function extend(host: ExtensionHost): Extension {
   const { parts, engine, contexts, ask, interconnect, marks, journal, arbiters, readiness, background } = host;
   const runner = new PreflightRunner({

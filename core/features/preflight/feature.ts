@@ -3,7 +3,7 @@ import type { Feature } from "../feature.ts";
 
 const check = async (options: Options): Promise<number> => (await import("./command.ts")).checkServers(options);
 
-/** Finds out in advance whether each server could carry its groups. */
+/** Checks in advance whether each server could run its groups. */
 export default {
   flags: { "check --here": check, "check --all": check },
   agent: async (host) => (await import("./extension.ts")).extend(host),

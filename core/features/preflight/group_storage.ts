@@ -1,8 +1,9 @@
 /**
- * Excuses files that are missing only because the storage of their group is mounted on another server.
+ * Downgrades the preflight findings about files that are missing only because their group's storage is mounted on
+ * another server.
  *
- * Baton knows the mount points of its own storage types. A script, an OCF agent or a drop-in may mount anything, so
- * after one of them the result is unknown rather than an error.
+ * Baton knows the mount points of its own storage types. A script, an OCF agent or a drop-in may mount anything, so if
+ * one of them starts earlier in the group, the result is unknown rather than an error.
  *
  * @module
  */
@@ -17,7 +18,10 @@ const MAX_LINKS = 8;
 
 type Parts = Pick<PreflightParts, "config" | "server" | "isOnline">;
 
-/** Runs the preflight of a resource or monitor, and excuses what it misses on storage that is not mounted here. */
+/**
+ * Runs the preflight of a resource or monitor, and downgrades findings about missing files on storage that is not
+ * mounted here.
+ */
 export async function withGroupStorage(
   parts: Parts,
   subject: ResourceConfig | MonitorConfig,
@@ -27,7 +31,7 @@ export async function withGroupStorage(
   const isOnline = (): boolean => earlier.every(({ group }) => parts.isOnline?.(group));
   const wasOnline = isOnline();
   const findings = await preflight();
-  // The caller reports a drop-in that returns something else.
+  // The caller reports a drop-in that returns something other than a list.
   if (!Array.isArray(findings)) return findings;
   const absent = wasOnline && isOnline() ? [] : earlier;
   const values = Object.values(subject.options.get(parts.server) ?? {}).flat();
@@ -39,7 +43,7 @@ export async function withGroupStorage(
   }));
 }
 
-/** Returns the resources that are up whenever the subject runs. */
+/** Returns the resources that are online whenever the subject runs. */
 function startedBefore({ config: { groups } }: Parts, subject: ResourceConfig | MonitorConfig): ResourceConfig[] {
   const of = (group: string): ResourceConfig[] => [...groups.find(({ name }) => name === group)?.resources ?? []];
   if (!("recovery" in subject)) return of(subject.group).slice(0, of(subject.group).indexOf(subject));
@@ -47,7 +51,10 @@ function startedBefore({ config: { groups } }: Parts, subject: ResourceConfig | 
   return subject.timing === "active" && "group" in target ? of(target.group) : [];
 }
 
-/** `path`: the missing file. If it is not known, it may be any path among the `values` of the options. */
+/**
+ * Returns the finding, downgraded if one of the `absent` (offline) resources may provide the missing file. `path` is
+ * that file. If it is not known, it may be any path among the option `values`.
+ */
 async function excused(
   finding: Finding,
   path: string | undefined,

@@ -1,5 +1,6 @@
 /**
- * Checks what Baton itself needs on this machine: a writable folder for its state, and the key.
+ * The preflight checks of what Baton itself needs on this machine: a writable state directory, the cluster key, and
+ * safe file permissions.
  *
  * @module
  */
@@ -13,18 +14,18 @@ import { FAULT_CODES, type FaultCode } from "../../base/fault.ts";
 import { broken, doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
 import { hidingCommand, makePrivateFolder } from "../../base/private_files.ts";
 
-/** With less free space than this, the journal may be cut. It keeps its current file and four old ones. In bytes. */
+/** With less free space than this, the journal may be truncated. It keeps its current file and four old ones. */
 const WANTED_BYTES = 64 * 1024 * 1024;
-/** With less free space than this, the state itself may not be written any more. In bytes. */
+/** With less free space than this, writing the state itself may fail. */
 const NEEDED_BYTES = 4 * 1024 * 1024;
-/** Most drop-ins that are checked. */
+/** The maximum number of drop-ins that are checked. */
 const MAX_DROP_INS = 500;
-/** The shortest key, in characters: as long as the hash that it is used with. */
+/** The minimum length of the key: as long as the hash that it is used with. */
 const KEY_CHARACTERS = 32;
 
 /**
- * Checks the state folder, the key, and the accounts that may change the file and the drop-ins. `running` is true when
- * an agent uses the folder: then a missing one was deleted.
+ * Checks the state directory, the key, and who may modify the configuration and the drop-ins. `running` is true when an
+ * agent is using the state directory; if that is missing then, it was deleted.
  */
 export async function machineFindings(
   { stateDir, keyFile, path }: Pick<ClusterConfig, "stateDir" | "keyFile" | "path">,
@@ -38,7 +39,10 @@ export async function machineFindings(
   ];
 }
 
-/** An agent refuses to start with files that others could change. */
+/**
+ * Checks the permissions of the configuration and the drop-ins. An agent refuses to start if other users could modify
+ * them.
+ */
 async function ownedFindings(path: string): Promise<Finding[]> {
   const findings = [
     await exposedFinding(path, path, FAULT_CODES.fileText) ??
@@ -49,7 +53,7 @@ async function ownedFindings(path: string): Promise<Finding[]> {
   try {
     for await (const { name } of Deno.readDir(folder)) if (names.length < MAX_DROP_INS) names.push(name);
   } catch {
-    // Most clusters have no such folder.
+    // Most clusters have no such directory.
   }
   for (const name of names.sort()) {
     const file = join(folder, name);
@@ -73,7 +77,7 @@ async function stateFindings(folder: string, limitMs: number, running: boolean):
   try {
     return await writtenFindings(folder, limitMs, makes);
   } finally {
-    // The agent creates the folder with its own account.
+    // Remove the test directory, so that the agent creates it under its own account.
     if (makes) await Deno.remove(folder).catch(() => {});
   }
 }

@@ -1,7 +1,9 @@
 /**
- * Turns the errors of a preflight into the obstacles that all servers hear of.
+ * Turns the errors of a preflight into obstacles. An obstacle is a known reason why a server might fail to take over a
+ * group; each server shares its obstacles with the others in its heartbeats.
  *
- * Only an error that breaks the service blocks a move. An exposed key file needs fixing too, but the group would run.
+ * Only an error that would break the service blocks a move. An exposed key file needs fixing too, but the group would
+ * run.
  *
  * @module
  */
@@ -12,7 +14,7 @@ import type { GroupConfig } from "../../config/config.ts";
 import { obstacleRemedy } from "../../sentences/obstacle.ts";
 import { broken } from "../../plugin/finding.ts";
 
-/** The errors with which a server can't call AWS. */
+/** The error codes that mean that a server can't call AWS. */
 const NO_AWS: readonly unknown[] = [FAULT_CODES.credentials, FAULT_CODES.timeout, FAULT_CODES.wayOut];
 
 /** Returns at most one obstacle for the whole server, and one for each of its groups. */
@@ -35,7 +37,10 @@ export function obstaclesOf(
   return [...general.slice(0, 1).map(obstacleOf), ...ofGroups];
 }
 
-/** Adds a failed test write to a report, which may be a few seconds old, or of a witness without a preflight. */
+/**
+ * Adds a failed test write to the witness to a report. The report itself may lack it, because it may be a few seconds
+ * old, or the witness may have no preflight.
+ */
 export function withWriteFailure(report: PreflightReport, [probed]: readonly Obstacle[]): PreflightReport {
   if (probed?.kind !== "write") return report;
   const { name: subject, code = FAULT_CODES.requestFailed, message = "" } = probed;

@@ -1,7 +1,7 @@
 /**
- * Checks what the file expects of this machine besides its plugins: interconnect addresses, the programs of recoveries,
- * and the watchdog. They are needed only when an agent starts or something has failed, which is too late to find a
- * problem.
+ * The preflight checks of what the configuration requires of this machine, apart from its plugins: interconnect
+ * addresses, recovery scripts, and the watchdog. These are otherwise used only when an agent starts or something has
+ * failed, which is too late to find a problem.
  *
  * @module
  */
@@ -16,10 +16,10 @@ import { programFinding } from "../../plugin/program_finding.ts";
 import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts } from "./parts.ts";
 
-/** The time limit for questions to the operating system, in milliseconds. */
+/** The timeout for queries to the operating system. */
 const LOOK_MS = 10_000;
 
-/** The keys with the command of each step of a recovery. */
+/** The configuration key for the command of each recovery step. */
 const STEPS = {
   script: "recovery.script",
   reactivation: "recovery.before.reactivation",
@@ -64,7 +64,7 @@ function addressFinding(
   );
 }
 
-/** Checks only what can be seen without opening the device, because opening starts it. */
+/** Checks only what can be determined without opening the device, because opening it starts the watchdog. */
 async function watchdogFindings({ config: { watchdog }, os, bounded }: PreflightParts): Promise<ReportedFinding[]> {
   if (watchdog === undefined) return [];
   const { device: name, required } = watchdog;

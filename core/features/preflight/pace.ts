@@ -1,6 +1,6 @@
 /**
- * Measures how prompt this machine is, and finds the smallest detection time that it bears. It sees the load of
- * the moment, not the worst of a day; `baton debug lateness` shows that.
+ * Measures this machine's timer and disk latency, and derives the shortest detection time that it can sustain. This
+ * reflects the current load, not the worst of a day; `baton debug lateness` shows that.
  *
  * @module
  */
@@ -9,9 +9,9 @@ import { duration, measured } from "../../base/durations.ts";
 import { atMost, elapsed } from "../../base/deadline.ts";
 import { MIN_DETECTION_MS } from "../../cluster/timing.ts";
 
-/** The worst times that were seen, in milliseconds. */
+/** The worst latencies that were measured, in milliseconds. */
 export interface Pace {
-  /** By how much a timer was late. */
+  /** How late a timer fired. */
   lateMs: number;
   /** How long a synced write took. */
   writeMs: number;
@@ -21,10 +21,13 @@ const MEASURE_MS = 500;
 const TICK_MS = 10;
 const WRITES = 5;
 const WRITES_MS = 10_000;
-/** A short look misses the worst moments. */
+/** A safety factor, because a short measurement misses the worst moments. */
 const MARGIN = 2;
 
-/** Measures for half a second. Writes a file in the first of `folders` that takes it, and removes it. */
+/**
+ * Measures the timers for half a second. Then times writes to a temporary file in the first of `directories` that is
+ * writable.
+ */
 export async function measurePace(folders: readonly string[]): Promise<Pace> {
   let lateMs = 0;
   for (const endMs = performance.now() + MEASURE_MS; performance.now() < endMs;) {
@@ -38,7 +41,7 @@ export async function measurePace(folders: readonly string[]): Promise<Pace> {
     const writeMs = await writing.catch(() => undefined);
     if (writeMs !== undefined) return { lateMs, writeMs };
   }
-  // A finding says that the state can't be written.
+  // A separate finding reports that the state directory is not writable.
   return { lateMs, writeMs: 0 };
 }
 
@@ -59,14 +62,14 @@ async function slowestWrite(path: string): Promise<number> {
 }
 
 /**
- * Returns the smallest detection time for a pace, in milliseconds. A detection time allows a pause of a tenth of it, and
- * a write of an eighth (`timingFor`, `slowMs`).
+ * Returns the shortest detection time that tolerates these latencies. A detection time allows a stall of a tenth of it,
+ * and a write of an eighth (`timingFor`, `slowMs`).
  */
 export function bornMs({ lateMs, writeMs }: Pace): number {
   return Math.max(MIN_DETECTION_MS, 100 * Math.ceil(MARGIN * Math.max(10 * lateMs, 8 * writeMs) / 100));
 }
 
-/** Describes a pace. `detectionMs` is that of the file. */
+/** Formats the measurement for the operator. `detectionMs` is the configured detection time. */
 export function paceText(pace: Pace, detectionMs: number): string {
   return `At its current load, this machine can sustain a detection time of ${duration(bornMs(pace))} or more; ` +
     `the configured time is ${bornMs(pace) > detectionMs ? "only " : ""}${duration(detectionMs)}. Timers fired up to ` +

@@ -1,5 +1,6 @@
 /**
- * The inputs of a preflight. They come from an agent, or from a command when no agent runs.
+ * The inputs of a preflight, the check that a server could run its groups. An agent supplies them, or a command when no
+ * agent runs.
  *
  * @module
  */
@@ -20,37 +21,41 @@ export interface PreflightParts {
   os: Os;
   /** True when an operator waits for the result. */
   thorough: boolean;
-  /** Counts the preflights. */
+  /** The sequence number of this preflight. */
   run: number;
   /** The time from the boot to the start of the agent, in milliseconds; null when the boot did not start it. */
   bootMs: number | null;
   /** A synced write that takes longer counts as slow, in milliseconds. */
   slowDiskMs: number;
-  /** The answers of the other servers. Undefined without an agent, because only an agent can ask them. */
+  /** The responses of the other servers. Undefined without an agent, because only an agent can query them. */
   peers: PeerNews | undefined;
   context(subject: PreflightSubject, signal: AbortSignal): PreflightContext;
   fenceContext(subject: PreflightSubject, target: string, signal: AbortSignal): FenceContext;
   inspection(): Promise<Ec2Inspection>;
-  /** Finds the ids that the file leaves out. */
+  /** Discovers the AWS IDs that the configuration omits. */
   discovery?: Discovery;
   /** Reads the text of a witness record as an agent of this version does. */
   readRecord(text: string): { record: WitnessRecord; mark?: string } | { problem: string };
-  /** Returns whether the mark of a record is that of this cluster; undefined if this server is too new to know. */
+  /**
+   * Returns whether a witness record's mark (the hash that identifies the cluster that wrote it) is this cluster's.
+   * Undefined if this server is too new to know.
+   */
   isOwnMark?(mark: string): boolean | undefined;
   /** Returns whether a group is online on this server. Absent without an agent. */
   isOnline?(group: string): boolean;
-  /** Returns what the agent has learned about its running groups. Absent without an agent. */
+  /** Returns the known problems of the groups that the agent runs. Absent without an agent. */
   troubles?(): readonly Trouble[];
-  /** Runs `work` with a deadline in milliseconds. Settles soon after it, whatever `work` does. */
+  /** Runs `work` with a timeout in milliseconds. Settles soon after the timeout, even if `work` does not. */
   bounded<T>(ms: number, work: (signal: AbortSignal) => Promise<T>): Promise<T>;
 }
 
-/** The thing that a plugin checks. */
+/** The resource, monitor, vote or fence that a plugin checks. */
 export interface PreflightSubject {
   name: string;
   options: PerServer;
   group?: string;
   /** The resources that are activated before it, with this server's options. */
   below?: PreflightContext["below"];
+  /** The same for the resources that are activated after it. */
   above?: PreflightContext["above"];
 }

@@ -1,6 +1,6 @@
 /**
- * Checks whether a group that the configuration lets pause can really be paused on this server. Only the machine can
- * tell that, so a plain `baton check` has to assume it.
+ * A preflight check: if the configuration lets a group be paused when it loses quorum, can its processes really be
+ * paused on this server? That depends on the machine, so a plain `baton check` has to assume it.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { doubtful } from "../../plugin/finding.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import type { PreflightParts } from "./parts.ts";
 
-/** The time limit for the questions about one resource, in milliseconds. */
+/** The timeout for the queries about one resource. */
 const ASK_MS = 5_000;
 
 type Parts = Pick<PreflightParts, "config" | "server" | "os" | "bounded" | "troubles">;

@@ -1,6 +1,6 @@
 /**
- * Checks what only all servers together can show: clocks, files, versions, and whether each path works in both
- * directions.
+ * The preflight checks that compare this server with the others: clocks, configurations, versions, and whether each
+ * interconnect path works in both directions.
  *
  * @module
  */
@@ -34,24 +34,24 @@ export interface PeerAnswer {
   report: PreflightReport | null;
 }
 
-/** Everything that is known of the other servers. */
+/** This server's own state, and what it has collected from the other servers. */
 export interface PeerNews {
   server: string;
   version: string;
   digest: string;
-  /** The silence after which a path counts as dead, in milliseconds. */
+  /** How long a path must be silent to count as down, in milliseconds. */
   deadMs: number;
   /** The paths on which this server receives. */
   paths: HeardPath[];
-  /** Servers that send messages which are not understood, and why. */
+  /** Servers whose packets arrive but can't be used, each with the reason. */
   unclear: ReadonlyMap<string, string>;
   /** The answers of the other servers, or the reason why one did not answer. */
   answers: ReadonlyMap<string, PeerAnswer | string>;
 }
 
-/** With a larger difference, journals can't be read side by side any more. In milliseconds. */
+/** With a larger clock difference, the timestamps in the servers' journals can't be compared. */
 const SKEWED_MS = 2_000;
-/** Below the five minutes from which on AWS refuses requests for their date. In milliseconds. */
+/** Just below the clock error of five minutes at which AWS rejects requests. */
 const REFUSED_MS = 240_000;
 
 /** Returns the findings of this server about the others. */
@@ -66,7 +66,8 @@ export function peerFindings(news: PeerNews): Finding[] {
 }
 
 /**
- * Reports a server without an answer. Heartbeats use UDP and requests TCP, and a firewall may block only one of them.
+ * Reports a server that did not respond. Heartbeats use UDP and requests TCP, and a firewall may block only one of
+ * them.
  */
 function silenceFinding(news: PeerNews, server: string, why: string): Finding {
   const unknown = "its clock, configuration and interconnect paths can't be checked";

@@ -1,5 +1,6 @@
 /**
- * Runs the preflights of everything that `cluster.yaml` names for this server.
+ * Runs the preflight checks of all plugins that `cluster.yaml` uses on this server: resources, monitors, quorum votes
+ * and the fence.
  *
  * @module
  */
@@ -14,29 +15,32 @@ import { FOREIGN_REMEDY, foreignHolder, UNKNOWN_MARK_REMEDY } from "../../senten
 import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 
-/** The time limit of one check, in milliseconds. */
+/** The timeout of one check. */
 const LOOK_MS = 20_000;
-/** Most checks at the same time: EC2 also limits bursts of calls, and heartbeats must not wait for many programs. */
+/**
+ * The concurrency limit for checks: EC2 also limits bursts of calls, and running many programs must not delay
+ * heartbeats.
+ */
 const AT_ONCE = 4;
-/** Most findings of one check that are kept. */
+/** The maximum number of findings that are kept from one check. */
 const MAX_FINDINGS = 64;
 
-/** One check of one thing. */
+/** One check of a resource, monitor, vote or fence. */
 interface Look {
   name: string;
   group: string | null;
-  /** In milliseconds. */
+  /** The timeout, in milliseconds. */
   withinMs: number;
   work(signal: AbortSignal): Promise<Finding[]>;
 }
 
-/** Runs all of them, a few at a time. */
+/** Runs all checks, a few at a time. */
 export async function pluginFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const [found, records] = await Promise.all([
     carryOutAll(parts, [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)]),
     witnessRecordFindings(parts),
   ]);
-  // A store that does not answer is reported once, not for each group.
+  // An unreachable witness is reported once, not for each group.
   const isReported = found.some(({ subject, status }) => subject === parts.config.witness?.name && status !== "ok");
   return [...found, ...records.filter(({ status }) => !isReported || status !== "unknown")];
 }
@@ -118,7 +122,9 @@ function resources(parts: ResourceParts): Look[] {
 }
 
 /**
- * Companions are checked with their resource. Monitors that run only where their target is active would find nothing.
+ * Returns the checks of the monitors. A companion (a monitor that Baton adds for a resource) is covered by its
+ * resource's check. A monitor that runs only where its target is active would find nothing, so it is skipped unless it
+ * has a preflight.
  */
 function monitors(parts: PreflightParts): Look[] {
   return parts.config.monitors.flatMap((monitor) => {
@@ -190,17 +196,17 @@ function isFinding(value: unknown): value is Finding {
     [subject, message, remedy].every((text) => typeof text === "string");
 }
 
-/** Returns true when the file uses EC2 on any server. */
+/** Returns true when the configuration uses EC2 on any server. */
 export function usesEc2(config: ClusterConfig): boolean {
   return allPermissions(config).some(({ action }) => action.startsWith("ec2:"));
 }
 
-/** Returns true when the file uses any service of AWS, such as a bucket for a witness. */
+/** Returns true when the configuration uses any AWS service, such as S3 for a witness. */
 export function usesAws(config: ClusterConfig): boolean {
   return allPermissions(config).length > 0;
 }
 
-/** Returns the permissions of all types in the file, for the options of every server. */
+/** Returns the IAM permissions that all plugins in the configuration need, with the options of every server. */
 export function allPermissions(config: ClusterConfig) {
   const { groups, monitors, quorum, witness, fence, aws } = config;
   const used = [
@@ -218,11 +224,12 @@ export function allPermissions(config: ClusterConfig) {
   ];
 }
 
-// Checks that this version can read a witness record, and that it belongs to this cluster. Two clusters with the same
-// name, store and prefix would take each other's records for their own. A record of 0.1.0 has no mark of its cluster,
-// so only its holder can show that.
+// Checks that this version can read a witness record, and that the record belongs to this cluster. Two clusters with
+// the same name, store and prefix would mistake each other's records for their own. A record normally has a mark that
+// identifies its cluster. One written by release 0.1.0 has none, so only the name of its holder can reveal a foreign
+// cluster.
 
-/** Checks the record of a group. Only reads. */
+/** Checks the witness record of a group, without writing. */
 export async function recordFindings(
   { config: { cluster, servers, witness }, readRecord, isOwnMark }: Pick<
     PreflightParts,

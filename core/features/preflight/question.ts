@@ -1,6 +1,6 @@
 /**
- * Declares what the agents tell each other for their preflights: the findings of the latest one, the servers that each
- * hears, and the time that each has.
+ * Declares the RPC with which agents exchange the data for their preflights: the findings of the latest preflight, the
+ * state of the inbound heartbeat paths, and the wall clock time.
  *
  * @module
  */
@@ -12,22 +12,22 @@ import type { AnyQuestion } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 
-/** The state that one agent tells another. */
+/** The state that one agent reports to another. */
 export type PeerState = z.output<typeof stateSchema>;
 
-/** An answer, with the difference between the clocks. */
+/** A peer's state, with the offset between the two clocks. */
 export interface PeerReply extends PeerState {
   /** The difference of their wall clock from ours, in milliseconds; positive if it is ahead. */
   offsetMs: number;
   uncertaintyMs: number;
 }
 
-/** The number of findings that are sent, and the length of their texts. */
+/** The limits on the number of findings that are sent, and on the length of their texts. */
 const MAX_FINDINGS = 300;
 const MAX_TEXT = 600;
 
 const text = z.string().check(z.maxLength(4_096));
-/** A number that `baton explain` takes, or a drop-in's own. */
+/** A code for `baton explain`, or one that a drop-in defines. */
 const code = z.int().check(z.minimum(-MAX_COUNT), z.maximum(MAX_COUNT));
 const pathSchema = schemaOf<HeardPath>()(
   z.object({ server: text, path: count, address: text, silentMs: z.nullable(clockMs) }),
@@ -47,7 +47,7 @@ const reportSchema = schemaOf<PreflightReport>()(z.object({
     message: text,
     remedy: text,
     group: z.nullable(text),
-    // Absent from a version without it, and from everything but mirrors.
+    // Only for mirrors, and absent if the sender's version does not have this field.
     volume: z.exactOptional(z.object({ sizeKiB: count, usedKiB: count })),
   })).check(z.maxLength(1_000)),
 }));
@@ -63,12 +63,12 @@ const stateSchema = z.object({
 
 const answerSchema = z.object({ wallMs: clockMs, state: stateSchema });
 
-/** An answer, with the wall clock of the server that gives it. */
+/** A response, with the wall clock time of the responding server. */
 export type PreflightAnswer = z.output<typeof answerSchema>;
 
 /**
- * Asks an agent for its latest preflight. With `fresh`, somebody waits for a new one: the other agent begins one, and
- * answers with the latest.
+ * Requests an agent's latest preflight report. With `fresh`, an operator is waiting for a new one: the agent starts a
+ * new preflight, but still responds with the latest report.
  */
 export const preflightQuestion = {
   name: "preflight",
@@ -76,14 +76,14 @@ export const preflightQuestion = {
   answered: answerSchema,
 } satisfies AnyQuestion;
 
-/** Returns the answer to a question, with the present wall clock time. */
+/** Builds a response, with the current wall clock time. */
 export function preflightAnswer(state: PeerState): PreflightAnswer {
   return { wallMs: Date.now(), state: shortened(state) };
 }
 
 /**
- * Asks with `ask`. Resolves with the reason if no answer came. The other clock was read between question and answer;
- * the comparison assumes the middle of that time.
+ * Calls `send` and estimates the clock offset. Resolves with the error message if there is no response. The peer read
+ * its clock between request and response; the estimate assumes the midpoint.
  */
 export async function askPreflight(ask: () => Promise<PreflightAnswer>): Promise<PeerReply | string> {
   const askedMs = performance.now();
@@ -99,7 +99,7 @@ export async function askPreflight(ask: () => Promise<PreflightAnswer>): Promise
   return { ...state, offsetMs, uncertaintyMs: Math.ceil(tripMs / 2) };
 }
 
-/** Cuts a report that is too long. The worst findings stay, because reports are sorted. */
+/** Truncates a report that is too long. The worst findings are kept, because reports are sorted. */
 function shortened(state: PeerState): PeerState {
   if (state.report === null) return state;
   const cut = (long: string) => long.length > MAX_TEXT ? `${long.slice(0, MAX_TEXT - 3)}...` : long;

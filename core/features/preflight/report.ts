@@ -1,5 +1,6 @@
 /**
- * The report of a server's preflight, and what it means for the groups that the server may have to carry.
+ * Sorts the findings of a server's preflight, and derives from them whether the server is ready to run each of its
+ * groups.
  *
  * @module
  */
@@ -23,7 +24,7 @@ export function worstOf(findings: readonly Finding[]): FindingStatus {
 /** Returns the findings without duplicates, the worst first. */
 export function sorted<Some extends Finding>(findings: readonly Some[]): Some[] {
   const seen = new Set<string>();
-  // The text often comes from plugins, AWS and other servers.
+  // Sanitize the text, because it often comes from plugins, AWS and other servers.
   return findings.map(plainValue)
     .sort((a, b) => RANK.indexOf(a.status) - RANK.indexOf(b.status))
     .filter(({ status, subject, message }) => {
@@ -59,7 +60,10 @@ export function readinessOf(group: string, server: string, report: PreflightRepo
   return { group, server, ready: true, message: `${server} is ready to run ${group}` };
 }
 
-/** The status asks about each group and server, and a report may have hundreds of findings that are fine. */
+/**
+ * Caches the findings that are not ok, because the status needs them for each group and server, and a report may have
+ * hundreds of findings that are ok.
+ */
 const troubles = new WeakMap<PreflightReport, PreflightReport["findings"]>();
 
 function troublesOf(report: PreflightReport): PreflightReport["findings"] {
@@ -67,11 +71,12 @@ function troublesOf(report: PreflightReport): PreflightReport["findings"] {
   return troubles.get(report)!;
 }
 
-// Says whether a server could take a group now: from its latest preflight, and from what has been heard of it since. A
-// preflight says nothing about a server that has since died, was cut off, or is cooling down.
+// Determines whether a server could take over a group now, from its latest preflight and its current state. A preflight
+// says nothing about a server that has since died, been cut off, or entered a cool-down.
 
 /**
- * `ageMs` is the age of the preflight, or null when there is none. `group` is the view of the asked server's engine.
+ * Updates the `predicted` readiness with the server's current state. `ageMs` is the age of the preflight, or null when
+ * there is none. `group` is the group as this agent's engine sees it.
  */
 export function readyNow(
   foreseen: Readiness,

@@ -7,7 +7,7 @@ const preflight = route({
   id: "runPreflight",
   method: "POST",
   path: "/api/v1/operations/preflight",
-  // It calls AWS and runs programs.
+  // Requires more than read access, because a preflight calls AWS and runs programs.
   right: "operate",
   summary: "check whether this server, or all servers, could run their groups",
   description: "The checks change nothing. The latest result is also included in the status.",

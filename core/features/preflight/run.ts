@@ -1,7 +1,8 @@
 /**
- * Runs one preflight of this server: its plugins, its machine, and its part of the network.
+ * Runs one preflight of this server, which tests whether it could run its groups: it checks the plugins, the machine,
+ * and the server's part of the network.
  *
- * It never changes anything in AWS, and never affects the decisions of the cluster.
+ * A preflight never changes anything in AWS, and never affects the decisions of the cluster.
  *
  * @module
  */
@@ -19,7 +20,7 @@ import { pluginFindings } from "./plugins.ts";
 import { sorted } from "./report.ts";
 import { unitFindings } from "./unit.ts";
 
-/** Runs the preflight. Always resolves, even when some checks fail to find out. */
+/** Runs the preflight. Always resolves, even when some checks are inconclusive. */
 export async function runPreflight(parts: PreflightParts): Promise<PreflightReport> {
   const startedMs = performance.now();
   const { config, server } = parts;
@@ -57,15 +58,15 @@ export async function runPreflight(parts: PreflightParts): Promise<PreflightRepo
   };
 }
 
-/** The time for finding the interfaces of the other servers, in milliseconds. */
+/** The timeout for finding the network interfaces of the other servers. */
 const OTHERS_MS = 10_000;
 
-/** Says which ids this server has found for those that the file leaves out. */
+/** Reports the AWS IDs that this server discovered because the configuration omits them. */
 async function idFindings({ config, discovery, inspection, bounded }: PreflightParts): Promise<Finding[]> {
   try {
     const ids = await discovery?.find(config, false) ?? [];
     if (ids.length === 0) return [];
-    // Without them, a preflight takes no interface for that of a stranger.
+    // A failure is harmless: without the other servers' interfaces, the preflight just reports no interface as foreign.
     await bounded(OTHERS_MS, (signal) => discovery!.findOthers(config, inspection, signal)).catch(() => {});
     return [fine("found", `this server has ${ids.join(" in ")}`)];
   } catch (thrown) {
@@ -73,10 +74,12 @@ async function idFindings({ config, discovery, inspection, bounded }: PreflightP
   }
 }
 
-// Compares the partitions of mirrored data. A mirror has the size of its smaller copy, and a copy can't be made on a
-// partition that is smaller than the data.
+// Compares the sizes of a mirror's data partitions. A mirror has the size of its smaller replica, and a replica can't
+// be created on a partition that is smaller than the data.
 
-/** Returns what this server has to say of its partitions, by its own findings and the answers of the others. */
+/**
+ * Returns the findings about this server's partitions, by comparing its own findings with those of the other servers.
+ */
 export function volumeFindings(own: readonly ReportedFinding[], answers: PeerNews["answers"]): ReportedFinding[] {
   return own.flatMap(({ subject, group, volume }) =>
     volume === undefined ? [] : [...answers].flatMap(([server, answer]) => {
@@ -98,7 +101,7 @@ function compare(name: string, own: VolumeSize, server: string, other: VolumeSiz
       `make both partitions the same size, then run: baton mirror resize`,
     )];
   }
-  // The mirror runs within the smaller partition already, and the larger one has the warning.
+  // The mirror already fits in the smaller partition, and the server with the larger one reports the warning.
   if (own.usedKiB > 0 && other.usedKiB <= own.sizeKiB) return [];
   return [broken(
     name,

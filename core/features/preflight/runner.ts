@@ -1,8 +1,9 @@
 /**
- * Runs preflights on a schedule, so that it is known in advance whether each server is ready to take each group.
+ * Runs an agent's preflights on a schedule and collects those of the other servers, so that it is known in advance
+ * whether each server is ready to run each group.
  *
- * Its errors are obstacles (`obstacles.ts`): they can hold back a planned change, but never a failover. `cloud.ts`
- * counts its calls to EC2, which are its cost.
+ * A preflight's errors become obstacles (`obstacles.ts`), which can block a planned change, but never a failover. The
+ * cost of a preflight is its calls to EC2, which `cloud.ts` counts.
  *
  * @module
  */
@@ -27,7 +28,7 @@ import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
 import { askPreflight, type PeerReply, type PreflightAnswer, preflightAnswer, preflightQuestion } from "./question.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
 
-/** The parts of a runner. */
+/** The dependencies of a runner. */
 export interface PreflightRunnerParts {
   config: ClusterConfig;
   server: string;
@@ -35,18 +36,19 @@ export interface PreflightRunnerParts {
   os: Os;
   contexts: Contexts;
   /**
-   * Asks another agent for its latest report. With `fresh`, that agent begins a new preflight. Rejects if there is no
-   * answer in time.
+   * Requests another agent's latest report. With `fresh`, that agent starts a new preflight. Rejects if there is no
+   * response in time.
    */
   ask(server: string, asked: { fresh: boolean }, signal: AbortSignal): Promise<PreflightAnswer>;
-  /** Returns the paths that this server hears now. */
+  /** Returns the current state of this server's inbound heartbeat paths. */
   paths(): HeardPath[];
-  /** Returns the servers that are there but not understood, each with the reason. */
+  /** Returns the servers whose packets arrive but can't be used, each with the reason. */
   unclear(): ReadonlyMap<string, string>;
   /** Returns the cluster as the engine of this server sees it. */
   view(): View;
   isOnline(group: string): boolean;
   troubles?(): readonly Trouble[];
+  /** Waits while the server is overloaded. */
   calm?: Calm;
   /** Tests that the witness accepts writes. Never rejects. */
   probeWitness(): Promise<readonly Obstacle[]>;
@@ -56,27 +58,29 @@ export interface PreflightRunnerParts {
   record(reasons: Reason[]): void;
 }
 
-/** The time from the start to the first preflight, in which the groups settle. */
+/** The delay from the agent's start to the first preflight, which lets the groups settle. */
 const FIRST_MS = 10_000;
-/** The largest random change of an interval, as a part of it. It keeps the servers from asking EC2 together. */
+/**
+ * The maximum random variation of an interval, as a fraction. It keeps the servers from calling EC2 at the same time.
+ */
 const JITTER = 0.1;
-/** The least time between two preflights, unless the first has found an obstacle. */
+/** The minimum time between two preflights, unless the first found an obstacle. */
 const APART_MS = 10_000;
-/** The time that others have to answer a question, and to carry out a preflight that somebody waits for. */
+/** The timeouts for a peer's response, and for a peer to complete a preflight that an operator is waiting for. */
 const ANSWER_MS = 1_500;
 const FRESH_MS = 25_000;
-/** The interval at which a fresh report is asked for. */
+/** The interval at which a peer is polled for a fresh report. */
 const POLL_MS = 500;
-/** The interval at which the others are asked for their readiness between preflights. */
+/** The interval at which the peers' reports are fetched between preflights. */
 const NEWS_MS = 60_000;
 /** The time after which the obstacles of a preflight expire, if no schedule repeats it. */
 const VALID_MS = 600_000;
 
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
-  /** Answers other agents. */
+  /** Handles the RPCs of other agents. */
   readonly handler: Handler = handler(preflightQuestion, (asked) => this.answer(asked));
-  /** The latest report of each server, with the lead of its wall clock over ours in milliseconds. */
+  /** The latest report of each peer, and how far its wall clock is ahead of ours. */
   readonly #peers = new Map<string, { report: PreflightReport; offsetMs: number }>();
   readonly #told = new Map<string, boolean | null>();
   readonly #stop = new AbortController();
@@ -108,20 +112,26 @@ export class PreflightRunner {
     };
   }
 
-  /** Returns the errors of the latest preflight, unless it is too old or was of another configuration. */
+  /** Returns the obstacles from the latest preflight, unless it is too old or tested another configuration. */
   obstacles(): readonly Obstacle[] {
     const isCurrent = this.#own?.digest === this.parts.config.digest && performance.now() - this.#endedMs < VALID_MS;
     return isCurrent ? this.#obstacles : [];
   }
 
-  /** Repeats a preflight that has found an obstacle. One that is in flight may have begun before the fix. */
+  /**
+   * Repeats a preflight that found an obstacle. Waits for a running one first, because that may have begun before the
+   * fix.
+   */
   async recheck(): Promise<void> {
     await this.#running;
     if (this.obstacles().length > 0) await this.#run(false);
     this.#settle();
   }
 
-  /** Fetches the report of a server whose preflight has a new result. Returns undefined if it has none. */
+  /**
+   * Takes the obstacles from a server's heartbeat, and fetches its report if its preflight obstacles have changed.
+   * Returns undefined if they have not.
+   */
   receive(server: string, obstacles: readonly Obstacle[] = []): Promise<void> | undefined {
     const text = obstacles.filter(({ kind }) => kind === "preflight").map(({ group, name }) => `${group} ${name}`)
       .join();
@@ -130,7 +140,7 @@ export class PreflightRunner {
     return this.#askPeer(server).then(() => this.#settle());
   }
 
-  /** Returns the readiness by the latest preflights, whatever has happened since. */
+  /** Returns the readiness according to the latest preflights, ignoring what has happened since. */
   #foreseen(): Readiness[] {
     return this.parts.config.groups.flatMap((group) =>
       group.servers.map((name) => readinessOf(group.name, name, this.#reportOf(name)))
@@ -156,9 +166,9 @@ export class PreflightRunner {
     await Promise.all([this.#ended, this.#running]);
   }
 
-  /** Answers another agent. */
+  /** Responds to another agent's request. */
   answer({ fresh }: { fresh: boolean }): PreflightAnswer {
-    // The answer does not wait for this, because the other agent asks again. Failures are findings; nothing is thrown.
+    // The response does not wait for this, because the other agent polls. Failures become findings; nothing is thrown.
     if (fresh) Promise.all([this.#run(false), this.parts.probeWitness()]).catch(() => {});
     const { config, version } = this.parts;
     return preflightAnswer({ version, digest: config.digest, paths: this.parts.paths(), report: this.#own });
@@ -168,7 +178,7 @@ export class PreflightRunner {
     return this.parts.config.servers.map(({ name }) => name).filter((name) => name !== this.parts.server);
   }
 
-  /** Runs a new preflight of this server, and of the others if `all` is set, for somebody who waits for it. */
+  /** Runs a new preflight of this server, and of the others if `all` is set, for an operator who is waiting for it. */
   async now(all: boolean): Promise<PreflightState> {
     const others = all ? this.#others.map((server) => this.#freshly(server)) : [];
     const [own, probed] = await Promise.all([this.#run(true), this.parts.probeWitness(), ...others]);
@@ -189,7 +199,7 @@ export class PreflightRunner {
     for (let nextMs = performance.now(); !signal.aborted;) {
       await this.parts.calm?.(signal);
       if (signal.aborted) return;
-      // A fix, or a mistake in a new configuration, should show soon.
+      // Rerun early if needed, so that a fix, or a mistake in a new configuration, shows soon.
       if (performance.now() >= nextMs || this.#isInDoubt) {
         await this.#run(false);
         nextMs = performance.now() + intervalMs * (1 + (Math.random() * 2 - 1) * JITTER);
@@ -201,7 +211,8 @@ export class PreflightRunner {
   }
 
   /**
-   * Runs one preflight at a time, and not too often. A caller in between gets the one that is in flight, or the latest.
+   * Runs a preflight, but only one at a time and not too often. Otherwise the caller gets the running one, or the
+   * latest report.
    */
   #run(thorough: boolean): Promise<PreflightReport> {
     if (this.#running !== null) return this.#running;
@@ -223,7 +234,7 @@ export class PreflightRunner {
   async #carryOut(thorough: boolean): Promise<PreflightReport> {
     const { config, server, version, os, contexts } = this.parts;
     const { signal } = this.#stop;
-    // No start waits for this code, and an agent with `preflight.interval: 0` does without it.
+    // Loaded lazily, so that startup does not wait for it, and an agent with `preflight.interval: 0` does without it.
     const { runPreflight } = await import("./run.ts");
     const peers = await this.#askAll();
     return await runPreflight({
@@ -273,13 +284,13 @@ export class PreflightRunner {
     return reply;
   }
 
-  /** Waits until the server has a new report. If it gives none in time, the former one stays. */
+  /** Waits until the server has a new report. If none arrives in time, the previous one is kept. */
   async #freshly(server: string): Promise<void> {
     const { signal } = this.#stop;
     const first = await this.#askPeer(server, true);
     if (typeof first === "string") return void this.#peers.delete(server);
     const before = first.report?.run ?? 0;
-    // A recent report without obstacles is fresh enough. The server then makes no new one.
+    // A recent report without obstacles is fresh enough, and the server does not make a new one.
     const ageMs = first.report === null ? Infinity : Date.now() - Date.parse(first.report.at);
     const endsMs = performance.now() + (ageMs > APART_MS || this.#heard.get(server) ? FRESH_MS : 0);
     while (performance.now() < endsMs && (this.#peers.get(server)?.report.run ?? 0) === before) {
@@ -288,7 +299,7 @@ export class PreflightRunner {
     }
   }
 
-  /** Reports each change once. */
+  /** Writes each change of readiness to the journal, once. */
   #settle(): void {
     const reasons: Reason[] = [];
     for (const { group, server, ready, message } of this.#foreseen()) {
@@ -296,7 +307,7 @@ export class PreflightRunner {
       const before = this.#told.get(key);
       if (before === ready || ready === null) continue;
       this.#told.set(key, ready);
-      // A good result is no news at the first look.
+      // A first result is only worth reporting if it is bad.
       if (ready && before === undefined) continue;
       reasons.push(
         ready

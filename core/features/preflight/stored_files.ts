@@ -1,7 +1,7 @@
 /**
- * Whether this version of Baton can go on with the files that an agent has written on this server. `baton check --here`
- * asks the agent that runs for everything else. But that one may be of another version, and this command is how
- * somebody tries the next one before anything stops.
+ * Checks whether this version of Baton can use the state and history files that an agent has written on this server.
+ * For all other checks, `baton check --here` relies on the running agent. But that agent may be another version, and
+ * this command is how an operator tests the next version before stopping anything.
  *
  * @module
  */
@@ -17,7 +17,10 @@ import { broken, doubtful, type Finding, unclear } from "../../plugin/finding.ts
 import { readinessOf, sorted } from "./report.ts";
 import { VERSION } from "../../cli/version.ts";
 
-/** Adds what is wrong with the stored files to the preflight of this server, and the findings about `records`. */
+/**
+ * Adds to this server's preflight the findings about the stored files, and `records`, the findings about the witness's
+ * records.
+ */
 export async function withStoredFiles(
   config: ClusterConfig,
   found: PreflightState,
@@ -32,20 +35,20 @@ export async function withStoredFiles(
   ];
   if (more.length === 0) return found;
   const own = { ...found.own, findings: sorted([...findings, ...more]) };
-  // The agent knows more reasons than the findings.
+  // Keep a negative result, because the agent has reasons for it that are not among the findings.
   const readiness = found.readiness.map((one) =>
     one.server === server && one.ready !== false ? readinessOf(one.group, server, own) : one
   );
   return { ...found, own, readiness };
 }
 
-/** Returns what keeps an agent of this version from going on with the whole state of `server`. */
+/** Returns whatever would keep an agent of this version from using the complete stored state of `server`. */
 export async function stateFindings(config: ClusterConfig, server: string, version: string): Promise<Finding[]> {
   const { stateDir, cluster } = config;
   const subject = `state ${stateDir}`;
   try {
     const { state, damage } = await storedState(stateDir, { cluster, server });
-    // An agent that starts under a frozen group has to find the same resources.
+    // An agent that starts while a group is frozen must find the same resource definitions as at the freeze.
     const isFrozen = (group: string) => isOn(state?.pins[group]?.[server] ?? NO_PIN);
     await new FrozenDefinitions(stateDir, server).check(config, isFrozen);
     const remedy =
@@ -58,7 +61,7 @@ export async function stateFindings(config: ClusterConfig, server: string, versi
   }
 }
 
-/** An agent works without its history. */
+/** Checks the history database. A problem is only a warning, because an agent works without its history. */
 function historyFindings(stateDir: string, version: string): Finding[] {
   const subject = `history ${stateDir}`;
   try {
@@ -72,7 +75,10 @@ function historyFindings(stateDir: string, version: string): Finding[] {
   }
 }
 
-/** `version` has made the preflight. If it is this one, it goes on with its own files. */
+/**
+ * Reports files that could not be read. `version` is the version that ran the preflight. If that is this version,
+ * denied access is ignored, because the agent can use its own files.
+ */
 function unread(subject: string, thrown: unknown, version: string): Finding[] {
   if (thrown instanceof Deno.errors.PermissionDenied && version === VERSION) return [];
   const message = `can't check whether this version of Baton can use the files in the agent's state directory: ` +

@@ -11,9 +11,9 @@ import type { FindingStatus } from "../../plugin/finding.ts";
 import { worstOf } from "./report.ts";
 import { folded, type Style } from "../../base/style.ts";
 
-/** A report that is older than this was not made for the current request. In milliseconds. */
+/** A report older than this was not made for the current request. */
 const CACHED_MS = 2_000;
-/** The column after the status, where the text begins. */
+/** The indentation of wrapped lines: the column after the status. */
 const HANG = 11;
 
 /**
@@ -43,8 +43,8 @@ function renderFinding({ status, code, subject, message, remedy }: ReportedFindi
 }
 
 /**
- * Returns 0 when everything is ok, 1 when something may cause trouble or could not be found out, 2 when something would
- * fail.
+ * Returns 0 when everything is ok, 1 when something may cause trouble or could not be determined, 2 when something
+ * would fail.
  */
 export function exitStatus(reports: readonly PreflightReport[]): 0 | 1 | 2 {
   const worst = worstOf(reports.flatMap(({ findings }) => findings));

@@ -1,7 +1,8 @@
 /**
- * Checks the systemd unit of the agent: what systemd kills together with the agent, when it kills, and whether it
- * restarts an agent that has ended. The final action `stop-service` is meant to last until somebody has looked. An
- * agent that systemd restarts within seconds would bring back what it has just taken down, again and again.
+ * The preflight check of the agent's systemd unit: what systemd kills together with the agent, when it kills, and
+ * whether it restarts an agent that has exited. After the final action `stop-service`, the agent is meant to stay down
+ * until an operator has investigated. An agent that systemd restarts within seconds would bring back what it has just
+ * taken down, again and again.
  *
  * @module
  */
@@ -11,11 +12,11 @@ import { SERVICE_NAME } from "../../os/service_manager.ts";
 import { doubtful, type Finding, fine, unclear } from "../../plugin/finding.ts";
 import type { PreflightParts } from "./parts.ts";
 
-/** The unit that is checked when no agent runs; the name of the example. */
+/** The unit that is checked when no agent runs. The example unit has this name. */
 const USUAL_UNIT = "baton.service";
-/** A folder that exists when systemd manages the machine. */
+/** A directory that exists when systemd manages the machine. */
 const SYSTEMD = "/run/systemd/system";
-/** The time limit for questions to systemd, in milliseconds. */
+/** The timeout for queries to the service manager. */
 const ASK_MS = 5_000;
 
 /** The exit status of an agent after a final action, as in `baton run --help`. */
@@ -37,7 +38,7 @@ const PROPERTIES = [
 /** The properties of a unit, as systemd shows them. */
 export type UnitProperties = Readonly<Partial<Record<(typeof PROPERTIES)[number], string>>>;
 
-/** Checks that Windows restarts the agent. The installation of 0.2.0 has removed that setting. */
+/** Checks that Windows restarts the agent after a failure. The installer of release 0.2.0 removed that setting. */
 async function windowsFindings(os: PreflightParts["os"], signal: AbortSignal): Promise<Finding[]> {
   if (await os.serviceState(SERVICE_NAME, signal) === "missing") return [];
   const subject = `service ${SERVICE_NAME}`;
@@ -55,7 +56,8 @@ export async function unitFindings(
 ): Promise<Finding[]> {
   if (os.name === "windows") return await bounded(ASK_MS, (signal) => windowsFindings(os, signal)).catch(() => []);
   if (os.name !== "linux" || !await Deno.stat(systemd).then(() => true, () => false)) return [];
-  // A command runs in the unit of something else, such as cloud-init or Session Manager.
+  // Only an agent (which has `peers`) uses its own unit. A command runs in an unrelated one, such as that of cloud-init
+  // or Session Manager.
   const unit = (peers && await os.ownService?.()) ?? USUAL_UNIT;
   try {
     const { status, stdout, stderr } = await bounded(

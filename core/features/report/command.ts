@@ -1,5 +1,5 @@
 /**
- * `baton report`.
+ * `baton report`: writes a support bundle, one text file with the configuration, status and logs of the cluster.
  *
  * @module
  */
@@ -34,7 +34,7 @@ Exit status: 0 success, 1 the file can't be written.`,
 
   async run(argv) {
     const options = readOptions("report", argv, report.options);
-    // An agent does not need this.
+    // Loaded lazily, because an agent does not need it.
     const { collect } = await import("./sections.ts");
     const { cluster, sections } = await collect(options);
     const time = new Date().toISOString().replace(/[-:]|\..*/g, "");

@@ -1,6 +1,6 @@
 import type { Feature } from "../feature.ts";
 
-/** Writes one file for somebody who helps. */
+/** Writes a support bundle. */
 export default {
   commands: [
     {

@@ -1,5 +1,5 @@
 /**
- * Collects what `baton report` writes.
+ * Collects the sections of the support bundle that `baton report` writes.
  *
  * @module
  */
@@ -31,9 +31,9 @@ export interface Section {
   text: string;
 }
 
-/** A file has no colours. */
+/** No colors, because the output goes to a file. */
 const style = styleFor(false);
-/** The start of the journals, if none is given. */
+/** The default for `--since`. */
 const SINCE = "1d";
 
 /** Returns the sections and the name of the cluster. */
@@ -41,9 +41,10 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
   const since = timeOption("since", options.string("since") ?? SINCE);
   const path = await configPath(options.string("config"));
   let found: Promise<AgentClient> | undefined;
-  // A broken file is a reason for a report. What the search has to say about it is said once.
+  // Find the agent lazily, because an invalid configuration must not prevent the report, and only once, so that any
+  // message about it is printed once.
   const client = () => found ??= AgentClient.find(options);
-  // Several sections need them, and the other servers are asked once.
+  // Cached, because several sections need them and the other servers should be queried only once.
   let statuses: Promise<AllStatuses> | undefined;
   const all = () => statuses ??= client().then(allStatuses);
   let records: Promise<JoinedHistory> | undefined;
@@ -96,14 +97,17 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
   ];
   const sections: Section[] = [];
   for (const [title, work] of works) {
-    // A report is made when something is broken: what fails is part of it.
+    // A report is usually made when something is broken, so a failure becomes part of the report.
     const text = await work().catch((error: Error) => `not available: ${error.message}`);
     sections.push({ title, text });
   }
   return { cluster, sections };
 }
 
-/** Returns what each server sees; of those that the agent does not ask, why. */
+/**
+ * Returns the status as each server sees it. If the agent can't query the others, returns its own status and the
+ * reason.
+ */
 async function allStatuses(agent: AgentClient): Promise<AllStatuses> {
   try {
     return await agent.statuses();
@@ -119,7 +123,7 @@ function statusText(status: Status): string {
   return renderReport(reportOf(status, Date.now()), style, renderDetails(status, style)).join("\n");
 }
 
-/** Returns the same of another server, which may run another version. */
+/** Formats the status of another server, which may run another version. */
 function foreignText(server: string, status: Status): string {
   try {
     return statusText(status);
@@ -140,7 +144,6 @@ async function system(): Promise<string> {
 
 // The part of `baton report` about the network: that of this server, and the paths between the servers.
 
-/** The time limit, in milliseconds. */
 const LIMIT_MS = 5_000;
 
 /** Returns the interfaces and the routes of this server. */

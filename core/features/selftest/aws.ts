@@ -1,5 +1,5 @@
 /**
- * The trials of AWS. They only read, or make dry runs.
+ * The AWS tests of `baton selftest --aws`. They only read, or make dry runs.
  *
  * @module
  */
@@ -10,10 +10,9 @@ import { readInterfaces } from "../../aws/own_interfaces.ts";
 import { Fault } from "../../base/fault.ts";
 import type { Trial } from "./machine.ts";
 
-/** The time limit of one call, in milliseconds. */
 const CALL_MS = 10_000;
 
-/** Returns the trials by their names, and what ends their connections. */
+/** Returns the tests by name, and a function that closes their connections. */
 export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
   const imds = createImds();
   const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, imds });
@@ -33,7 +32,7 @@ export function awsTrials(): { trials: Record<string, Trial>; close(): void } {
     return `the EC2 API accepts the credentials (kind: ${kind}); the source/destination check is ${checks.join(", ")}`;
   };
 
-  /** A role may be meant for other types, so a denial is a result and no failure. */
+  /** The role may be meant for other resource types, so a denial is reported as a result, not as a failure. */
   const dryRuns: Trial = async ({ signal }) => {
     const [own] = await readInterfaces(imds, signal);
     if (own === undefined) throw new Error("the test failed, because this machine has no EC2 network interface");

@@ -1,5 +1,6 @@
 /**
- * `baton selftest`: runs the trials, and prints their table.
+ * `baton selftest`: tests the operating system features that Baton needs on this machine, and prints a table of the
+ * results.
  *
  * @module
  */
@@ -15,10 +16,10 @@ import { versionText } from "../../cli/version.ts";
 import { createOs } from "../../os/mod.ts";
 import { MACHINE_TRIALS, type Place, type Trial } from "./machine.ts";
 
-/** The time limit of one trial, in milliseconds. */
+/** The timeout of one test. */
 const TRIAL_MS = 60_000;
 
-/** The result of a trial. */
+/** The result of a test. */
 interface Row {
   name: string;
   ok: boolean;
@@ -56,7 +57,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     const scratch = await Deno.makeTempDir({ prefix: "baton-selftest-", ...dir !== undefined && { dir } });
     const place = { os, folder: `${scratch}/work`, name: `baton-selftest-${crypto.randomUUID().slice(0, 8)}` };
     const aws = options.boolean("aws") ? (await import("./aws.ts")).awsTrials() : undefined;
-    // Ctrl-C ends the present trial, which then undoes its work.
+    // Ctrl-C aborts the current test, which then undoes its changes.
     const interrupt = new AbortController();
     const stop = () => interrupt.abort(new Error("interrupted"));
     Deno.addSignalListener("SIGINT", stop);
@@ -74,7 +75,7 @@ Exit status: 0 all tests passed, 1 a test failed, 2 usage error.`,
     } finally {
       Deno.removeSignalListener("SIGINT", stop);
       aws?.close();
-      // On Windows the program of a switch may not have ended yet.
+      // On Windows, the process of the dead man's switch may not have exited yet.
       await Deno.remove(scratch, { recursive: true }).catch(() =>
         say(`\n${scratch} could not be deleted; remove it manually.`)
       );

@@ -1,7 +1,7 @@
 import { SELFTEST_COMMAND } from "../../base/own_command.ts";
 import type { Feature } from "../feature.ts";
 
-/** Tries what Baton asks of the system, without a cluster. */
+/** Tests the operating system features that Baton needs, without a cluster. */
 export default {
   commands: [
     {

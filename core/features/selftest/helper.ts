@@ -1,5 +1,6 @@
 /**
- * The processes that the trials start. They are Baton itself, because no other program is on every system.
+ * The helper processes that `baton selftest` starts. They run Baton's own executable, because no other program exists
+ * on every system.
  *
  * @module
  */
@@ -10,12 +11,12 @@ import { ownCommand, SELFTEST_COMMAND } from "../../base/own_command.ts";
 import { print } from "../../cli/command.ts";
 import { createOs } from "../../os/mod.ts";
 
-/** A process that nobody ends lives so long, in milliseconds. */
+/** How long a helper runs if nothing kills it. */
 const LIFE_MS = 120_000;
-/** The time for each step of the switch, in milliseconds. */
+/** The timeout for each step of the dead man's switch. */
 const STEP_MS = 20_000;
 
-/** Plays the role that the first argument names. Returns the exit status. */
+/** Runs the helper that the first argument names. Returns the exit status. */
 export async function main([role, folder = ""]: string[]): Promise<number> {
   const stop = new AbortController();
   if (role === "wait") await elapsed(LIFE_MS, stop.signal);
@@ -33,7 +34,10 @@ export async function main([role, folder = ""]: string[]): Promise<number> {
   return 0;
 }
 
-/** Arms a switch without a last resort, and dies. */
+/**
+ * Arms a dead man's switch (the separate process that stops a group if the agent dies) that can't reboot or shut down
+ * the machine, and then kills this process to trigger it.
+ */
 async function dieArmed(folder: string): Promise<void> {
   const os = await createOs();
   await os.prepareSwitches?.(folder);

@@ -1,5 +1,5 @@
 /**
- * The trials of this machine. Each uses the very functions that an agent uses.
+ * The tests that `baton selftest` runs on this machine. Each uses the same functions as an agent.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import type { Os } from "../../os/os.ts";
 import { commandLine } from "../../win32/command_line.ts";
 import { bornMs, measurePace } from "../preflight/pace.ts";
 
-/** The things that all trials share. `name` is unique. */
+/** What all tests share. `name` is unique to this run. */
 export interface Place {
   os: Os;
   folder: string;
@@ -24,19 +24,18 @@ export interface Place {
 
 interface Context extends Place {
   signal: AbortSignal;
-  /** Steps that run after the trial in any case, the latest first. */
+  /** Cleanup steps that always run after the test, in reverse order. */
   undo: ((signal: AbortSignal) => Promise<unknown>)[];
 }
 
-/** Returns what it has seen. Throws if that is not right. */
+/** A test. Returns a description of what it observed, and throws if it fails. */
 export type Trial = (context: Context) => Promise<string>;
 
-/** The pause between two looks, in milliseconds. */
 const LOOK_MS = 20;
 /** The detection time of `timing: standard`, in milliseconds. */
 const STANDARD_MS = 10_000;
 
-/** The trials by their names, in their order. */
+/** The tests by name, in the order in which they run. */
 export const MACHINE_TRIALS: Readonly<Record<string, Trial>> = { address, service, processes, switch: deadMan, pace };
 
 function expect(holds: boolean, otherwise: string): asserts holds {
