@@ -1,3 +1,8 @@
+/**
+ * The entry point of the `baton` executable: runs either a hidden helper command or the command line.
+ *
+ * @module
+ */
 import process from "node:process";
 import { HOST_COMMAND } from "./core/drop_ins/protocol.ts";
 import {
@@ -10,10 +15,10 @@ import {
 import { takeExporter } from "./core/base/telemetry.ts";
 
 if (import.meta.main) {
-  // What a runtime finds out of date in itself is no news for operators.
+  // The runtime's deprecation warnings are of no use to operators.
   Object.assign(process, { noDeprecation: true });
   takeExporter();
-  // Hidden commands need nothing of the command line, so they don't load it.
+  // Hidden commands, which Baton runs as helper processes, don't need the CLI code, so they don't load it.
   const [first, ...rest] = Deno.args;
   if (first === HOST_COMMAND) Deno.exit(await (await import("./core/drop_ins/main.ts")).main());
   if (first === SWITCH_COMMAND) Deno.exit(await (await import("./core/os/windows/switch_main.ts")).main(rest));

@@ -1,6 +1,7 @@
 /**
- * The commands of `baton`, by task. Each is loaded when it is used: an agent runs for months and keeps in memory what
- * it has loaded, and a command that only asks an agent starts faster without the code of one.
+ * The list of `baton` commands, grouped by task as in `baton help`. Each command is loaded on first use: an agent runs
+ * for months and keeps everything it has loaded in memory, and a command that only queries an agent starts faster
+ * without the agent's code.
  *
  * @module
  */
@@ -98,7 +99,7 @@ const OWN: Readonly<Record<TaskName, Task>> = {
   },
 };
 
-/** All commands, in the order of `baton help`. */
+/** All commands, including those of features, in the order of `baton help`. */
 export const TASKS: readonly Task[] = Object.entries(OWN).map(([name, { title, commands }]) => {
   const brought = FEATURES.flatMap(({ commands = [] }) => commands).filter(({ task }) => task === name);
   const placed = (one: ListedCommand): ListedCommand[] => [
@@ -109,5 +110,5 @@ export const TASKS: readonly Task[] = Object.entries(OWN).map(([name, { title, c
   return { title, commands: [...commands, ...last].flatMap(placed) };
 });
 
-/** All commands without their tasks. */
+/** All commands as a flat list. */
 export const COMMANDS: readonly ListedCommand[] = TASKS.flatMap(({ commands }) => commands);

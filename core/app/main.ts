@@ -1,5 +1,5 @@
 /**
- * Runs the command that the arguments name.
+ * Dispatches the command line to the named command, and reports any error that it throws.
  *
  * @module
  */
@@ -43,7 +43,7 @@ function find(name: string): ListedCommand {
 }
 
 async function tellError(error: unknown, json: boolean): Promise<number> {
-  // It knows the errors of every room, so it is loaded only for one.
+  // Loaded only when needed, because it imports the error classes of every package.
   const { failureOf, describeFailure } = await import("../cli/failure.ts");
   const told = describeFailure(error);
   const { status, located } = told;
@@ -53,10 +53,10 @@ async function tellError(error: unknown, json: boolean): Promise<number> {
       print(JSON.stringify(failureOf({ ...told, text }), null, 2));
       return status;
     } catch {
-      // Nothing can be written there, so people have to hear it.
+      // Standard output is not writable, so fall back to standard error.
     }
   }
-  // Lines with a place begin with it, so that an editor can jump there.
+  // A message with a file and line number must begin with them, so that an editor can jump there.
   printMessage(located ? text : `${styleFor(Deno.stderr.isTerminal()).bad("error")}: ${text}`);
   return status;
 }

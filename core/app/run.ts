@@ -1,5 +1,7 @@
 /**
- * `baton run`: runs the agent.
+ * `baton run`: assembles the agent (the daemon on each server) from the configuration, the plugins and the features,
+ * opens its HTTP API, and runs it until it is stopped. After some configuration changes, a new agent starts in the same
+ * process.
  *
  * @module
  */
@@ -41,10 +43,13 @@ import { VERSION } from "../cli/version.ts";
 import { returnFreeMemory } from "../os/linux/free_memory.ts";
 import { keepCodeResident } from "../os/linux/resident.ts";
 
-/** The time limit for finding out which server this is, in milliseconds. */
+/** The timeout for listing the network interfaces, which identify this server. */
 const IDENTIFY_MS = 10_000;
 
-/** By then an agent has loaded the history, the preflight and its plugins. In milliseconds. */
+/**
+ * Free memory is returned to the system after this delay. By then the agent has loaded the history, the preflight and
+ * its plugins.
+ */
 const LOADED_MS = 20_000;
 
 /** The command. */
@@ -82,12 +87,12 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
 
   async run(argv) {
     const options = readOptions("run", argv, run.options);
-    // Checked before anything runs that would have to be stopped again.
+    // Validate the option before starting anything that would have to be stopped again.
     statusOption(options);
     const stop = new Stop();
     const enter = options.boolean("service") ? asWindowsService : inForeground;
     const manager = stop.manager = await enter((by, count) => stop.ask(by, count));
-    // If that is not permitted, an overloaded machine can cost the agent its leases.
+    // If raising the priority is not permitted, an overloaded machine can cost the agent its leases.
     goAhead();
     protectFromOomKiller();
     keepCodeResident();
@@ -114,16 +119,16 @@ be restarted automatically (RestartPreventExitStatus=3 in the systemd unit).`,
   },
 };
 
-/** Passes signals to the running agent. Signals between two agents are remembered. */
+/** Forwards stop signals to the running agent, and remembers those that arrive while no agent is running. */
 class Stop {
   asked = false;
   readonly #aborted = new AbortController();
-  /** Aborts when a signal has come. */
+  /** Aborted by the first stop signal. */
   readonly signal = this.#aborted.signal;
   agent: Agent | null = null;
   manager: ServiceManager | null = null;
 
-  /** Reports an uncaught error. Returns false when no agent runs that could leave in order. */
+  /** Reports an uncaught error to the agent. Returns false if there is no running agent to shut down gracefully. */
   broken(thrown: unknown): boolean {
     this.agent?.broken(thrown);
     return this.agent !== null;
@@ -136,7 +141,7 @@ class Stop {
     else this.leave(signal);
   }
 
-  /** Ends the agent gracefully. If its service manager restarts it, its groups keep running. */
+  /** Shuts the agent down gracefully. If the service manager is restarting it, its groups keep running. */
   leave(by: string): void {
     const { agent, manager } = this;
     if (!agent || !manager?.isRestarting) return void agent?.request({ op: "leave", by });
@@ -146,7 +151,7 @@ class Stop {
   }
 }
 
-/** Runs an agent until it ends. `again` is true when it wants to continue with a newer file. */
+/** Runs one agent until it exits. `again` is true if a new agent should start with a newer configuration. */
 async function runOnce(
   path: string,
   options: Options,
@@ -157,7 +162,7 @@ async function runOnce(
   try {
     return await runAgent(path, dropIns, options, stop, attempt);
   } catch (thrown) {
-    // Their processes must not outlive a failed start, because another one may follow in this process.
+    // The drop-in processes must not outlive a failed start, because another attempt may follow in this process.
     await dropIns.close();
     throw thrown;
   }
@@ -183,7 +188,8 @@ async function runAgent(
   const servers = withAddressesOf(config.servers, more?.proposedServers ?? []);
   const server = identify(servers, { hostname: os.hostname(), addresses }, options.string("server"));
   const keys = new KeyRing(await readKeys(config.keyFile), config.keyFile);
-  // The old instance may take minutes to be proven gone, and the service manager would give this start up.
+  // A replacement server may wait minutes for proof that the old instance is gone. It reports readiness first, or the
+  // service manager would give up on this start.
   if (await fetchesFile?.({ config, server, keys }, addresses, () => stop.manager?.ready())) {
     await dropIns.close();
     return { status: 0, reason: "it has joined", again: true, path: config.path };
@@ -233,7 +239,8 @@ async function runAgent(
   ages.close();
   await settled;
   stop.agent = null;
-  // If something may still be active, only the end of this process lets the dead man's switch stop it.
+  // If a resource may still be active, don't delay the exit: the dead man's switch (a separate process that stops
+  // groups when the agent dies) acts only once this process is gone.
   if (inOrder(ended)) await status.close();
   return { ...ended, path: config.path };
 }
@@ -243,7 +250,7 @@ function unkeptText(why: string): string {
     "is running, drop-in plugins cannot restart; stop the agent before you replace the executable";
 }
 
-/** Parses the address of `--status`. Returns undefined when the file decides. */
+/** Parses the address of `--status`. Returns undefined without that option; the configuration then decides. */
 function statusOption(options: Options): Endpoint | undefined {
   const asked = options.string("status");
   if (asked === undefined) return undefined;
@@ -255,7 +262,7 @@ function statusOption(options: Options): Endpoint | undefined {
   return at;
 }
 
-/** Opens the status endpoint, which answers once the agent has `joined`. */
+/** Opens the HTTP API, which starts to answer once the agent has `joined` the cluster. */
 async function openStatus(
   at: Endpoint,
   parts: AgentParts,
@@ -306,8 +313,8 @@ function pluginLog(name: string): PluginLog {
 }
 
 /**
- * Passes uncaught errors to `take`. The process continues if that returns true, and ends otherwise. Returns a function
- * that stops this.
+ * Passes uncaught errors to `handle`. The process continues if that returns true, and exits otherwise. Returns a
+ * function that removes the listeners.
  */
 export function onUncaught(take: (thrown: unknown) => boolean): () => void {
   const onError = (event: ErrorEvent) => {

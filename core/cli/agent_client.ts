@@ -1,5 +1,6 @@
 /**
- * The connection from the command line to a running agent.
+ * The command line's client for the HTTP API of a running agent. It finds the agent's address, authenticates with a
+ * token, and turns failed requests into messages for the operator.
  *
  * @module
  */
@@ -25,18 +26,18 @@ import type { Options } from "./options.ts";
 import { trustFile } from "./trust.ts";
 import { Waiting } from "./waiting.ts";
 
-/** The time limit of a request, in milliseconds. */
+/** The default timeout of a request. */
 const TIMEOUT_MS = 5_000;
-/** The same when the other servers have to be asked what they see. */
+/** A longer timeout for the request that makes the agent query the other servers. */
 const STATUSES = { timeoutMs: 10_000, what: "all servers to report their status" } as const;
 
-/** The variable with a token of `baton token`, for agents on other machines. */
+/** The environment variable with a token from `baton token`, for agents on other machines. */
 const TOKEN_VARIABLE = "BATON_TOKEN";
 
-/** Most characters of an unexpected answer that are shown. */
+/** The maximum number of characters shown from an unexpected response. */
 const MAX_SHOWN = 500;
 
-/** How long an answer may take, in milliseconds, and what it waits for. */
+/** The timeout of a request, and what the "Waiting for ..." message names if the request is slow. */
 interface Patience {
   timeoutMs?: number;
   what?: string;
@@ -45,24 +46,24 @@ interface Patience {
 /** The status of an agent. */
 export type Status = AgentStatus;
 
-/** The answer to an operation that is not refused. */
+/** The response to an accepted operation. */
 export interface OperationAnswer {
-  /** The server that carries it out. */
+  /** The server that executes it. */
   on?: string;
-  /** The answer to a rehearsal: the times of the group. */
+  /** For a dry run: how long the group's latest start and stop took. */
   took?: Took;
 }
 
-/** The status endpoint of an agent. */
+/** A client for the HTTP API of one agent. */
 export class AgentClient {
-  /** The wall clock time of its creation, ISO 8601. */
+  /** When this client was created, as ISO 8601 wall-clock time. */
   readonly since = new Date().toISOString();
-  /** True when the agent has answered before, and does not any more. */
+  /** True if the agent seems to have exited: it dropped a connection, or refuses connections after having responded. */
   gone = false;
-  /** True when the agent has answered, whatever it was. */
+  /** True once the agent has sent any response. */
   answered = false;
 
-  /** `file` is the `cluster.yaml` that names the endpoint and the state folder. */
+  /** `file` is the `cluster.yaml` that names the endpoint and the state directory. */
   private constructor(
     readonly url: string,
     readonly waiting: Waiting,
@@ -71,14 +72,14 @@ export class AgentClient {
   ) {}
 
   /**
-   * Returns the agent at `--url`, or the one of the configuration on this server. `quiet`: it does not say what it
-   * waits for.
+   * Returns a client for the agent at `--url`, or else for the one that this server's configuration names. `quiet`
+   * suppresses the "Waiting for ..." messages.
    */
   static async find(options: Options, quiet = options.boolean("json")): Promise<AgentClient> {
     const waiting = new Waiting(quiet);
     const at = urlOption(options);
     if (at !== undefined) {
-      // If a file is given too, its state folder has the operator's token.
+      // If a configuration is given too, its state directory holds the operator's token.
       const named = options.string("config");
       if (named === undefined) return new AgentClient(at, waiting);
       return new AgentClient(at, waiting, (await AgentClient.#place(named, waiting, at)).stateDir, named);
@@ -95,8 +96,8 @@ export class AgentClient {
   }
 
   /**
-   * Returns the place of the agent of a file. That works even for a file that can't be read any more, if an agent
-   * answers there.
+   * Returns the URL and state directory of the agent that a configuration names. This also works for an invalid or
+   * unreadable configuration, provided that an agent responds there.
    */
   static async #place(path: string, waiting: Waiting, at?: string): Promise<AgentPlace> {
     try {
@@ -109,7 +110,7 @@ export class AgentClient {
       await new AgentClient(url, waiting).status().catch(() => {
         throw broken;
       });
-      // Nothing is wrong with a file that only this account can't read.
+      // Don't warn about a file that this account merely lacks permission to read.
       if (!(text instanceof Deno.errors.PermissionDenied)) {
         printToStderr(
           `warning: ${broken.toString().split("\n")[0]}; the agent at ${url} is still running with the previous ` +
@@ -149,24 +150,23 @@ export class AgentClient {
   }
 
   /**
-   * Returns everything that the agent's engine remembers (`core/cluster/state_text.ts`). Throws a {@linkcode
-   * WorkError}.
+   * Returns the complete state of the agent's engine (`core/cluster/state_text.ts`). Throws a {@linkcode WorkError}.
    */
   async engineState(): Promise<Record<string, unknown>> {
     return await this.get("/api/v1/state") as Record<string, unknown>;
   }
 
-  /** Returns the answer of a route that needs a token to operate. Throws a {@linkcode WorkError}. */
+  /** Gets a route that requires an `operate` token. Throws a {@linkcode WorkError}. */
   async get(path: string, patience: Patience = {}): Promise<unknown> {
     return this.#answerOf(await this.#ask(path, { method: "GET", headers: await this.#authorization(), ...patience }));
   }
 
-  /** The same for a route that any token may read. */
+  /** Gets a route that any token may read. Throws a {@linkcode WorkError}. */
   async read(path: string, patience: Patience = {}): Promise<unknown> {
     return this.#answerOf(await this.#read(path, patience));
   }
 
-  /** Asks for something that any token may read. On its own server, reading usually needs none. */
+  /** Requests a route that any token may read. On the agent's own server, this usually needs no token. */
   async #read(path: string, patience: Patience = {}): Promise<AgentAnswer> {
     const own = Deno.env.get(TOKEN_VARIABLE) !== undefined;
     const ask = (headers = {}) => this.#ask(path, { method: "GET", headers, ...patience });
@@ -176,7 +176,7 @@ export class AgentClient {
     return needed && !own && this.stateDir !== undefined ? await ask(await this.#authorization()) : answer;
   }
 
-  /** Returns the answer of `/api/v1/operations/NAME`. Throws a {@linkcode WorkError} when it is refused. */
+  /** Posts to `/api/v1/operations/NAME` and returns the response. Throws a {@linkcode WorkError} if it is refused. */
   async post(operation: string, asked: Readonly<Record<string, unknown>>, patience: Patience = {}): Promise<unknown> {
     const headers = { ...await this.#authorization(), "Content-Type": "application/json" };
     const body = JSON.stringify({ ...asked, by: operator() });
@@ -197,7 +197,8 @@ export class AgentClient {
   async #authorization(): Promise<Record<string, string>> {
     const { protocol, hostname } = new URL(this.url);
     const host = hostname.replace(/^\[|\]$/g, "");
-    // An address of this machine may be one that moves, so only the token that works nowhere else goes there.
+    // An address of this machine may be a floating one that moves to another server. So it gets only the local agent's
+    // token, which is valid nowhere else.
     const here = isLoopback(host) || (!Deno.env.has(TOKEN_VARIABLE) && isThisMachine(host));
     if (protocol === "http:" && !here) {
       throw new UsageError(`refusing to send a token to ${hostname} without encryption; use --url https://...`);
@@ -218,7 +219,7 @@ export class AgentClient {
     try {
       [token, owner] = await Promise.all([Deno.readTextFile(path), Deno.stat(path)]);
     } catch (error) {
-      // An agent writes the token when it starts. So when no agent runs, that is the message to show.
+      // The agent writes the token when it starts. If no agent is running, this throws the more useful message.
       await this.#ask("/healthz", { method: "GET" });
       throw new WorkError(
         `cannot read the operator token ${path} (${(error as Error).message}); check that the agent is running ` +
@@ -226,7 +227,8 @@ export class AgentClient {
         FAULT_CODES.noAgent,
       );
     }
-    // The file says where to send the token, so it must be writable only by accounts that could read the token anyway.
+    // The configuration says where to send the token, so it must be writable only by accounts that could read the token
+    // anyway.
     await trustFile(this.file, owner);
     return token.trim();
   }
@@ -256,7 +258,7 @@ function operator(): string {
   return Deno.env.get("SUDO_USER") ?? Deno.env.get("USER") ?? Deno.env.get("USERNAME") ?? "operator";
 }
 
-/** Returns true when the other end closed the connection in the middle. */
+/** Returns true if the other end closed the connection during the request. */
 function isClosed(error: unknown): boolean {
   const { code = "", message = "" } = error as { code?: string; message?: string };
   return code === "ECONNRESET" || code === "EPIPE" || message === BROKEN_OFF;
@@ -269,7 +271,7 @@ function isRefused(error: unknown): boolean {
 /** Parses a JSON object. Returns undefined for any other text. */
 function parsed(text: string): Record<string, unknown> | undefined {
   try {
-    // The text goes to a terminal, and any program may be listening there.
+    // Strip control characters: the text goes to a terminal, and any program may be listening on the agent's port.
     const value: unknown = plainValue(JSON.parse(text));
     return typeof value === "object" && value !== null ? value as Record<string, unknown> : undefined;
   } catch {
@@ -279,29 +281,28 @@ function parsed(text: string): Record<string, unknown> | undefined {
 
 // Sends requests to an agent's endpoint, never through a proxy, which could read the operator's token.
 
-/** A request. */
+/** An HTTP request to an agent. */
 interface AgentQuestion {
   method: "GET" | "POST";
   headers?: Record<string, string>;
   body?: string;
-  /** In milliseconds. */
   timeoutMs: number;
 }
 
-/** The answer. */
+/** An agent's HTTP response. */
 interface AgentAnswer {
   status: number;
   text: string;
 }
 
-/** Most bytes of an answer: far more than the status of 32 servers with drop-ins. */
+/** The maximum size of a response: far more than the status of 32 servers with drop-ins. */
 const MAX_ANSWER_BYTES = 64 * 1024 * 1024;
 
-/** The message for an answer that ends too early. */
+/** The error message for a truncated response. */
 const BROKEN_OFF = "the connection closed before the response was complete";
 
 /**
- * Sends a request without following redirects. Rejects with a `TimeoutError` when the answer is not complete in time.
+ * Sends a request without following redirects. Rejects with a `TimeoutError` if the response is not complete in time.
  */
 export async function askAgent(url: string, { timeoutMs, body, ...options }: AgentQuestion): Promise<AgentAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
@@ -335,7 +336,7 @@ function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void,
     }
   });
   response.on("end", () => {
-    // The runtime of trial executables never reports an answer as complete.
+    // The runtime of trial executables never sets `complete`, so also compare the length.
     const whole = response.complete || bytes === Number(response.headers["content-length"]);
     if (!whole) return reject(new Error(BROKEN_OFF));
     resolve({ status: response.statusCode ?? 0, text: Buffer.concat(parts).toString() });
@@ -343,13 +344,16 @@ function read(response: IncomingMessage, resolve: (answer: AgentAnswer) => void,
   response.on("close", () => reject(new Error(BROKEN_OFF)));
 }
 
-/** The address of an agent, and its state folder. */
+/** The URL of an agent, and its state directory. */
 interface AgentPlace {
   url: string;
   stateDir: string;
 }
 
-/** Returns the place of the agent of an invalid file, because a typo must not keep anyone from operating it. */
+/**
+ * Extracts the agent's location from an invalid configuration, because a typo must not keep anyone from operating the
+ * agent.
+ */
 export function placeIn(text: string, path: string): AgentPlace {
   return {
     url: `http://${topLevelValue(text, "status") ?? `127.0.0.1:${DEFAULT_STATUS_PORT}`}`,
@@ -362,24 +366,23 @@ function placeOf({ status, stateDir }: Pick<ClusterConfig, "status" | "stateDir"
   return { url: `http://${host.includes(":") ? `[${host}]` : host}:${status.port}`, stateDir };
 }
 
-// Explains why an agent does not answer: none runs, or one that is stopped or hangs. The system accepts connections for
-// a stopped process, so a timeout alone does not tell them apart; but one needs a start, and the other has to be
-// resumed.
+// Explains why an agent does not respond: either none is running, or its process is stopped (SIGSTOP) or hangs. The
+// kernel accepts connections for a stopped process, and a timeout alone does not distinguish the cases. But the first
+// needs a start, and the second has to be resumed.
 
-/** The time after which it is known whether somebody listens, in milliseconds. */
+/** The timeout of the connection that tests whether the port is open. */
 const CONNECT_MS = 1_000;
 
-/** The request without an answer. */
+/** A request that got no response. */
 interface Asked {
-  /** The time for which an answer was awaited, in milliseconds. */
+  /** How long the client waited. */
   waitedMs: number;
-  /** True when it would have changed something. */
+  /** True if the request would have changed something. */
   changes: boolean;
 }
 
 /**
- * Returns why `url` did not answer, and what to do: a sentence without its full stop. `thrown` is the error of the
- * request.
+ * Returns a message, without a full stop, on why `url` did not respond and what to do. `thrown` is the request's error.
  */
 export async function silence(url: string, thrown: unknown, { waitedMs, changes }: Asked): Promise<string> {
   const timedOut = isTimeout(thrown);

@@ -52,7 +52,7 @@ const OPTIONS: OptionNames = {
 
 /** The column in which a group's response to a failure begins. */
 const COLUMN = 18;
-/** The most groups that a heading names. */
+/** The maximum number of groups that a heading names. */
 const MAX_NAMED = 5;
 
 /** Creates the command. */
@@ -78,7 +78,7 @@ export function checkCommand(runFlag: RunFlag): Command {
   };
 }
 
-/** `text` is the content of the file. */
+/** Prints the result for a valid configuration. `text` is the content of its file. */
 function describe(options: Options, config: ClusterConfig, text: string): void {
   const { path, cluster, servers, groups, monitors } = config;
   const warnings = warningLines(path, text, [...config.warnings, ...stopTimeWarnings(config)]);
@@ -120,7 +120,10 @@ function describe(options: Options, config: ClusterConfig, text: string): void {
   });
 }
 
-/** A oneshot unit or a container can't be paused, and the configuration does not show what a unit is. */
+/**
+ * Pausing is the form of self-fencing that halts a group's processes. A oneshot unit or a container can't be paused,
+ * and the configuration does not show what kind a unit is.
+ */
 const UNVERIFIED_PAUSE = "The pause is not verified: not every service allows one. Run baton check --here.";
 
 function assumesPause({ servers, groups }: ClusterConfig): boolean {
@@ -147,7 +150,10 @@ function describeFailures(config: ClusterConfig): string[] {
   });
 }
 
-/** Returns for how long clients wait for a group at most, in milliseconds; null if no other server takes it. */
+/**
+ * Returns a group's longest outage after a switchover (`moveMs`) and after the loss of its server (`lossMs`); null if
+ * no other server would take over.
+ */
 function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number | null; lossMs: number | null } {
   const { moveMs, lossMs } = longestOutage(config, group);
   const others = group.servers.length > 1;
@@ -164,7 +170,7 @@ function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig
   return [folded(what), `  baton witness -c ${path}`];
 }
 
-/** Describes the vote besides those of the servers. */
+/** Describes the additional vote: the witness or the tie-breaker. */
 function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined) return ["The witness prevents split brain: only one side of a partition gets its vote."];
   if (quorum.length === 0) return [];
@@ -183,7 +189,7 @@ function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): st
   ];
 }
 
-/** Says whether a failover waits for the fence. */
+/** Describes whether a failover waits for the fence. */
 function describeFence(config: ClusterConfig): string[] {
   const { fence, servers } = config;
   if (fence === undefined || servers.length === 1) return [];

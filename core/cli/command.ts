@@ -1,6 +1,6 @@
 /**
- * The interface of commands. Results go to standard output, everything else to standard error. Exit status: 0 success,
- * 1 failure, 2 usage error.
+ * The interface of `baton` commands, their errors, and the functions that print their output. Results go to standard
+ * output, everything else to standard error. Exit status: 0 success, 1 failure, 2 usage error.
  *
  * @module
  */
@@ -15,8 +15,8 @@ export interface OptionNames {
   /** Options with a value that can be given several times. */
   list?: readonly string[];
   /**
-   * The names of the arguments, for messages and completion. A name that ends in `?` is optional. Words in lower case
-   * stand for themselves: `view|operate`.
+   * The names of the arguments, for messages and completion. A name that ends in `?` is optional. Lowercase words are
+   * literals: `view|operate`.
    */
   args?: readonly string[];
 }
@@ -28,7 +28,7 @@ export const COMMON_OPTIONS = ["json", "help"] as const;
 export interface Command {
   /** The text of `baton help NAME`. */
   help: string;
-  /** The options and arguments, also for the completion of shells. */
+  /** The options and arguments, also used for shell completion. */
   options: OptionNames;
   /** Returns the exit status. */
   run(args: string[]): Promise<number>;
@@ -42,7 +42,7 @@ export interface ListedCommand {
   load(): Promise<Command>;
 }
 
-/** The tasks by which `baton help` sorts the commands. */
+/** The tasks by which `baton help` groups the commands. */
 export type TaskName = "see" | "operate" | "set up" | "extend";
 
 /** A task, and the commands for it. */
@@ -51,7 +51,7 @@ export interface Task {
   commands: readonly ListedCommand[];
 }
 
-/** Invalid arguments: a sentence that says what would be right. The exit status is 2. */
+/** Invalid arguments. The message says what would be valid. The exit status is 2. */
 export class UsageError extends Error {
   override name = "UsageError";
   constructor(message: string, readonly code: FaultCode = FAULT_CODES.arguments) {
@@ -60,8 +60,8 @@ export class UsageError extends Error {
 }
 
 /**
- * A failure although the arguments were right: a sentence. The exit status is 1. `details`: what `--json` prints
- * besides the sentence.
+ * A command failed although its arguments were valid. The exit status is 1. `details` holds the fields that `--json`
+ * prints besides the message.
  */
 export class WorkError extends Error {
   override name = "WorkError";
@@ -71,8 +71,8 @@ export class WorkError extends Error {
 }
 
 /**
- * Prints a result. It is not an error when the reader has seen enough (`baton status | head`): the rest is dropped.
- * Throws a {@linkcode WorkError} when the result can't be written for another reason.
+ * Prints a result. A closed pipe is not an error (`baton status | head`): the rest is dropped. Throws a
+ * {@linkcode WorkError} when the result can't be written for another reason.
  */
 export function print(text: string): void {
   try {
@@ -84,7 +84,7 @@ export function print(text: string): void {
   }
 }
 
-/** Prints a result for people: long lines are broken to fit a terminal. For `hang` see {@linkcode folded}. */
+/** Prints a result for people, wrapping long lines to fit a terminal. For `hang` see {@linkcode folded}. */
 export function printFolded(text: string, hang?: number): void {
   print(folded(text, hang));
 }
@@ -99,8 +99,8 @@ export function printToStderr(text: string): void {
 }
 
 /**
- * Prints a message for people that is not the result. On a terminal its lines are broken to fit. Programs that read
- * messages get one line for each.
+ * Prints a message that is not the result to standard error. It is wrapped only on a terminal, so that programs get one
+ * line per message.
  */
 export function printMessage(text: string): void {
   printToStderr(Deno.stderr.isTerminal() ? folded(text) : text);

@@ -1,5 +1,6 @@
 /**
- * Loads the configuration for a command.
+ * Finds and loads `cluster.yaml` for a command, along with the drop-ins (user-supplied plugins, which run in separate
+ * host processes) that it uses.
  *
  * @module
  */
@@ -19,13 +20,13 @@ import { UsageError } from "./command.ts";
 import { SYSTEM_FILE } from "./options.ts";
 import { lookingWith, trustDropIn } from "./trust.ts";
 
-/** The default paths of the file. */
+/** The default paths of the configuration. */
 export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
 
 /**
- * Loads the named file, or the first of {@linkcode DEFAULT_PATHS} that exists. The drop-ins of the result can be called
- * as long as `dropIns` lives. Without `dropIns` they can't be called, and those that others could change get no
- * permissions.
+ * Loads the named file, or the first of {@linkcode DEFAULT_PATHS} that exists. The result's drop-ins can be called
+ * until `dropIns` is closed. Without `dropIns` they can't be called, and those that other users could modify are loaded
+ * without permissions.
  */
 export async function openConfig(
   path: string | undefined,
@@ -58,7 +59,7 @@ export async function inspectConfig(path: string, source: ConfigSource): Promise
   return await openConfig(path, hosts, source).finally(() => hosts.close());
 }
 
-/** A command that only reads the file hides the output of drop-ins. */
+/** Discards the output of drop-ins, for commands that only read the configuration. */
 export const SILENT: PluginLog = { debug: () => {}, info: () => {}, warn: () => {} };
 
 /** Returns the named file, or the first of {@linkcode DEFAULT_PATHS} that exists. */
@@ -74,8 +75,8 @@ export async function configPath(named: string | undefined): Promise<string> {
 }
 
 /**
- * Returns the file whose folder is searched for drop-ins, for commands that need no file: the named one, or the first
- * of `paths` that exists or has a folder `plugins` beside it, or the first of all.
+ * For commands that need no configuration: returns the path whose directory is searched for drop-ins. That is `named`,
+ * or else the first of `paths` that exists or has a `plugins` directory beside it, or else the first of `paths`.
  */
 export async function dropInsPath(
   named: string | undefined,
@@ -90,7 +91,7 @@ export async function dropInsPath(
   return paths[0] ?? DEFAULT_PATHS[0];
 }
 
-// Adds places in the file to warnings about a valid configuration.
+// Adds file names and line numbers to warnings about a valid configuration.
 
 /** Returns the warnings of the file at `path` with the content `text`, each with its line if it has one. */
 export function warningLines(path: string, text: string, warnings: readonly string[]): string[] {
@@ -103,14 +104,14 @@ export function warningLines(path: string, text: string, warnings: readonly stri
 /** Returns the line of the key path that a warning begins with, or undefined when the file does not have it. */
 function lineOf(text: string, warning: string): number | undefined {
   const keyPath = /^([^\s:]+): /.exec(warning)?.[1]?.split(".") ?? [];
-  // Missing votes are reported at the servers.
+  // If there is no `quorum` key, a warning about missing votes is reported at `servers`.
   const { line, keyPath: found } = placeOf(text, keyPath, keyPath[0] === "quorum" ? ["servers"] : []);
   return found === "" ? undefined : line;
 }
 
 /**
- * Returns something else that a file names by a relative path, and so expects beside it. Its key and the folder `plugins`
- * don't count.
+ * Returns a file that the configuration names by a relative path, and therefore expects beside it. The cluster key and
+ * the `plugins` directory don't count.
  */
 export async function neighbourOf({ path, groups, monitors, https }: ClusterConfig): Promise<string | undefined> {
   const written = [...valuesByKey(await readConfigText(path), path).values()].join("\n");

@@ -1,6 +1,7 @@
 /**
- * The hidden command with which a dead man's switch stops a drop-in resource that has no `guard`. It stands in for the
- * agent: the drop-in runs in a host with its usual permissions, and without a lease, as during self-fencing.
+ * The hidden command that stops a drop-in resource (a user-supplied plugin) that declares no `guard` commands. It is
+ * run by the dead man's switch, the process that stops a group when the agent dies or hangs. It takes the agent's
+ * place: the drop-in runs in a host process with its usual permissions and without a lease, as during self-fencing.
  *
  * @module
  */
@@ -34,7 +35,7 @@ export async function main(): Promise<number> {
     return 0;
   } catch (error) {
     console.error(error instanceof Error ? error.message : String(error));
-    // Changes in the cloud are left to the next active server. A power action would not make them either.
+    // Changes in the cloud are left to the next active server. Rebooting or shutting down would not make them either.
     return error instanceof Fault && error.symptom === "no-lease" ? 0 : 1;
   } finally {
     contexts.close();

@@ -1,5 +1,6 @@
 /**
- * Describes the drop-ins of an agent as text.
+ * Formats the state of an agent's drop-ins (user-supplied plugins, run in separate processes) for `baton status -o
+ * wide`.
  *
  * @module
  */
@@ -9,7 +10,8 @@ import type { DropInState } from "../drop_ins/drop_in.ts";
 import type { Style } from "../base/style.ts";
 
 /**
- * Returns a line for each drop-in, and more lines for its latest misbehaviour and for a new version that can't be used.
+ * Returns a line for each drop-in, plus lines for the latest time its process was killed (`misdeed`) and for a new
+ * version that can't be used (`outdated`).
  */
 export function renderDropIns(dropIns: readonly DropInState[], style: Style): string[] {
   return dropIns.flatMap((dropIn) => {
@@ -37,7 +39,7 @@ export function renderDropIns(dropIns: readonly DropInState[], style: Style): st
   });
 }
 
-/** Describes the process that it runs in. */
+/** Describes the process in which a drop-in runs. */
 function whereabouts({ pid, alone, memoryMb }: DropInState): string[] {
   if (pid === null) return [];
   const memory = memoryMb === null ? "" : ` using ${memoryMb} MiB`;

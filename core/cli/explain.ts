@@ -1,5 +1,6 @@
 /**
- * `baton explain`: explains a number, a word of the journal, or a thing of the running cluster, and says what to do.
+ * `baton explain`: explains a numeric error code, a journal code such as `lease-lost`, or a named part of the running
+ * cluster, and says what to do.
  *
  * @module
  */
@@ -59,7 +60,7 @@ Exit status: 0 success; 1 unknown name, or no agent responded at --url;
       );
       return 0;
     }
-    // A name may also be a number or a word; then that is meant, unless a cluster is named.
+    // A name in the cluster may also be a numeric or journal code. The code wins unless `-c` or `--url` is given.
     const named = options.string("config") !== undefined || options.string("url") !== undefined;
     const known = ofCatalogue(what, json, style);
     if (known !== undefined && !named) {
@@ -82,7 +83,7 @@ Exit status: 0 success; 1 unknown name, or no agent responded at --url;
   },
 };
 
-/** Explains a number or a word. Returns undefined when it is neither. */
+/** Explains a numeric code or a journal code. Returns undefined if `what` is neither. */
 function ofCatalogue(what: string, json: boolean, style: Style): string | undefined {
   const code = /^\d+$/.test(what) ? Number(what) : undefined;
   const meaning = code === undefined ? undefined : meaningOf(code);
@@ -102,11 +103,12 @@ function ofCatalogue(what: string, json: boolean, style: Style): string | undefi
 }
 
 /**
- * Explains the thing with this name. `maybe` allows that there is none. Without an agent, describes what the file says.
+ * Explains every part of the cluster with this name. Throws if there is none, unless `optional`. Without an agent, it
+ * falls back to the configuration.
  */
 async function ofCluster(options: Options, name: string, maybe: boolean): Promise<Explanation[]> {
   const client = await AgentClient.find(options).catch((error) => {
-    // A misspelt word looks like a name, and then the missing file is not the problem.
+    // A misspelt journal code looks like a name, and then the missing configuration is not the real problem.
     if (!(error instanceof UsageError) || options.string("config") !== undefined) throw error;
     throw new UsageError(
       `${name} is not a numeric code or a journal code, and cannot be looked up as a name in the cluster: ` +
@@ -121,7 +123,7 @@ async function ofCluster(options: Options, name: string, maybe: boolean): Promis
     return await ofFile(options, name, maybe);
   }
   const journal = client.stateDir ? await journalTail(client.stateDir) : [];
-  // The file contains everything that the endpoint has, and more. But it may come from another agent.
+  // The journal file has all the entries that the status has, and more. But it may belong to another agent.
   const reasons = journal.some(({ server }) => server === view.server) ? journal : view.reasons;
   const found = explainName({ ...view, reasons }, name, Date.now());
   if (found.length > 0 || maybe) return found;
@@ -157,7 +159,7 @@ function codeOf({ code }: { code: number }) {
   return meaning ? { ...plain(meaning.entry), code, warning: meaning.warning } : { code };
 }
 
-/** Returns an entry for JSON, with the rows of the guide instead of their ids. */
+/** Returns an entry for JSON output, with the ids in `guide` replaced by their rows. */
 function plain(entry: (typeof CODES)[number]) {
   return {
     ...entry,
@@ -165,7 +167,7 @@ function plain(entry: (typeof CODES)[number]) {
   };
 }
 
-// Describes a name by `cluster.yaml` alone, for when no agent runs.
+// Describes a name from `cluster.yaml` alone, when no agent is running.
 
 const KINDS: Readonly<Record<ModuleView["kind"], string>> = {
   resource: "a resource",
@@ -174,7 +176,7 @@ const KINDS: Readonly<Record<ModuleView["kind"], string>> = {
   fence: "the fencing method,",
 };
 
-/** Returns a description of everything in the file that has this name. */
+/** Returns a description of everything in the configuration that has this name. */
 export function describeName(config: ClusterConfig, name: string): Explanation[] {
   const { groups, servers, path } = config;
   const from = (kind: Explanation["kind"], is: string): Explanation => ({
@@ -205,14 +207,14 @@ export function describeName(config: ClusterConfig, name: string): Explanation[]
   ];
 }
 
-/** Returns all names in the file. */
+/** Returns all names in the configuration. */
 export function namesIn(config: ClusterConfig): string[] {
   return [...new Set([...config.groups, ...modulesOf(config), ...config.servers].map(({ name }) => name))];
 }
 
 // Formats explanations as text.
 
-/** Returns all numbers, one line each. */
+/** Lists all numeric codes, one per line. */
 export function renderCodes(style: Style): string {
   return [
     "Error codes, which messages show as (5 : ...) or (explain 301).",
@@ -228,8 +230,8 @@ export function renderCodes(style: Style): string {
 }
 
 /**
- * Describes one number: all known causes, or those of the type that reported it. Causes with the symptom of the
- * failure come first.
+ * Describes one numeric code: all known causes, or those of the plugin type that reported it. Causes that match the
+ * failure's symptom come first.
  */
 export function renderCode(
   { entry, warning }: Meaning,
@@ -260,12 +262,12 @@ export function renderCode(
   ].join("\n");
 }
 
-/** Describes a word of the journal. */
+/** Describes a journal code. */
 export function renderReason(word: string, { meaning, todo }: ReasonEntry, style: Style): string {
   return [`${style.bold(word)}: ${meaning}`, ...(todo === undefined ? [] : ["", `What to do: ${todo}`])].join("\n");
 }
 
-/** Describes a thing of the running cluster. */
+/** Describes a named part of the cluster. */
 export function renderExplanation(explanation: Explanation, style: Style): string {
   const { name, is, state, why, failures, reasons, todo } = explanation;
   const lines = [...wrapped(`${style.bold(name)} is ${is}`, "  ", ""), "", `State: ${style.bold(state)}`];
@@ -290,7 +292,7 @@ export function renderExplanation(explanation: Explanation, style: Style): strin
   return lines.join("\n");
 }
 
-/** Groups the causes under headings when there is more than one area, as for a number of many types. */
+/** Groups the causes under headings if they span several areas, as for a code that many plugin types report. */
 function renderCauses(causes: readonly Cause[]): string[] {
   const parts = byArea(causes);
   if (parts.length === 1) return causes.flatMap(renderCause);

@@ -1,6 +1,6 @@
 /**
- * Determines the message and the exit status for an error that ends a command. Each kind of error has a number, which
- * is at the end of the message for `baton explain`.
+ * Determines the message and the exit status for an error that ends a command. Each kind of error has a numeric code,
+ * which is appended to the message so that the user can pass it to `baton explain`.
  *
  * @module
  */
@@ -33,11 +33,11 @@ export function failureOf({ text, details }: DescribedFailure): Failure {
   return { error: text, explain: referenceOf(text)!, ...details };
 }
 
-/** A class of errors whose message is a sentence for the operator. */
+/** An error class whose message is meant for the operator. */
 // deno-lint-ignore no-explicit-any -- the constructors take different things, and none is called.
 type Kind = abstract new (...args: any[]) => Error;
 
-/** The number and the exit status of each class that always has the same. */
+/** The error classes that have a fixed code and exit status. */
 const KINDS: readonly (readonly [Kind, FaultCode, 1 | 2])[] = [
   [IdentityError, FAULT_CODES.identity, 2],
   [KeyError, FAULT_CODES.key, 2],
@@ -60,7 +60,7 @@ export function describeFailure(error: unknown): DescribedFailure {
   }
   const kind = KINDS.find(([kind]) => error instanceof kind);
   if (kind !== undefined) return { text: explained((error as Error).message, kind[1]), status: kind[2] };
-  // An unexpected error: a report of it needs the stack.
+  // An unexpected error: a bug report needs the stack.
   const text = error instanceof Error ? error.stack ?? error.message : String(error);
   return { text: explained(text, numberOf(error)), status: 1 };
 }

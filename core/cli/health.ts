@@ -1,5 +1,6 @@
 /**
- * `baton health`: the verdict for monitoring systems, in the form of their plugins (Nagios, Icinga, Zabbix and others).
+ * `baton health`: prints the cluster's overall health in the plugin format of monitoring systems (Nagios, Icinga,
+ * Zabbix and others).
  *
  * @module
  */
@@ -14,7 +15,7 @@ import { quickStatus } from "./quick_status.ts";
 
 /** The exit statuses of monitoring plugins. */
 const EXIT = { ok: 0, warning: 1, critical: 2, unknown: 3 } as const;
-/** Plugins answer within ten seconds, or count as hanging. One line has at most so many problems. */
+/** The maximum number of problems that the line names. */
 const MAX_NAMED = 3;
 
 /** The command. */
@@ -37,14 +38,14 @@ arguments are invalid).`,
   async run(argv) {
     try {
       const options = readOptions("health", argv, health.options);
-      // Some monitoring systems take what is on standard error for the answer, so the client is quiet.
+      // Some monitoring systems treat standard error as the result, so the client is quiet.
       const status = await quickStatus(options) ??
         await (await (await import("./agent_client.ts")).AgentClient.find(options, true)).status();
       const { line, exit, ...rest } = healthOf(status, options.args[0]);
       printResult(options, { line, ...rest }, () => line);
       return exit;
     } catch (thrown) {
-      // Monitoring systems read standard output, and take 2 for critical.
+      // Monitoring systems read standard output, and would take the usual exit status 2 to mean critical.
       const { describeFailure, failureOf } = await import("./failure.ts");
       const failure = failureOf(describeFailure(thrown));
       const line = `BATON UNKNOWN: ${oneLine(failure.error)}`;
@@ -64,7 +65,7 @@ export interface Health {
   line: string;
   exit: number;
   verdict: Verdict | "unknown";
-  /** The most urgent one first; without notices. */
+  /** Most urgent first; notices are left out. */
   problems: ToldProblem[];
 }
 
@@ -111,7 +112,7 @@ export function healthOf(status: Status, group?: string): Health {
   return { line, exit: EXIT[verdict], verdict, problems: told };
 }
 
-/** Returns a text in one line, without the sign after which performance data begin. */
+/** Returns the text on one line and without `|`, which starts the performance data. */
 function oneLine(text: string): string {
   return text.replace(/\s+/g, " ").replaceAll("|", "/");
 }

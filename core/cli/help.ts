@@ -10,10 +10,10 @@ import { typeHelp, typeNames } from "./help_type.ts";
 import { CONFIG_HELP, JSON_HELP, readOptions } from "./options.ts";
 import { printResult } from "./result.ts";
 
-/** The commands that a new user needs, in the order of a first day. */
+/** The commands that a new user needs, in the order of use. */
 const FIRST_STEPS = ["init", "check", "install", "status", "move", "why"];
 
-/** Returns the list of all commands, after those for a first day. */
+/** Returns the list of all commands, starting with those for new users. */
 export function overview(tasks: readonly Task[]): string {
   const all = tasks.flatMap(({ commands }) => commands);
   const first = FIRST_STEPS.flatMap((step) => all.filter(({ name }) => name === step));
@@ -36,7 +36,7 @@ export function overview(tasks: readonly Task[]): string {
   ].join("\n");
 }
 
-/** Creates the command. The tasks are an argument, because it is itself in one of them. */
+/** Creates the command. `tasks` is a parameter because this command is itself listed in one of them. */
 export function helpCommand(tasks: readonly Task[]): Command {
   const options = { string: ["config"], args: ["NAME?"] };
   return {

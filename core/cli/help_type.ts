@@ -1,5 +1,6 @@
 /**
- * `baton help TYPE`: describes a type of `cluster.yaml` and its options.
+ * `baton help TYPE`: describes a resource, monitor, quorum or fence type and its options. The type is built in, or is a
+ * drop-in: a user-supplied plugin in the `plugins` directory beside `cluster.yaml`.
  *
  * @module
  */
@@ -17,7 +18,7 @@ import { wrapped } from "../base/style.ts";
 
 const KINDS = Object.keys(builtIns) as PluginKind[];
 
-/** The place of each kind in `cluster.yaml`. */
+/** Where each kind of plugin is configured in `cluster.yaml`. */
 const PLACES: Readonly<Record<PluginKind, string>> = {
   resource: "under groups.GROUP.resources",
   monitor: "under monitors",
@@ -31,8 +32,8 @@ export function typeNames(): string[] {
 }
 
 /**
- * Returns the description of a type: of each kind that has it, or of the drop-in beside `configPath`. Undefined when it
- * does not exist. Throws a `PluginError` when a drop-in can't be used.
+ * Returns the description of a type: one for each plugin kind that has it, or that of the drop-in beside `configPath`.
+ * Returns undefined if the type does not exist. Throws a `PluginError` if a drop-in can't be used.
  */
 export async function typeHelp(type: string, configPath: string): Promise<string | undefined> {
   const found: Plugin[] = [];
@@ -42,7 +43,7 @@ export async function typeHelp(type: string, configPath: string): Promise<string
   }
   if (KINDS.every((kind) => yieldsToDropIn(kind, type))) {
     const dropIn = await dropInPlugin(type, configPath).catch((error): undefined => {
-      // In a checkout of Baton, the file is the source of the built-in type.
+      // In a checkout of Baton, the file in `plugins` is the source of the built-in type.
       if (found.length === 0) throw error;
     });
     if (dropIn !== undefined) return describe(type, dropIn);
@@ -114,7 +115,7 @@ function bound({ type }: OptionSpec, limit: number): string {
   return type === "duration" ? duration(limit) : String(limit);
 }
 
-/** Keys of `cluster.yaml` that have another name in the contract. */
+/** The `cluster.yaml` keys for defaults that the plugin contract names differently. */
 const KEYS: Readonly<Record<string, string>> = {
   activateTimeout: "activation.timeout",
   activateRetries: "activation.retries",
@@ -129,7 +130,7 @@ function defaults(plugin: Plugin): string[] {
     const given = ms ? duration(value) : String(value);
     if (plugin.kind !== "quorum") return [`${KEYS[key] ?? key} ${given}`];
     if (plugin.vote !== "sound") return [`${key} equals the heartbeat interval, but at most ${given}`];
-    // A witness has no interval, because it is asked when its vote is needed.
+    // A witness has no interval, because it is queried only when its vote is needed.
     return key === "interval" ? [] : [`${key} is a quarter of the lease time, but at most ${given}`];
   });
   return said.length === 0

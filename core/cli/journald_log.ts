@@ -1,5 +1,5 @@
 /**
- * The log of an agent under systemd: each line is an entry of its journal, with a priority and fields to search by.
+ * The agent's log under systemd: each line becomes a journald entry, with a priority and searchable fields.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { type Entry, logsToJournald, openJournald, PRIORITIES } from "../os/linu
 import { printToStderr } from "./command.ts";
 import { openOutlet, type Sink } from "./output_queue.ts";
 
-/** A line of the log. `line`: its data, if it is one of the journal of Baton. */
+/** A log line. `line` holds its data if it comes from Baton's own journal (its log of events and decisions). */
 export interface LogLine {
   level: string;
   text: string;
@@ -42,11 +42,11 @@ export function entryOf({ level, text, plugin, line }: LogLine): Entry {
   };
 }
 
-/** Returns a sink for lines of JSON with one entry each. What the journal does not take goes to `otherwise`. */
+/** Returns a sink for JSON lines, each holding one entry. Entries that journald does not accept go to `fallback`. */
 export function entrySink(send: (entry: Entry) => Promise<void>, otherwise: (text: string) => void): Sink {
   return async (bytes) => {
     for (const text of new TextDecoder().decode(bytes).trimEnd().split("\n")) {
-      // The outlet itself writes plain lines.
+      // The output queue itself writes plain text, such as its note about dropped lines.
       const entry: Entry = text.startsWith("{") ? JSON.parse(text) : entryOf({ level: "warning", text });
       await send(entry).catch(() => otherwise(`<${entry["PRIORITY"]}>${entry["MESSAGE"]}`));
     }

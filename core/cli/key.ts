@@ -60,7 +60,7 @@ ${JSON_HELP}`,
   },
 };
 
-/** Returns what was done, and what comes next. */
+/** Adds a new key before the old one. Returns a message with the next step. */
 async function add(path: string): Promise<string> {
   const keys = await textsOf(path);
   if (keys.length >= MAX_KEYS) {
@@ -74,7 +74,7 @@ async function add(path: string): Promise<string> {
     "mode 600; when baton status no longer lists servers without the new key, run baton key --retire";
 }
 
-/** Returns what was done, and what comes next. */
+/** Removes the old key. Returns a message with the next step. */
 async function retire(path: string, options: Options): Promise<string> {
   const keys = await textsOf(path);
   const [first] = keys;
@@ -89,7 +89,7 @@ async function retire(path: string, options: Options): Promise<string> {
   return `${path} now contains only the new key; copy the file to every other server with mode 600`;
 }
 
-/** Throws unless the agent here reports that every online server accepts the new key. */
+/** Throws unless the local agent reports that all servers are online and accept the new key. */
 async function all(path: string, options: Options): Promise<void> {
   const client = await AgentClient.find(options);
   const { keys, view } = await client.status();
@@ -113,13 +113,16 @@ async function all(path: string, options: Options): Promise<void> {
   }
 }
 
-/** Root may change the key of an agent that runs under its own account. The file keeps its owner. */
+/**
+ * Reads the keys. The file is checked against its own owner, so that root can rotate the key of an agent that runs
+ * under another account.
+ */
 async function textsOf(path: string): Promise<string[]> {
   const owner = await Deno.stat(path).catch(() => undefined);
   return (await readKeys(path, owner)).map((bytes) => new TextDecoder().decode(bytes));
 }
 
-/** The file is replaced in one step, and is never readable by others. */
+/** Replaces the file atomically and keeps its owner. It is never readable by other accounts. */
 async function write(path: string, keys: readonly string[]): Promise<void> {
   const next = join(dirname(path), `.baton.key.${crypto.randomUUID()}`);
   try {

@@ -1,6 +1,7 @@
 /**
- * Reports the end of an agent: the last lines of its journal explain more than a connection that nobody answers. An
- * operation can end the very agent that carries it out, by a final action or because its machine shuts down.
+ * Prints the last entries of the local agent's journal when the agent has exited, because they explain more than a
+ * refused connection does. An operation can terminate the very agent that executes it, through a recovery's final
+ * action or because its machine shuts down.
  *
  * @module
  */
@@ -13,14 +14,12 @@ import { plainValue } from "../base/plain_text.ts";
 import type { AgentClient } from "./agent_client.ts";
 import { printMessage, printToStderr, WorkError } from "./command.ts";
 
-/** Most lines that are shown. */
+/** The maximum number of entries shown. */
 const MAX_LINES = 8;
-/** The time for the last line to reach the disk, in milliseconds. */
+/** How long to wait for the last entry to reach the disk. */
 const WRITING_MS = 300;
 
-/**
- * Does the work. If the agent ends meanwhile, prints the last lines of its journal and throws an error that says so.
- */
+/** Runs `work`. If the agent exits meanwhile, prints its last journal entries and throws an error that says so. */
 export async function withLastWords<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -39,8 +38,8 @@ export async function withLastWords<T>(client: AgentClient, work: () => Promise<
 }
 
 /**
- * Does the work. If no agent answers, prints the last lines of the one that ran here, and throws an error that also
- * says where to look.
+ * Runs `work`. If no agent responds, prints the last journal entries of the previous one on this server, and throws an
+ * error that suggests trying another server.
  */
 export async function orLastWords<T>(client: AgentClient, work: () => Promise<T>): Promise<T> {
   try {
@@ -53,7 +52,7 @@ export async function orLastWords<T>(client: AgentClient, work: () => Promise<T>
   }
 }
 
-/** Prints the last lines of the agent that ran here before, if there are any. */
+/** Prints the last journal entries of the previous agent on this server, if there are any. */
 export async function tellLastWords(stateDir: string): Promise<void> {
   tellLines((await journalTail(stateDir)).slice(-MAX_LINES));
 }
@@ -71,13 +70,12 @@ async function linesSince({ stateDir, since }: AgentClient) {
   return (await journalTail(stateDir)).filter(({ time }) => time >= since).slice(-MAX_LINES);
 }
 
-// Reads the end of this server's journal. The status endpoint has only the latest lines, and those about one thing may
-// be older.
+// Reads the end of this server's journal file. The status has only the latest entries, and those about a given group or
+// resource may be older.
 
-/** Most bytes that are read. */
 const MAX_BYTES = 1024 * 1024;
 
-/** The required fields of a line. A line about lost lines has fewer, and is skipped. */
+/** The required fields of an entry. A note about lost entries has fewer, and is skipped. */
 const LINE = z.looseObject({
   time: z.string(),
   server: z.string(),

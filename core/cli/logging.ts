@@ -1,6 +1,6 @@
 /**
- * The log of a running agent: lines on standard error or entries in the journal of systemd, or with `--json` a line of
- * JSON for each on standard output. The permanent record is the journal in the state folder.
+ * Sets up the log of a running agent. It goes to standard error, to journald, or with `--json` to standard output as
+ * JSON lines. The permanent record is Baton's own journal in the state directory.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { print } from "./command.ts";
 import { styleFor } from "../base/style.ts";
 import { printLog } from "./output_queue.ts";
 
-/** Configures the log. Without `verbose` it contains only warnings and errors of plugins. */
+/** Configures the log. Without `verbose`, plugins log only warnings and errors. */
 export async function startLogging({ verbose, json }: { verbose: boolean; json: boolean }): Promise<void> {
   const style = styleFor(Deno.stderr.isTerminal());
   const journald = Deno.env.has("JOURNAL_STREAM") && await (await import("./journald_log.ts")).journaldLog();
@@ -53,7 +53,7 @@ export async function startLogging({ verbose, json }: { verbose: boolean; json: 
   });
 }
 
-/** Returns the line of the journal, or what a plugin wrote, as data. */
+/** Returns a journal entry, or a plugin's log message, as data. */
 function dataOf({ properties: { line }, timestamp, level, category, message }: LogRecord): unknown {
   if (line !== undefined) return line;
   const time = new Date(timestamp).toISOString();
@@ -61,8 +61,8 @@ function dataOf({ properties: { line }, timestamp, level, category, message }: L
 }
 
 /**
- * Returns the log line for a line of the journal. Warnings and errors without a number end with their word, for `baton
- * explain`.
+ * Returns the log line for a journal entry. Warnings and errors without a numeric code end with their journal code, for
+ * `baton explain`.
  */
 export function journalText(line: JournalLine): string {
   const { level, code, text } = line;

@@ -8,18 +8,18 @@ import { nearest } from "../base/nearest.ts";
 import { parseOption } from "../plugin/option_values.ts";
 import { COMMON_OPTIONS, type OptionNames, UsageError } from "./command.ts";
 
-/** The place of the file on a server. */
+/** The system-wide path of `cluster.yaml`. */
 export const SYSTEM_FILE = Deno.build.os === "windows"
   ? `${Deno.env.get("ProgramFiles")}\\Baton\\cluster.yaml`
   : "/etc/baton/cluster.yaml";
-/** The line of the option `config` in the help of a command. */
+/** The help text of `--config`. */
 export const CONFIG_HELP = `  -c, --config FILE  the configuration file;
                      default: ./cluster.yaml, then ${SYSTEM_FILE}`;
-/** The lines of the option `url` of commands that need the file all the same, for the token of the agent. */
+/** The help text of `--url` for commands that still need the configuration, to find the agent's token. */
 export const URL_HELP = `  --url URL          the agent's API address, if it differs from the address in
                      cluster.yaml; requires -c`;
 
-/** The line of the option `json`. */
+/** The help text of `--json`. */
 export const JSON_HELP = "  --json             print the result as JSON";
 
 /** Returns whether `argv` asks for JSON, also if something else is wrong with it. */
@@ -51,7 +51,7 @@ export function readOptions(command: string, argv: readonly string[], names: Opt
       if (value !== undefined) throw new UsageError(`${rawName} takes no value ${seeHelp}`);
       values.set(name, []);
     } else if (string.includes(name) || list.includes(name)) {
-      // An option that follows is not a value. A value that begins with a dash is written as --name=-1.
+      // A following option is not a value. A value that begins with a dash is written as --name=-1.
       if (!value || (!inlineValue && /^-./.test(value))) throw new UsageError(`${rawName} needs a value ${seeHelp}`);
       values.set(name, [...values.get(name) ?? [], value]);
     } else {
@@ -92,7 +92,6 @@ function tokensOf(argv: readonly string[], valued: readonly string[], boolean: r
 
 // Parses times in the options of commands: `30s`, `5m`, `2h`.
 
-/** A day, in milliseconds. */
 const DAY_MS = 86_400_000;
 
 /** Returns the value of `--option` in milliseconds, at most `maxMs`. Throws a {@linkcode UsageError}. */

@@ -1,7 +1,7 @@
 /**
- * The output of a running agent. A pipe that nobody reads is full after 64 KiB and then blocks its writer for ever, and
- * a blocked agent renews no lease. So the agent's lines wait in a queue of limited size. One write at a time is in
- * progress, never in the agent's own thread. Lines that do not fit are dropped and counted.
+ * Non-blocking output for a running agent. A pipe that nobody reads is full after 64 KiB and then blocks its writer
+ * forever, and a blocked agent renews no lease. So the agent's lines wait in a bounded queue. One write is in progress
+ * at a time, never on the agent's own thread. Lines that do not fit are dropped and counted.
  *
  * @module
  */
@@ -9,11 +9,11 @@ import process from "node:process";
 import { inspect } from "node:util";
 import { printToStderr } from "./command.ts";
 
-/** Most bytes that wait. */
+/** The capacity of a queue. */
 const MAX_WAITING_BYTES = 256 * 1024;
 /**
- * The time that an ending agent gives a slow reader, in milliseconds. Its dead man's switches do nothing until it is
- * gone.
+ * How long an exiting agent waits for a slow reader. It is short because the dead man's switches, which stop the
+ * agent's groups if necessary, act only once the agent is gone.
  */
 const FLUSH_MS = 100;
 
@@ -29,7 +29,7 @@ export class OutputQueue {
 
   constructor(private readonly sink: Sink, private readonly maxBytes = MAX_WAITING_BYTES) {}
 
-  /** Prints a line now, later or never. Never throws. */
+  /** Queues a line, or drops it if the queue is full. Never throws. */
   put(line: string): void {
     if (this.#waitingBytes + line.length > this.maxBytes) {
       this.#dropped += 1;
@@ -46,7 +46,7 @@ export class OutputQueue {
   }
 
   async #write(): Promise<void> {
-    // Lines of the same step are written together.
+    // Lines queued in the same tick are written together.
     await Promise.resolve();
     while (this.#waiting.length > 0) {
       const lines = this.#waiting;
@@ -59,22 +59,22 @@ export class OutputQueue {
         const bytes = new TextEncoder().encode([...first, ...lines, ""].join("\n"));
         for (let taken = 0; taken < bytes.length;) taken += await this.sink(bytes.subarray(taken));
       } catch {
-        // The output is full or closed. The next reader is told how many lines are missing.
+        // The output is full or closed. The next successful write reports how many lines are missing.
         this.#dropped += dropped + lines.length;
       }
     }
-    // In the same step as the last check of the queue.
+    // This must happen in the same tick as the last check of the queue.
     this.#writing = null;
   }
 }
 
-/** The weight of a line. */
+/** The severity of a line. */
 export type Level = "info" | "warning" | "error";
 
 const outlets: OutputQueue[] = [];
 let byLevel: Readonly<Record<Level, OutputQueue>> | undefined;
 
-/** Returns another outlet that {@linkcode outputWritten} waits for. */
+/** Creates a queue that {@linkcode outputWritten} waits for. */
 export function openOutlet(sink: Sink): OutputQueue {
   const outlet = new OutputQueue(sink);
   outlets.push(outlet);
@@ -88,8 +88,8 @@ export function printLog(level: Level, line: string): void {
 }
 
 /**
- * From now on nothing in this process waits for a reader of standard output or standard error: no command, no library,
- * and no warning of the runtime. `sinkFor` sends the lines of each level elsewhere.
+ * Redirects the console through queues, so that nothing in this process blocks on standard output or standard error: no
+ * command, no library, and no runtime warning. `sinkFor` sends the lines of each level elsewhere.
  */
 export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
   if (outlets.length > 0) return;
@@ -112,7 +112,7 @@ export function loosenOutput(sinkFor?: (level: Level) => Sink): void {
   process.on("warning", (warning: Error) => err.put(`${warning.name}: ${warning.message}`));
 }
 
-/** Resolves when all output is written, or nobody reads it. */
+/** Resolves when all output is written, or after a short timeout. */
 export async function outputWritten(): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   const patience = new Promise<void>((resolve) => timer = setTimeout(resolve, FLUSH_MS));

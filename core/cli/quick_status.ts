@@ -11,12 +11,12 @@ import { DEFAULT_STATUS_PORT } from "../base/default_port.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { type Options, SYSTEM_FILE } from "./options.ts";
 
-/** A slower agent is asked again, with a progress line and a longer timeout. */
+/** A slower agent is queried again by `agent_client.ts`, with a progress line and a longer timeout. */
 const TIMEOUT_MS = 500;
 /** Both are far above the usual size. */
 const [MAX_CONFIG_BYTES, MAX_ANSWER_BYTES] = [1 << 18, 1 << 24];
 
-/** Returns undefined unless the agent of the configuration has answered. Never rejects. */
+/** Returns the status, or undefined unless the agent that runs this configuration responded. Never rejects. */
 export async function quickStatus(options: Options): Promise<AgentStatus | undefined> {
   if (options.string("url") !== undefined || Deno.env.has("BATON_TOKEN")) return undefined;
   try {
@@ -50,7 +50,7 @@ export function loopbackPortIn(text: string): number | undefined {
   return port === undefined ? undefined : Number(port);
 }
 
-/** Speaks HTTP itself, because the runtime's clients take as long to load as the request takes. */
+/** Implements HTTP directly, because the runtime's clients take as long to load as the request takes. */
 async function ask(port: number): Promise<AgentStatus | undefined> {
   const signal = AbortSignal.timeout(TIMEOUT_MS);
   using connection = await Deno.connect({ hostname: "127.0.0.1", port, signal });

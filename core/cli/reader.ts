@@ -1,6 +1,6 @@
 /**
- * Prints for commands that go on until somebody ends them, and notices that nobody reads them any more, as after
- * `baton status --watch | head -1`.
+ * Output for commands that run until they are interrupted. Detects a closed pipe, as after `baton status --watch | head
+ * -1`.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { onAbort } from "../base/callbacks.ts";
 
 const gone = new AbortController();
 
-/** Prints a line. `console.log` says nothing of a reader that has gone. */
+/** Prints a line. Unlike `console.log`, it detects a closed pipe. */
 export function printNews(text: string): void {
   const bytes = new TextEncoder().encode(`${text}\n`);
   try {
@@ -19,7 +19,7 @@ export function printNews(text: string): void {
   }
 }
 
-/** Calls `end` once a line has found no reader. Returns a function that forgets it. */
+/** Calls `end` once a write has hit a closed pipe. Returns a function that removes the listener. */
 export function onReaderGone(end: () => void): () => void {
   return onAbort("the end of the reader", gone.signal, end);
 }

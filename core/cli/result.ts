@@ -1,6 +1,6 @@
 /**
- * The results of commands. Every command takes `--json`. Then it prints one JSON document on standard output, or a line
- * of JSON for each piece of news if it follows something. A command that fails prints an {@linkcode Failure}.
+ * Prints the results of commands. Every command takes `--json`, and then prints one JSON document on standard output,
+ * or one JSON line per update if it streams. A command that fails prints a {@linkcode Failure}.
  *
  * @module
  */
@@ -8,11 +8,11 @@ import { print, printFolded } from "./command.ts";
 import type { Options } from "./options.ts";
 import { folded } from "../base/style.ts";
 
-/** The document of a command that fails. Some commands add what they did until then. */
+/** The JSON document of a command that fails. Some commands add what they had done up to then. */
 export interface Failure {
   /** The problem and the next step. */
   error: string;
-  /** The argument for `baton explain`: a number, or a word of the journal. */
+  /** The argument for `baton explain`: a numeric code or a journal code. */
   explain: string;
 }
 
@@ -20,32 +20,34 @@ export interface Failure {
 export interface Result {
   about: string;
   /**
-   * `accepted`: it is carried out, and nobody waited for the end. `refused`: nothing was done. `failed`: it can't be
-   * completed. `unfinished`: it was not completed in time, and goes on.
+   * `accepted`: it is being executed, and the command did not wait. `refused`: nothing was done. `failed`: it can't be
+   * completed. `unfinished`: it was not completed in time, and continues.
    */
   state: "done" | "accepted" | "refused" | "failed" | "unfinished";
-  /** The same as a sentence. */
+  /** The result as a message. */
   text: string;
-  /** The time until then, in milliseconds. */
+  /** The time until this result, in milliseconds. */
   afterMs?: number;
 }
 
-/** Prints a result: with `--json` as `data`, else the text that `words` returns. */
+/** Prints a result: `data` with `--json`, otherwise the text that `render` returns. */
 export function printResult(options: Pick<Options, "boolean">, data: unknown, words: () => string): void {
   print(options.boolean("json") ? JSON.stringify(data, null, 2) : words());
 }
 
-/** Prints what an operation on one thing has come to. */
+/** Prints the result of an operation with a single subject. */
 export function printDone(options: Pick<Options, "boolean">, result: Result): void {
   printResult(options, { results: [result] }, () => folded(result.text));
 }
 
-/** Prints a part of a result at once. With `--json`, {@linkcode printWhole} prints everything at the end. */
+/**
+ * Prints a partial result immediately. With `--json`, {@linkcode printFinalJson} prints everything at the end instead.
+ */
 export function printStep(options: Pick<Options, "boolean">, text: string): void {
   if (!options.boolean("json")) printFolded(text);
 }
 
-/** Prints, with `--json` only, everything that people have read step by step. */
+/** With `--json`, prints the complete result that {@linkcode printStep} otherwise prints piece by piece. */
 export function printWhole(options: Pick<Options, "boolean">, data: unknown): void {
   if (options.boolean("json")) print(JSON.stringify(data, null, 2));
 }

@@ -1,5 +1,5 @@
 /**
- * Finds the drop-in scripts of a configuration that don't parse.
+ * Checks the syntax of the user-supplied monitor scripts (drop-ins) that a configuration uses.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export async function syntaxErrors(monitors: ClusterConfig["monitors"]): Promise
   return errors;
 }
 
-/** Throws a {@linkcode ConfigError} if there is one. */
+/** Throws a {@linkcode ConfigError} if a script has a syntax error. */
 export async function assertSyntax({ path, monitors }: Pick<ClusterConfig, "path" | "monitors">): Promise<void> {
   const problems = (await syntaxErrors(monitors)).map(({ type, message }) => ({
     ...{ file: path, line: 1, column: 1, keyPath: "", code: FAULT_CODES.fileText },

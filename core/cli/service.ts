@@ -1,5 +1,5 @@
 /**
- * Connects `baton run` with the program that has started it.
+ * Connects `baton run` to whatever started it: a terminal, systemd or the Windows service manager.
  *
  * @module
  */
@@ -11,7 +11,7 @@ import { onSignals } from "./signals.ts";
 import { unitOf } from "../os/linux/leave_cgroup.ts";
 import { isRestarting } from "../os/linux/own_restart.ts";
 
-/** Is called for each request to stop, with who asks and the number of requests so far. */
+/** Called for each stop request, with its source and the number of requests so far. */
 type Stop = (by: string, count: number) => void;
 
 /** For a console or systemd: signals stop the agent, and it logs to its standard error. */
@@ -32,7 +32,7 @@ export function inForeground(stop: Stop): ServiceManager {
   };
 }
 
-/** For a service of Windows: its manager stops the agent, and it logs to the event log. */
+/** For a Windows service: the service manager stops the agent, which logs to the event log. */
 export async function asWindowsService(stop: Stop): Promise<ServiceManager> {
   const { joinServiceManager } = await import("../os/windows/service_host.ts");
   const { reportEvent } = await import("../os/windows/event_log.ts");
@@ -44,7 +44,7 @@ export async function asWindowsService(stop: Stop): Promise<ServiceManager> {
     await reportEvent(level, new TextDecoder().decode(bytes).trim());
     return bytes.length;
   });
-  // A service hears of each user who logs off, and that must not end it.
+  // A service gets a signal whenever a user logs off, and that must not terminate it.
   onSignals(() => {});
   return manager;
 }

@@ -43,9 +43,9 @@ reflects the cluster's health, use baton health.`,
     const show = async (seen: Status, style: Style) => {
       const nowMs = Date.now();
       const report = reportOf(seen, nowMs);
-      // Programs that follow the status get one line for each text.
+      // Programs that follow the status get each JSON document on one line.
       const indent = watches && !Deno.stdout.isTerminal() ? 0 : 2;
-      // The preview could not watch, so its fields don't lengthen those lines.
+      // Add the fields of the preview (the release before 0.1.0), except with `--watch`, which it did not have.
       if (json) {
         return { report, text: JSON.stringify(watches ? report : { ...report, ...previewStatus(seen) }, null, indent) };
       }

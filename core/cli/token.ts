@@ -17,7 +17,7 @@ import { printResult } from "./result.ts";
 import { rename } from "../base/held_files.ts";
 import { writePrivate } from "../base/private_files.ts";
 
-/** The longest text that is read for a token, in characters. */
+/** The maximum number of characters read from standard input. */
 const MAX_INPUT = 1_024;
 
 const ACCESS = { view: "read-only", operate: "read-write" } as const;
@@ -68,7 +68,7 @@ Commands on this server need no token if they run as root or the agent's user.`,
     const text = options.boolean("stdin") ? await readToken(right) : newToken(right);
     await save(stateDir, right, text);
     const works = `the ${ACCESS[right]} API token becomes valid within seconds`;
-    // A person who has typed the token in has it already.
+    // A user who supplied the token does not need it printed.
     if (options.boolean("stdin")) printResult(options, { right, text: works }, () => works);
     else {
       printResult(options, { right, token: text, text: works }, () => text);
@@ -90,7 +90,10 @@ async function readToken(right: TokenRight): Promise<string> {
   );
 }
 
-/** Replaces the file in one step. Root may do this for an agent with an account of its own. */
+/**
+ * Stores the token's hash, replacing the file atomically. Root may do this for an agent that runs under another
+ * account.
+ */
 async function save(stateDir: string, right: TokenRight, text: string | undefined): Promise<void> {
   const path = hashesPath(stateDir);
   const next = `${path}.${crypto.randomUUID()}`;

@@ -1,5 +1,6 @@
 /**
- * Makes sure that a command runs nothing with its own rights that others could change.
+ * Ownership checks that keep a command from running, with its own privileges, a configuration or a drop-in (a
+ * user-supplied plugin) that other users could modify.
  *
  * @module
  */
@@ -12,7 +13,6 @@ import { NOTHING_ALLOWED } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
 import { UsageError } from "./command.ts";
 
-/** The time limit for asking sudo, in milliseconds. */
 const SUDO_MS = 10_000;
 
 /**
@@ -26,7 +26,7 @@ export async function trustFile(path: string, account?: Account): Promise<void> 
 
 /**
  * Trusts the files of the user who has typed `sudo`, so that a configuration can be checked in that user's home. Sudo
- * may allow only some commands, so it is asked whether that user may also start a shell.
+ * may allow only some commands, so this checks whether that user may also start a shell.
  */
 export async function trustSudoUser(): Promise<void> {
   const [name, uid, gid] = ["USER", "UID", "GID"].map((part) => Deno.env.get(`SUDO_${part}`));
@@ -44,9 +44,9 @@ export async function trustDropIn(type: string, files: readonly string[]): Promi
 }
 
 /**
- * Returns a loader for commands that only read declarations. The code of a drop-in runs for that, perhaps as root in
- * somebody else's folder. So a drop-in that others could change gets no permissions, whatever the file beside it
- * allows.
+ * Returns a loader for commands that only read the declarations of drop-ins. Even that runs their code, perhaps as root
+ * in another user's directory. So a drop-in that other users could modify gets no permissions, whatever the
+ * `cluster.yaml` beside it grants.
  */
 export function lookingWith(load: DropInLoader): DropInLoader {
   return async (type, kind, file, settings) => {
@@ -64,7 +64,7 @@ export function lookingWith(load: DropInLoader): DropInLoader {
   };
 }
 
-/** Returns why others could change one of the files. A file that can't be inspected counts as changeable. */
+/** Returns why other users could modify one of the files. A file that can't be inspected counts as modifiable. */
 async function firstExposed(files: readonly string[]): Promise<string | undefined> {
   for (const file of files) {
     const open = await exposed(file).catch((error: Error) => error);

@@ -38,7 +38,9 @@ export function versionText(): string {
   return `baton ${VERSION} (${Deno.build.target}, deno ${Deno.version.deno}${origin()})`;
 }
 
-/** Returns the origin of the runtime in this executable, if it is an unusual one. The build adds the note. */
+/**
+ * Returns the origin of the runtime in this executable, unless it is the official one. The build writes `build.json`.
+ */
 function origin(): string {
   if (FORM !== "executable") return FORM === "package" ? " from npm" : "";
   const note: unknown = JSON.parse(Deno.readTextFileSync(new URL("./build.json", import.meta.url)));

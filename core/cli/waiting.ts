@@ -1,5 +1,5 @@
 /**
- * Says what a command waits for, if that takes more than a second.
+ * Prints "Waiting for ..." when a step of a command takes more than a second.
  *
  * @module
  */
@@ -8,15 +8,16 @@ import { printMessage } from "./command.ts";
 /** A wait of at most this time is not reported, in milliseconds. */
 export const QUIET_MS = 1_000;
 
-/** The patience of one command. It names each thing once, on standard error. */
+/** Reports the slow steps of one command on standard error, each only once. */
 export class Waiting {
   readonly #told = new Set<string>();
 
-  /** `quiet`: programs read the output, or it is drawn on a screen, so it says nothing. */
+  /** `quiet` suppresses all messages, for output that programs read or that is drawn on a screen. */
   constructor(private readonly quiet: boolean, private readonly say: (text: string) => void = printMessage) {}
 
   /**
-   * Does `work`. If it takes longer, says that the command waits for `what`, such as `all servers to check the file`.
+   * Runs `work`. If it is slow, reports that the command is waiting for `what`, such as `all servers to check the
+   * file`.
    */
   async for<Result>(what: string, work: () => Promise<Result>): Promise<Result> {
     if (this.quiet || this.#told.has(what)) return await work();
@@ -28,7 +29,7 @@ export class Waiting {
     }
   }
 
-  /** Says at once that the command waits for `what`. */
+  /** Reports immediately that the command is waiting for `what`. */
   tell(what: string): void {
     if (this.quiet || this.#told.has(what)) return;
     this.#told.add(what);

@@ -1,27 +1,28 @@
 /**
- * The options of commands that the preview called otherwise, and what `baton simulate --json` printed then.
+ * Compatibility with the command line of the preview, the release before 0.1.0: the old names of options, and the old
+ * JSON output of `baton simulate`.
  *
  * @module
  */
 import type { Reason } from "../cluster/reasons.ts";
 import { previewLine } from "./journal.ts";
 
-/** By command: the name of an option in the preview, and today. */
+/** For each command, maps an option's name in the preview to its current name. */
 export const OPTIONS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   simulate: { device: "third-vote", freeze: "hang", story: "trace" },
 };
 
-/** The kinds of simulated faults: today, and in the preview. */
+/** Maps the current name of a simulated fault to its name in the preview. */
 const FAULTS: Readonly<Record<string, string>> = { "tie-breaker": "device", hang: "freeze" };
 
-/** Returns the arguments of a command with today's names of its options. */
+/** Returns the arguments of a command with old option names replaced by the current ones. */
 export function presentOptions(command: string, argv: readonly string[]): string[] {
   const names = new Map(Object.entries(OPTIONS[command] ?? {}));
   const end = argv.includes("--") ? argv.indexOf("--") : argv.length;
   return argv.map((arg, index) => index < end ? arg.replace(/(?<=^--)[^=]+/, (old) => names.get(old) ?? old) : arg);
 }
 
-/** The parts of a simulated question that have changed. */
+/** The parts of a simulated scenario's result whose format has changed. */
 interface Question {
   faults: readonly { fault: { kind: string } }[];
   startedByHand: Record<string, { text: string } | null>;
@@ -30,8 +31,8 @@ interface Question {
 }
 
 /**
- * Adds the fields of the preview to a question in JSON. Two fields have another form today, and get the old one only if
- * the command line has shown with an old option that it was written for the preview (`old`).
+ * Adds the preview's fields to the JSON result of a simulated scenario. Two fields have a different form now. They get
+ * the old one only if `old` is true: an old option has shown that the command line was written for the preview.
  */
 export function previewQuestion(today: object, old: boolean): object {
   const { faults, startedByHand, groups, trace } = today as Question;

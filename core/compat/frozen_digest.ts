@@ -1,6 +1,7 @@
 /**
- * The text of which 0.1.0 takes the digest of a frozen group. It has each option of each resource with the defaults of
- * that release, in the order in which that release has put them together. So this table never changes.
+ * Reproduces the text that Baton 0.1.0 hashes to identify the resources of a frozen group (`baton freeze`). The text
+ * holds every option of every resource, with the defaults of that release and in the order in which that release merged
+ * them. So the table below must never change.
  *
  * @module
  */
@@ -11,9 +12,9 @@ type Values = Readonly<Record<string, unknown>>;
 export interface DigestedResource {
   name: string;
   type: string;
-  /** With the defaults of today. Undefined on a server that does not carry the group. */
+  /** With the current defaults applied. Undefined on a server that is not configured for the group. */
   options: Values | undefined;
-  /** The options that the file has, and where it has each of them first. */
+  /** The options that the configuration sets, and where each first appears: for all servers, or for this one. */
   written: ReadonlyMap<string, "common" | "individually"> | undefined;
 }
 
@@ -57,9 +58,9 @@ function optionsOf({ type, options, written = new Map() }: DigestedResource): Va
   if (options === undefined) return null;
   // The options of an OCF agent had no defaults, and are in the order of its meta-data.
   const declared = OPTIONS.get(type) ?? (type.startsWith("ocf:") ? {} : undefined);
-  // A drop-in brings the same defaults to each release.
+  // A drop-in (a user's plugin) has the same defaults under every release.
   if (declared === undefined) return options;
-  // An option that 0.1.0 does not know counts if it is written.
+  // An option that 0.1.0 does not know is included if the configuration sets it.
   const names = [...new Set([...Object.keys(declared), ...written.keys()])];
   const layer = (where: string) =>
     names.filter((name) => written.get(name) === where).map((name) => [name, options[name]]);

@@ -1,12 +1,12 @@
 /**
- * The lines of the journal as the preview had them.
+ * Converts journal entries and their codes to and from the format of the preview, the release before 0.1.0.
  *
  * @module
  */
 import type { Reason } from "../cluster/reasons.ts";
 import type { ReasonCode } from "../cluster/reasons/code.ts";
 
-/** The words that the preview had for some codes. */
+/** The journal codes of the preview that have since been renamed. */
 type PreviewWord =
   | "both-active"
   | "device-lost"
@@ -28,9 +28,9 @@ const WORDS: Readonly<Record<PreviewWord, ReasonCode>> = {
 
 const OLD_WORDS = new Map(Object.entries(WORDS).map(([old, code]) => [code, old as PreviewWord]));
 
-/** The facts that the preview had at the top of a line. */
+/** The top-level fields of an entry in the preview. */
 export interface PreviewFacts {
-  /** The number for `baton explain`. */
+  /** The numeric code for `baton explain`. */
   number?: number;
   /** The votes with which a group was won. */
   votes?: readonly string[];
@@ -41,23 +41,23 @@ export interface PreviewLine extends PreviewFacts {
   code: ReasonCode | PreviewWord;
 }
 
-/** Returns today's word for one that may be the preview's. */
+/** Returns the current name of a journal code that may be the preview's. */
 export function presentWord(word: string): string {
   return Object.hasOwn(WORDS, word) ? WORDS[word as PreviewWord] : word;
 }
 
-/** Returns a table by code, with its entries also under the words of the preview. */
+/** Returns a copy of a table keyed by journal code, with its entries also under the preview's codes. */
 export function withPreviewWords<Entry>(table: Readonly<Record<ReasonCode, Entry>>): Record<string, Entry> {
   return { ...table, ...Object.fromEntries([...OLD_WORDS].map(([code, old]) => [old, table[code]])) };
 }
 
-/** Adds the number of a failure, which the preview had at the top. The votes are still there. */
+/** Adds a failure's numeric code, which the preview had at the top level. `votes` has not moved. */
 export function withPreviewFacts<Line extends Reason>(line: Line): Line & PreviewFacts {
   const number = (line as { failure?: { code?: number } }).failure?.code;
   return (number === undefined ? line : { ...line, number }) as Line & PreviewFacts;
 }
 
-/** Returns a line with the word and the facts of the preview. */
+/** Returns an entry with the preview's code and top-level fields. */
 export function previewLine<Line extends Reason>(line: Line): Omit<Line, "code"> & PreviewLine {
   return { ...withPreviewFacts(line), code: OLD_WORDS.get(line.code) ?? line.code };
 }

@@ -1,23 +1,24 @@
 /**
- * The keys of `cluster.yaml` that the preview called otherwise. Their values are the same.
+ * The keys of `cluster.yaml` that had other names in the preview, the release before 0.1.0. Their values are the same.
  *
  * @module
  */
 
-/** The path of a key in the preview, and the last part of its path today. */
+/** Maps the path of a key in the preview to the last segment of its current path. */
 export const KEYS: ReadonlyMap<string, string> = new Map([
   ["selfFence", "emergencyStop"],
   ["timing.permit", "lease"],
 ]);
 
-/** Returns today's name of the key at a path, which may be that of an earlier release. */
+/** Returns the current name of `key`, which may be that of an earlier release. `parents` is the path above it. */
 export function presentKey(above: readonly string[], key: string): string {
   // A name that the user chooses may contain a dot.
   return key.includes(".") ? key : KEYS.get([...above, key].join(".")) ?? key;
 }
 
 /**
- * Returns a warning for each old key of a file. `writtenAs` returns the path with which the file has a key of today.
+ * Returns a warning for each old key in a configuration. Given a key's current path, `writtenAs` returns the path under
+ * which the configuration has it.
  */
 export function oldKeyWarnings(writtenAs: (path: readonly string[]) => string | undefined): string[] {
   return [...KEYS].flatMap(([old, key]) => {

@@ -1,12 +1,13 @@
 /**
- * A `status` that other machines can reach, as the preview allowed it. Nothing is encrypted there, so they can read
- * what the preview showed them, and no token counts unless it comes from this machine.
+ * Supports a `status` address that other machines can reach, which the preview (the release before 0.1.0) allowed. That
+ * listener is not encrypted. So other machines can read only what the preview showed them, and tokens are accepted only
+ * from this machine.
  *
  * @module
  */
 import { isLoopback } from "../base/ip_address.ts";
 
-/** The paths that the preview let everybody read, and those that tell no more than they do. */
+/** The paths that anyone could read in the preview, and those that reveal no more than they do. */
 const READABLE = /^\/(?:|status|metrics|healthz?|groups\/[^/]+\/active|api(?:\/v1\/(?:status|summary))?)$/;
 
 /** Returns true when other machines may read this path without encryption. */
@@ -20,7 +21,10 @@ export function isThisMachine(host: string): boolean {
   return isLoopback(reachableHost(address)) || ownAddresses().includes(address);
 }
 
-/** Reading the interfaces blocks the thread that renews leases, so strangers can't cause it more often. In milliseconds. */
+/**
+ * How long the list of addresses is cached. Reading the interfaces blocks the thread that renews leases, so
+ * unauthenticated clients must not be able to trigger it more often.
+ */
 const OWN_ADDRESSES_MS = 5_000;
 let own = { addresses: [] as string[], untilMs: -Infinity };
 

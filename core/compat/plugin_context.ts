@@ -1,5 +1,5 @@
 /**
- * The names that the context of a drop-in had in the preview.
+ * Keeps the names that the context of a drop-in (a user's plugin) had in the preview, the release before 0.1.0.
  *
  * @module
  */

@@ -1,29 +1,33 @@
 /**
- * Translates the state and the witness record of the preview into the layouts of 0.1.0. Both releases call their state
- * `format: 1`, and a witness record has no number, so the shape tells them apart. The caller checks the result as it
- * checks anything else from outside: a field that is not named here stays, and is refused there.
+ * Translates the stored state and the witness record of the preview, the release before 0.1.0, into the layouts of
+ * 0.1.0. Both releases mark their state `format: 1`, and a witness record has no format number, so they are
+ * distinguished by shape. The caller validates the result like any other external input: a field that is not named here
+ * is kept, and is rejected there.
  *
- * ## Why a translated promise is as safe as the original
+ * ## Why the translation is safe
  *
- * In a promise only names change. No value is dropped, rounded or guessed.
+ * In the data that binds a server, such as its votes, only names change. No value is dropped, rounded or guessed.
  *
- * **The state.** A vote record has the same five fields in both releases, and a voter decides by them in the same way:
- * the holder keeps the group until it says that it is through, or has been silent for the detection time. The times
- * that the server has promised to wait, and the serial numbers of the votes that it gave or holds, are carried over.
- * So to the others an upgrade is a restart. What came later (pins, data records, drains) is empty, which is true: the
- * preview could promise none of it. Its second file is the state *before* the latest, so it may lack a vote and never
- * counts as a memory (`core/agent/state/state_file.ts`).
+ * **The state.** A vote record has the same five fields in both releases, and a voter uses them in the same way: the
+ * holder keeps the group until it releases it, or has been silent for the detection time. The times that the server has
+ * promised to wait, and the serial numbers of the votes that it transferred or received, are preserved. So to the other
+ * servers an upgrade looks like a restart. State that later releases added (records of frozen groups and of current
+ * replicas, drains) is empty, which is correct: the preview could promise none of it. The preview's second state file
+ * holds the state *before* the latest, so it may lack a vote and is never used as the server's state
+ * (`core/agent/state/state_file.ts`).
  *
  * **The witness record.** An agent P of the preview may hold it while a later agent N reads it.
  *
- * 1. P serves by the witness only for a lease after it *sent* a write that the store took. `servesMs` is the longest
- *    time from then until everything of P is down, by the formula that gives `detectionMs` today.
- * 2. N replaces a record that is not released only if the same version has stood for that time, or for its own
+ * 1. P runs a group on the witness's vote only for one lease time after it *sent* a write that the store accepted.
+ *    `servesMs` is the longest time from then until all of P's resources are down, by the formula that now gives
+ *    `detectionMs`.
+ * 2. N replaces a record that is not released only if its version has been unchanged for that time, or for N's own
  *    detection time if that is longer. The version is the store's, and no translation touches it. So the proof in
  *    `core/cluster/votes/witness.ts` holds between P and N.
- * 3. N writes only today's layout, and only where it would have replaced the same record in today's layout. P refuses
- *    a record with a field that it does not know. From then on the witness neither confirms P nor gives it the group,
- *    and a late write of P names a version that is gone. So P overwrites no promise that it can't read.
+ * 3. N writes only the current layout, and only where it would have replaced the same record in the current layout. P
+ *    rejects a record with a field that it does not know. From then on the witness neither renews P's lease nor gives
+ *    it the group, and a late write by P names a version that no longer exists. So P never overwrites a record that it
+ *    can't read.
  *
  * @module
  */
@@ -45,8 +49,8 @@ const STATE_NAMES: Names = {
 const RECORD_NAMES: Names = { servesMs: "detectionMs" };
 
 /**
- * The preview named every author of a wish in words. Today words mean an operator, and a group that an operator has
- * stopped is no outage.
+ * The preview stored the author of every intent (a request to run or stop a group) as free text. Free text now means an
+ * operator, and a group that an operator has stopped is not an outage. So the automatic authors must be recognized.
  */
 const AUTHORS: readonly (readonly [RegExp, (...parts: string[]) => Asker])[] = [
   [/^the failback policy$/, () => ({ kind: "failback" })],
@@ -66,10 +70,10 @@ const AUTHORS: readonly (readonly [RegExp, (...parts: string[]) => Asker])[] = [
   ],
 ];
 
-/** The word in the command line of a dead man's switch of the preview, which may outlive its agent. */
+/** The marker in the command line of the preview's dead man's switch, a process that may outlive its agent. */
 export const PREVIEW_SWITCH_NAME = "baton-guard";
 
-/** The content of a state file of the preview, in today's words. */
+/** The content of a state file of the preview, with the current field names. */
 export interface PreviewState {
   state: unknown;
   /** The facts about the machine on which it was written. The preview knew only the EC2 instance. */
@@ -113,7 +117,7 @@ function authorOf(words: string): Asker {
   return words;
 }
 
-/** No release has written both names of a field, and nobody could say which one counts. */
+/** No release has written both names of a field. If both are present, it is unclear which one applies. */
 function hasOnlyOld(value: unknown, names: Names): value is Fields {
   return isFields(value) && Object.entries(names).every(([old, current]) => old in value && !(current in value));
 }

@@ -1,8 +1,9 @@
 /**
- * Recognizes heartbeats of the preview: the mark `BTN1`, HMAC-SHA-256 of the rest, and JSON that may be deflated.
+ * Recognizes heartbeats of the preview, the release before 0.1.0: the magic `BTN1`, an HMAC-SHA-256 of the rest, and
+ * JSON that may be deflated.
  *
- * Nothing but the name of the sender is believed. The preview can't read our packets and takes this server for silent,
- * so the engine has to know that it is there (`core/cluster/protocol/presence.ts`).
+ * Only the sender's name is used. The preview can't read this release's packets and considers this server unreachable,
+ * so the engine has to know that the sender is running (`core/cluster/protocol/presence.ts`).
  *
  * @module
  */
@@ -15,11 +16,13 @@ const BODY_AT = MARK.length + 32;
 const DEFLATED = 0x78;
 const MAX_BODY_BYTES = 256 * 1024;
 
-/** The words for operators about a server that sends such heartbeats. */
+/** The message for operators about a server that sends such heartbeats. */
 export const RUNS_THE_PREVIEW =
   "it runs the preview release of Baton, which can't read heartbeats from later releases; upgrade it";
 
-/** Returns the sender of a heartbeat of the preview for `me`; undefined if the packet is none, or has none of the keys. */
+/**
+ * Returns the sender of a preview heartbeat addressed to `me`; undefined for any other packet, or if no key matches.
+ */
 export function previewSender(
   packet: Uint8Array,
   keys: readonly Uint8Array[],
@@ -28,7 +31,7 @@ export function previewSender(
 ): string | undefined {
   if (packet.length <= BODY_AT || !MARK.equals(packet.subarray(0, MARK.length))) return undefined;
   const [hash, body] = [packet.subarray(MARK.length, BODY_AT), packet.subarray(BODY_AT)];
-  // The preview takes the whole text of a key file for one key, and we take two long lines for two.
+  // The preview treats a whole key file as one key, whereas this release reads two long lines as two keys.
   const whole = keys.length === 2 ? [Buffer.concat([keys[0]!, Buffer.from("\n"), keys[1]!])] : [];
   if (![...keys, ...whole].some((key) => timingSafeEqual(hash, createHmac("sha256", key).update(body).digest()))) {
     return undefined;
@@ -39,7 +42,7 @@ export function previewSender(
     const from: unknown = said.beat.from;
     return said.cluster === cluster && said.to === me && typeof from === "string" ? from : undefined;
   } catch {
-    // The inner part of one of our own packets has the same mark and hash, and other content.
+    // The inner part of this release's own packets has the same magic and HMAC, but different content.
     return undefined;
   }
 }

@@ -1,10 +1,10 @@
 /**
- * The operations of the preview's endpoint, each as the request of today that does the same.
+ * Maps each operation in the HTTP API of the preview (the release before 0.1.0) to the equivalent current request.
  *
  * @module
  */
 
-/** The outcome of an applied file, as the route of today has it. */
+/** The outcome of applying a configuration, as the current route returns it. */
 interface Applied {
   generation: number;
   digest: string;
@@ -19,7 +19,7 @@ export interface PreviewRequest {
   /** The group, monitor or server in the path. */
   name: string | undefined;
   query: Readonly<Record<string, string | undefined>>;
-  /** The server that was asked. */
+  /** The server that received the request. */
   server: string;
   /** Reads the body. */
   text(): Promise<string>;
@@ -31,18 +31,18 @@ export interface PreviewOperation {
   operation: string;
   /** Returns the fields of its body, besides `by`. */
   fields(request: PreviewRequest): object | Promise<object>;
-  /** Translates the answer after a success. Left out: it has only gained fields. */
+  /** Translates a successful response. Absent if the current response has only gained fields. */
   answer?(today: never): object;
 }
 
-/** The answer of `POST /file`. */
+/** The response of `POST /file`. */
 export interface PreviewApplied {
   accepted: true;
   outcome: Omit<Applied, "reach"> & { reach: "nothing" | "monitors" | "groups" | "agent" };
 }
 
 const ofGroup = ({ name }: PreviewRequest) => ({ group: name });
-/** The preview did it on the server that was asked, also if the monitor ran on others. */
+/** The preview acted only on the server that received the request, even if the monitor ran on others. */
 const ofMonitor = ({ name, server }: PreviewRequest) => ({ monitor: name, on: server });
 
 /** The operations by their path. All are `POST`. */

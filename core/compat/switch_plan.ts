@@ -1,6 +1,7 @@
 /**
- * The parameter of `context.os.deadMansSwitch` in the plugin types up to 0.2.0. That call has always been refused to
- * drop-ins, so nothing reads such a plan. The type stays so that their source still compiles.
+ * The parameter type of `context.os.deadMansSwitch` in the plugin types up to 0.2.0. Drop-ins (users' plugins) have
+ * never been allowed to make that call, so nothing reads such a plan. The type stays so that their source still
+ * compiles.
  *
  * @module
  */

@@ -1,5 +1,6 @@
 /**
- * The catalogue of numbers: one entry for each number that a built-in type, the agent or a command can give.
+ * The catalogue of numeric error codes for `baton explain`: one entry for each code that a built-in plugin type, the
+ * agent or a command can report.
  *
  * @module
  */
@@ -23,7 +24,7 @@ import { IDENTITY, KEY, PORT, STATE_FOLDER, WATCHDOG } from "./codes/start.ts";
 import { TIMEOUT } from "./codes/timeout.ts";
 import type { Cause, CodeEntry, Failed } from "./entry.ts";
 
-/** All entries, by their numbers. */
+/** All entries, sorted by code. */
 export const CODES: readonly CodeEntry[] = [
   PROGRAM,
   REQUEST,
@@ -72,14 +73,14 @@ export const CODES: readonly CodeEntry[] = [
   OUTPUT,
 ];
 
-/** The meaning of a number: its entry, and whether it is the warning of that entry. */
+/** The result of looking up a code: its entry, and whether the code is that entry's warning form. */
 export interface Meaning {
   entry: CodeEntry;
-  /** True if the number is that of the entry + 100. */
+  /** True if the code is the entry's code plus 100. */
   warning: boolean;
 }
 
-/** Looks a number up. Returns undefined if no built-in type gives it. */
+/** Looks up a code. Returns undefined if it is not built in. */
 export function meaningOf(code: number): Meaning | undefined {
   const exact = CODES.find((entry) => entry.code === code);
   if (exact) return { entry: exact, warning: false };
@@ -88,9 +89,10 @@ export function meaningOf(code: number): Meaning | undefined {
 }
 
 /**
- * Returns the causes that the failure shows, the likeliest first, and the other causes. If the type that gave the
- * number is known, only the causes that it can meet. The symptom decides. A drop-in or a script may have named none, or
- * one of its own; then the words of AWS or of the operating system in its message may still show the cause.
+ * Returns the causes that match a failure's symptom (`shown`), most likely first, and the other causes. If the plugin
+ * type that reported the code is known, only causes that apply to it are included. A drop-in or a script may report no
+ * symptom, or one of its own; then the text from AWS or the operating system in its message may still identify the
+ * cause.
  */
 export function causesOf(
   entry: CodeEntry,

@@ -1,5 +1,6 @@
 /**
- * The form of an entry in the catalogue of numbers.
+ * The type of an entry in the catalogue of numeric error codes that `baton explain` prints, and a table that maps the
+ * errors in NEC EXPRESSCLUSTER's guide to those codes.
  *
  * @module
  */
@@ -9,25 +10,28 @@ import type { Obscurity } from "../cluster/reasons/why.ts";
 /** The area in which a cause lies. */
 export type Area = "aws" | "network" | "stores" | "machine";
 
-/** A possible cause of a number. */
+/** A possible cause of an error code. */
 export interface Cause {
   /** One sentence that describes the cause. */
   what: string;
-  /** The symptoms that show this cause; for 51, why a server is not understood. Left out: nothing shows the cause. */
+  /**
+   * The symptoms that indicate this cause; for code 51, why a server's packets can't be read. Absent if no symptom
+   * indicates it.
+   */
   symptoms?: readonly (Symptom | Obscurity)[];
-  /** The area of the cause. Left out: every type that gives the number can meet it. */
+  /** Absent if the cause applies to every plugin type that reports the code. */
   area?: Area;
   /** How to find out whether this is the cause. */
   check: string;
-  /** How to repair it. */
+  /** How to fix it. */
   remedy: string;
 }
 
-/** A failure with its number. */
+/** A failure with its numeric code. */
 export interface Failed {
-  /** The thing that failed, if it is not the explained thing itself. */
+  /** What failed, if it is not the subject of the explanation itself. */
   of?: string;
-  /** The type that gave the number, if it is known. */
+  /** The plugin type that reported the code, if it is known. */
   type?: string;
   code: number;
   message: string;
@@ -35,36 +39,35 @@ export interface Failed {
   symptom?: string;
 }
 
-/** The entry of one number. */
+/** The entry for one code. */
 export interface CodeEntry {
   code: number;
-  /** A few words. */
+  /** A summary in a few words. */
   title: string;
-  /** The meaning of the number, and the questions that it leaves open. */
+  /** What the code means, and what it leaves open. */
   meaning: string;
-  /**
-   * The types that can give it, such as `resource aws-vip`, `agent`, or `command line`; `every` stands for all types.
-   */
+  /** What can report it, such as `resource aws-vip`, `agent` or `command line`; `every` stands for all plugin types. */
   from: readonly string[];
-  /** The likeliest first. */
+  /** Most likely first. */
   causes: readonly Cause[];
-  /** Commands that help. */
+  /** Commands that help with the diagnosis or the repair. */
   commands: readonly string[];
-  /** Rows of chapter 7 of the guide, by their id. */
+  /** The ids of the related rows of {@linkcode GUIDE_ROWS}. */
   guide: readonly string[];
 }
 
-// The symptoms of chapter 7 of the guide, each with the number that Baton gives instead. `docs/guide.md` lists them.
+// The symptoms in chapter 7 of the EXPRESSCLUSTER guide, each with the code that Baton reports instead. `docs/guide.md`
+// lists them.
 
 /** One symptom. */
 interface GuideRow {
-  /** The anchor in `docs/guide.md`. */
+  /** The identifier by which a {@linkcode CodeEntry} refers to this row. */
   id: string;
-  /** The thing that fails. */
+  /** What fails. */
   symptom: string;
-  /** The guide's number; null if it gives none. */
+  /** EXPRESSCLUSTER's code; null if the guide gives none. */
   guideCode: number | null;
-  /** Our number; null if the symptom can't occur. */
+  /** Baton's code; null if the symptom can't occur. */
   code: number | null;
 }
 

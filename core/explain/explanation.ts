@@ -1,5 +1,6 @@
 /**
- * The explanation of one thing in a running cluster.
+ * The result of `baton explain NAME` for a group, resource, monitor, vote, fence or server, and helpers for building
+ * it.
  *
  * @module
  */
@@ -12,33 +13,33 @@ import { causesOf, meaningOf } from "./codes.ts";
 import type { Failed } from "./entry.ts";
 import { reasonOf } from "./reasons.ts";
 
-/** The explanation of one thing. */
+/** The explanation of one named part of the cluster. */
 export interface Explanation {
   name: string;
   kind: "group" | "resource" | "monitor" | "quorum" | "fence" | "server";
-  /** One sentence that says what the thing is. */
+  /** One sentence that says what it is. */
   is: string;
-  /** Its present state in one or two words, as the asked server sees it. */
+  /** Its current state in one or two words, as the queried server sees it. */
   state: string;
   /** Sentences that say why it is in this state. */
   why: string[];
-  /** The latest failures, with their numbers. */
+  /** The latest failures, with their numeric codes. */
   failures: Failed[];
-  /** The latest lines of the journal about it, the oldest first. */
+  /** The latest journal entries about it, oldest first. */
   reasons: JournalLine[];
   /** The next steps, the most urgent first; empty if nothing has to be done. */
   todo: string[];
 }
 
-/** The largest number of journal lines that are shown. */
+/** The maximum number of journal entries shown. */
 const MAX_REASONS = 8;
 
-/** Returns the latest of the lines for which `about` returns true. */
+/** Returns the latest journal entries for which `about` returns true. */
 export function reasonsAbout(view: AgentView, about: (line: JournalLine) => boolean): JournalLine[] {
   return view.reasons.filter(about).slice(-MAX_REASONS);
 }
 
-/** The problems whose only step is to read this explanation. */
+/** The problems whose only next step is to run `baton explain`. They are left out to avoid circular advice. */
 const EXPLAINED: readonly ProblemKind[] = [
   "monitor-error",
   "monitor-unsure",
@@ -48,13 +49,13 @@ const EXPLAINED: readonly ProblemKind[] = [
   "server-unclear",
 ];
 
-/** Returns the steps for the problems for which `about` returns true, from the one list of problems. */
+/** Returns the next steps of the current problems for which `about` returns true. */
 export function problemTodo(view: AgentView, about: (problem: Problem) => boolean): string[] {
   const problems = problemsOf(view).filter((problem) => !EXPLAINED.includes(problem.kind) && about(problem));
   return [...new Set(problems.flatMap((problem) => tellProblem(problem).todo))];
 }
 
-/** Returns the steps that failures and the latest bad reason ask for. */
+/** Returns the next steps for the failures or, if there are none, for the latest warning or error in the journal. */
 export function todoOf(failures: readonly Failed[], reasons: readonly JournalLine[]): string[] {
   const todo = failures.flatMap((failed) => {
     const { code } = failed;

@@ -1,5 +1,5 @@
 /**
- * Finds facts in a reason at any depth, because reasons nest.
+ * Searches a reason (the structured data of a journal entry or a decision) at any depth, because reasons nest.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import type { JournalLine } from "../agent/journal.ts";
 import { defined } from "../base/defined.ts";
 import type { Failed } from "./entry.ts";
 
-/** Returns the failures with a number in a reason, in their order. */
+/** Returns the failures with a numeric code that a reason contains, in order. */
 export function failuresIn(reason: unknown): Failed[] {
   if (typeof reason !== "object" || reason === null) return [];
   const { code, symptom, message } = reason as Partial<Failed>;
@@ -15,7 +15,7 @@ export function failuresIn(reason: unknown): Failed[] {
   return Object.values(reason).flatMap(failuresIn);
 }
 
-/** Returns whether a line is about the server. That the server wrote the line is not enough. */
+/** Returns whether a journal entry is about the server. That the server wrote the entry is not enough. */
 export function isAbout({ server: _writer, text: _text, ...facts }: JournalLine, server: string): boolean {
   return mentions(facts, server);
 }

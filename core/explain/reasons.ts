@@ -1,18 +1,18 @@
 /**
- * The words that reasons have in the journal: the meaning of each, and what to do about it.
+ * The catalogue of journal codes, such as `lease-lost`, for `baton explain`: what each means, and what to do about it.
  *
  * @module
  */
 import type { ReasonCode } from "../cluster/reasons/code.ts";
 
-/** The entry of one word. */
+/** The entry for one journal code. */
 export interface ReasonEntry {
   meaning: string;
   /** The next step; left out if nothing has to be done. */
   todo?: string;
 }
 
-/** All words. A reason without an entry here does not compile. */
+/** All journal codes. A code without an entry here is a compile error. */
 export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "started": {
     meaning: "The agent has started, or has found a problem during startup that would affect a failover.",
@@ -347,7 +347,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   },
 };
 
-/** Returns the entry of a word; undefined if there is none. */
+/** Returns the entry for a journal code; undefined if there is none. */
 export function reasonOf(word: string): ReasonEntry | undefined {
   return Object.hasOwn(REASONS, word) ? REASONS[word as ReasonCode] : undefined;
 }

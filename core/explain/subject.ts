@@ -1,5 +1,6 @@
 /**
- * Finds the things of the running cluster that have a name.
+ * `baton explain NAME`: finds the groups, resources, monitors, votes, fences and servers with that name in an agent's
+ * status, and explains their state. A "module" is a configured instance of a plugin type.
  *
  * @module
  */
@@ -17,7 +18,7 @@ import { type Explanation, problemTodo, reasonsAbout, todoOf } from "./explanati
 import { failuresIn, isAbout } from "./facts.ts";
 import { whereIs } from "./where.ts";
 
-/** Explains a tie-breaker or a witness: whether it answers. */
+/** Explains a tie-breaker or a witness: whether it is reachable. */
 function explainVote(view: AgentView, module: ModuleView): Explanation {
   const seen = view.witness?.name === module.name
     ? view.witness
@@ -43,7 +44,7 @@ function explainVote(view: AgentView, module: ModuleView): Explanation {
   };
 }
 
-/** Explains a server: when it was heard, by which paths, and what it carries. */
+/** Explains a server: when its last heartbeat arrived, which votes it casts, and which groups it runs. */
 function explainServer(view: AgentView, server: ServerView): Explanation {
   const { name, status, silentMs, unclear, votes, noPower, drained } = server;
   const me = name === view.view.me;
@@ -146,7 +147,7 @@ function explainResource(view: AgentView, module: ModuleView, nowMs: number): Ex
   };
 }
 
-/** Explains a monitor: its latest verdict, and what its recovery has done so far. */
+/** Explains a monitor: its latest result, and what its recovery has done so far. */
 function explainMonitor(view: AgentView, module: ModuleView): Explanation {
   const monitor = view.view.monitors.find(({ name }) => name === module.name);
   const check = view.checks[module.name];
@@ -196,7 +197,7 @@ function explainMonitor(view: AgentView, module: ModuleView): Explanation {
   };
 }
 
-/** Explains a failover group: where it is, why, and why each server could or could not have it. */
+/** Explains a group: where it runs, why, and why each server could or could not run it. */
 function explainGroup(view: AgentView, group: ToldGroup, nowMs: number): Explanation {
   const ofResources = failuresOf(view, group);
   const failures = ofResources.length > 0 ? ofResources : failuresIn(group.why);
@@ -260,8 +261,8 @@ function explainFence(view: AgentView, module: ModuleView): Explanation {
 }
 
 /**
- * Explains everything that has the name, because a server may have the same name as a group. Returns nothing if nothing
- * has it. `nowMs`: wall clock time of the view.
+ * Explains everything with this name, because a server may have the same name as a group. Returns an empty list for an
+ * unknown name. `nowMs` is the wall-clock time of the view.
  */
 export function explainName(view: AgentView, name: string, nowMs: number): Explanation[] {
   return [

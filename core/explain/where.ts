@@ -2,8 +2,8 @@ import { localClock } from "../base/local_time.ts";
 import type { GroupView } from "../cluster/view.ts";
 
 /**
- * Returns where a group is, as the asked server knows it. In a minority the server can't know this, and says what it
- * last heard. `nowMs`: wall clock time of the view.
+ * Describes where a group is running, as far as the queried server knows. A server without quorum can't know this, and
+ * reports its latest information. `nowMs` is the wall-clock time of the view.
  */
 export function whereIs(group: GroupView, nowMs: number): string {
   const { carrier, known, lastKnown, voteRecord } = group;

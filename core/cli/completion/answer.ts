@@ -1,5 +1,5 @@
 /**
- * Answers the scripts that complete words in shells.
+ * The hidden command that the shell completion scripts call to get the candidates for a word. See `protocol.ts`.
  *
  * @module
  */
@@ -28,22 +28,20 @@ function names(commands: readonly ListedCommand[]): Candidate[] {
   return commands.map(({ name, summary }) => ({ word: name, about: summary }));
 }
 
-/** Without a file that can be read there are no names. */
+/** Returns the names declared in the configuration; none if it can't be read. */
 async function fileNames(path: string | undefined): Promise<Names> {
   const text = await configPath(path).then((found) => Deno.readTextFile(found)).catch(() => "");
   const { groups, servers, monitors, resources } = declaredNames(text);
   return { GROUP: groups, SERVER: servers, MONITOR: monitors, RESOURCE: resources };
 }
 
-// Finds the words that can stand at the cursor.
-
-/** A word that can stand at the cursor. */
+/** A possible completion of the word at the cursor. */
 export interface Candidate {
   word: string;
   about?: string;
 }
 
-/** The names in `cluster.yaml`, by the word that stands for them in help texts. */
+/** The names in `cluster.yaml`, keyed by their placeholder in help texts. */
 export interface Names {
   GROUP: readonly string[];
   SERVER: readonly string[];
@@ -51,7 +49,7 @@ export interface Names {
   RESOURCE: readonly string[];
 }
 
-/** Options whose values are names of `cluster.yaml`. The values of others are files, or nothing that can be listed. */
+/** Options whose values are names from `cluster.yaml`. The other options take files, or values that can't be listed. */
 const VALUES: Readonly<Record<string, keyof Names>> = {
   crash: "SERVER",
   group: "GROUP",
@@ -90,7 +88,7 @@ function ofArgument(argument: string | undefined, names: Names): Candidate[] {
   if (name === undefined) return [];
   if (name === "WHAT") return (["GROUP", "SERVER", "MONITOR"] as const).flatMap((kind) => namesOf(kind, names));
   if (name === "TARGET") return ["GROUP", "RESOURCE", "MONITOR"].flatMap((kind) => namesOf(kind, names));
-  // Words in lower case stand for themselves.
+  // Lowercase words are literals, such as `view|operate`.
   return /^[a-z]/.test(name) ? name.split("|").map((word) => ({ word })) : namesOf(name, names);
 }
 

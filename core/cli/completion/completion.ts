@@ -42,8 +42,8 @@ ${JSON_HELP}`,
   },
 };
 
-// The scripts for shells. They know no command: they ask the program with the words that are typed, so they stay true
-// when Baton is updated. See `protocol.ts`.
+// The completion scripts. They contain no command names: they pass the typed words to `baton`, so they remain correct
+// after an upgrade. See `protocol.ts`.
 
 const BASH = `
 # bash completion for baton.

@@ -1,5 +1,6 @@
 /**
- * Makes the command of an entry in the table of operations: its options, its help, the request, and the wait.
+ * Builds the CLI command for an operation, such as `baton move` or `baton drain`, from its entry in
+ * `core/operations/table.ts`. The command parses the options, sends the request to the agent, and waits for the result.
  *
  * @module
  */
@@ -18,10 +19,10 @@ import { printDone, type Result } from "../result.ts";
 import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
 import { drainProgress, type GroupRequest } from "./progress.ts";
 
-/** The time in which all servers that run have heard of a suspension, in milliseconds, and that between two looks. */
+/** How long to wait for all running servers to confirm the suspension of a monitor. */
 const HEARD_MS = 3_000;
 const LOOK_MS = 100;
-/** The width of a help, and the column in which the text of an option begins. */
+/** The width of a help text, and the column in which an option's description begins. */
 const WIDTH = 80;
 const COLUMN = 21;
 
@@ -102,14 +103,14 @@ function helpOf(name: string, words: CommandWords, args: readonly string[], opti
     .join("\n");
 }
 
-/** Throws a {@linkcode UsageError}. */
+/** Returns the values of the operation's fields from the command line. Throws a {@linkcode UsageError}. */
 function valuesOf(fields: Fields, options: Options): Values {
   const args = [...options.args];
   const time = options.string("for");
   return Object.fromEntries(
     Object.entries(fields).map(([name, { kind }]) => {
       if (kind === "time") return [name, time === undefined ? undefined : durationOf("for", time, MAX_FOR_MS)];
-      // An agent of an earlier release may not know the flag.
+      // Omit a flag that is not set, because an agent of an earlier release may not know it.
       if (kind === "flag") return [name, options.boolean(name) || undefined];
       return [name, kind === "name" ? args.shift() : options.string(name)];
     }),
@@ -158,7 +159,7 @@ async function run(name: string, options: Options, runFlag: RunFlag): Promise<nu
   });
 }
 
-/** Asks for the group that is named, or for all, and waits for them. */
+/** Requests the operation for the named group, or for all groups, and waits for the results. */
 async function onGroups(
   client: AgentClient,
   wish: GroupRequest,
@@ -185,7 +186,10 @@ async function onGroups(
   return await reach(client, asked, waitMs, options, refused);
 }
 
-/** Returns the names, each after those of its `stopAfter`. A group waits only for those that are to stop too. */
+/**
+ * Returns the names, each after the groups in its `stopAfter`. The order matters because a group waits only for groups
+ * that have also been asked to stop.
+ */
 function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] }[]): string[] {
   const [seen, names] = [new Set<string>(), [] as string[]];
   const add = (name: string): void => {
@@ -225,7 +229,7 @@ async function tellResumption(client: AgentClient, name: string, options: Option
 async function tellSuspension(client: AgentClient, name: string, options: Options): Promise<void> {
   const monitors = await client.waiting.for("all servers to confirm the suspension", () => heard(client, name));
   const meant = monitorsMeant(monitors, name);
-  // A monitor that is shared with another suspension may stay suspended for longer.
+  // Report the shortest suspension: a monitor that another suspension also covers may stay suspended for longer.
   const leftMs = ({ suspended }: MonitorView): number => suspended?.leftMs ?? Number.MAX_VALUE;
   const suspended = meant.toSorted((a, b) => leftMs(a) - leftMs(b))[0]?.suspended;
   const names = (some: readonly MonitorView[]) => list(some.map((one) => one.name));
@@ -253,13 +257,13 @@ async function tellSuspension(client: AgentClient, name: string, options: Option
   }
 }
 
-/** Returns who has suspended a monitor, until when and why. `nowMs` is the wall clock time of the view. */
+/** Describes who suspended a monitor, until when and why. `nowMs` is the wall-clock time of the view. */
 function suspensionText({ by, reason, leftMs }: SuspensionView, nowMs: number): string {
   const until = leftMs === null ? "until an operator resumes it" : `until ${localClock(nowMs + leftMs)}`;
   return `by ${by}, ${until}${reason === null ? "" : `: ${reason}`}`;
 }
 
-/** Waits a moment until all servers have heard of the suspension. Returns all monitors as they are then. */
+/** Waits briefly for all servers to confirm the suspension. Returns the latest state of all monitors. */
 async function heard(client: AgentClient, name: string): Promise<readonly MonitorView[]> {
   const untilMs = performance.now() + HEARD_MS;
   for (;;) {

@@ -1,5 +1,6 @@
 /**
- * Waits for the results of operations. Reports progress, and at the end what became true, what did not, and why.
+ * Polls the agent's status until the goals of an operation, such as "web is online on server2", are reached. Reports
+ * progress, and at the end which goals were reached, which were not, and why.
  *
  * @module
  */
@@ -13,18 +14,18 @@ import { printStep, printWhole, type Result } from "../result.ts";
 import { QUIET_MS } from "../waiting.ts";
 import { type GroupRequest, type Progress, progressOf } from "./progress.ts";
 
-/** The time between two checks of the outcome, in milliseconds. */
+/** The shortest and the longest interval between two polls. */
 const [POLL_MS, MAX_POLL_MS] = [100, 1_000];
-/** A state that may be temporary counts as the outcome after this many checks in a row. */
+/** A failure that may be temporary counts as the outcome after this many polls in a row. */
 const LOOKS = 5;
 
 /** The result that a command waits for. */
 export interface Goal {
   /** The group or server that it is about. */
   about: string;
-  /** The missing condition as a clause: `web is not online`. */
+  /** The message for a goal that is not reached, such as `web is not online`. */
   missing: string;
-  /** Returns the state of the operation. `nowMs` is the wall clock time of the view. */
+  /** Returns the state of the operation. `nowMs` is the wall-clock time of the view. */
   fate(view: ToldView, nowMs: number): Progress;
 }
 
@@ -39,10 +40,9 @@ export function waitOf(options: Options): number {
 type WaitOptions = Pick<Options, "boolean"> & Partial<Pick<Options, "string">>;
 
 /**
- * Waits until each goal is reached or can't be reached any more, for at most `waitMs`, and prints the results. Without
- * `--wait`, the time in which groups start or stop does not count. Returns
- * the exit status 0. Throws a {@linkcode WorkError} that names the goals that were not reached, after those in
- * `refused`.
+ * Waits until each goal is reached or can no longer be met, for at most `waitMs`, and prints the results. Without
+ * `--wait`, the time in which groups start or stop does not count. Returns the exit status 0. Throws a
+ * {@linkcode WorkError} that lists `refused` and then the goals that were not reached.
  */
 export async function reach(
   client: Pick<AgentClient, "status">,
@@ -55,7 +55,10 @@ export async function reach(
   return 0;
 }
 
-/** The same for a part of a command: it prints only the steps, and returns the results. */
+/**
+ * Like {@linkcode awaitAndPrintGoals}, for one step of a larger command: prints only the progress, and returns the
+ * results.
+ */
 export async function awaitGoals(
   client: Pick<AgentClient, "status">,
   goals: readonly Goal[],
@@ -68,12 +71,13 @@ export async function awaitGoals(
   const results = [...refused];
   const end = (about: string, state: Result["state"], text: string) =>
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
+  // `told` is the progress text that was last printed, and `looks` counts the consecutive polls that showed a failure.
   let left = goals.map((goal) => ({ goal, text: "the operation was requested", told: "", looks: 0 }));
   const isPatient = options.string !== undefined && options.string("wait") === undefined;
   for (let limitMs = waitMs; left.length > 0 && passedMs() < limitMs;) {
     const askedMs = passedMs();
     const { view } = await client.status();
-    // An agent that answers slowly needs its processor for the operation.
+    // Back off if the agent responds slowly: it needs its CPU for the operation.
     const pauseMs = Math.min(MAX_POLL_MS, Math.max(POLL_MS, 4 * (passedMs() - askedMs)));
     let extraMs = 0;
     left = left.filter((one) => {
@@ -112,7 +116,7 @@ export async function awaitGoals(
   return results;
 }
 
-/** Prints the state of an operation if more than its numbers have changed. */
+/** Prints the state of an operation, unless only the durations in its text have changed. */
 function showProgress(one: { goal: Goal; text: string; told: string }, passedMs: number): void {
   const kind = one.text.replace(/[\d.]+ (?:ms|s|min|h|days)\b/g, "");
   if (kind === one.told) return;

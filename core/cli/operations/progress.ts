@@ -1,6 +1,6 @@
 /**
- * Determines the state of an operation on a group as the asked server sees it: done, in progress, or overruled. So a
- * command stops waiting when the goal can't be reached any more.
+ * Determines from one server's view of the cluster whether an operation on a group, or a drain, is done, in progress,
+ * or has failed or been superseded. This lets a command stop waiting as soon as its goal can no longer be met.
  *
  * @module
  */
@@ -16,18 +16,18 @@ export type GroupRequest = { op: "start" } | { op: "stop" } | { op: "move"; to: 
   op: "thaw";
 };
 
-/** The state of the operation; texts are without their full stop. */
+/** The state of an operation. `over` means failed or superseded. The texts have no full stop. */
 export type Progress =
   | { is: "done"; text: string }
-  /** `final`: the state is not temporary. */
+  /** `final` is false if the failure may be temporary. */
   | { is: "over"; text: string; final: boolean }
   /** `isAdvancing`: a start or stop is under way, which has a timeout of its own. */
   | { is: "in progress"; text: string; isAdvancing?: true };
 
-/** The conditions of a server that do not end by themselves. */
+/** The reasons for a server not being ready that don't go away by themselves. */
 const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
 
-/** Returns the state. `nowMs` is the wall clock time of the view. */
+/** Returns the state of `request` for the group `name`. `nowMs` is the wall-clock time of the view. */
 export function progressOf({ groups }: ToldView, name: string, wish: GroupRequest, nowMs: number): Progress {
   const group = groups.find((candidate) => candidate.name === name);
   if (!group) return { is: "over", text: `group ${name} no longer exists: the configuration has changed`, final: true };
@@ -51,7 +51,10 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}`, ...advanceOf([group]) };
 }
 
-/** Returns the server whose previous agent ran the group, until its startup cleanup has ended. It shows as offline. */
+/**
+ * Returns the server that is still cleaning up after its previous agent, which ran the group. The group's status there
+ * is already `offline`.
+ */
 function cleaningUp({ voteRecord: { holder, released }, servers }: ToldGroup): string | undefined {
   return released ? undefined : servers.find(({ name, why }) => name === holder && why?.kind === "sweeping")?.name;
 }
@@ -89,12 +92,12 @@ function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" |
 export type Placing = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
 
 function isDone({ carrier, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
-  // A server in a minority that sees no carrier can't know that there is none.
+  // A server without quorum that sees no active server can't know that there is none.
   if (wish.op === "stop") return carrier === null && known && !intent.run;
   return status === "online" && carrier !== null && (wish.op === "start" || carrier === wish.to);
 }
 
-/** Returns a later request that overrules this one. */
+/** Returns a message if a later request has superseded this one. */
 function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing): string | undefined {
   if (run !== (wish.op !== "stop")) return `${by} has ${run ? "started" : "stopped"} ${name} in the meantime`;
   if (wish.op !== "move" || to === wish.to) return undefined;
@@ -103,7 +106,7 @@ function replacement({ name, intent: { run, to, by } }: ToldGroup, wish: Placing
     : `your request was superseded, because ${by} has since asked Baton to move ${name} to ${to}`;
 }
 
-/** Returns what keeps a group from starting until an operator does something else. */
+/** Returns a message if the group can't start without further action by an operator. */
 function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["groups"]): string | undefined {
   const stopped = groups.find((other) => startAfter.includes(other.name) && !other.intent.run);
   const waits = groups.find((one) => one.name === name)?.waiting;
@@ -115,7 +118,7 @@ function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["grou
   return `no server can start ${name}: ${servers.map(({ name, why }) => `${name} ${why!.text}`).join("; ")}`;
 }
 
-/** Returns why the operation was tried and can't succeed. */
+/** Returns a message if the operation was attempted and can't succeed. */
 function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number): string | undefined {
   const { name, carrier, servers } = group;
   if (wish.op === "stop") {
@@ -130,7 +133,9 @@ function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number)
     `${whereIs(group, nowMs)}`;
 }
 
-/** Returns how far a drain is. `patient`: wait also for groups that no other server can take now. */
+/**
+ * Returns the state of a drain. With `keepWaiting`, it also waits for groups that no other server can take over now.
+ */
 export function drainProgress({ servers, groups }: ToldView, name: string, patient: boolean): Progress {
   const server = servers.find((each) => each.name === name);
   if (!server?.drained) return { is: "over", text: `${name} has been undrained in the meantime`, final: true };
@@ -150,7 +155,7 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
       ? { is: "over", text: `${text}\nThe drain continues as soon as another server can take over`, final: false }
       : { is: "in progress", text, ...advanceOf(groups) };
   }
-  // A silent server may keep a group by the vote of the witness, or until its lease ends.
+  // An unreachable server may keep running a group with the witness's vote, or until its lease expires.
   const held = groups.filter(({ carrier, known, intent, voteRecord: { holder, released }, servers }) =>
     server.status !== "online" && carrier === null && servers.some((one) => one.name === name) &&
     (!known || (intent.run && holder === name && !released))

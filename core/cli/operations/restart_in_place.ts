@@ -1,5 +1,5 @@
 /**
- * `baton restart GROUP|RESOURCE`.
+ * `baton restart GROUP|RESOURCE`: restarts the target on its current server, and waits until it is online there again.
  *
  * @module
  */

@@ -17,12 +17,12 @@ import type { Status } from "../agent_client.ts";
 import { renderDropIns } from "../drop_in_text.ts";
 import { folded, type Style } from "../../base/style.ts";
 
-/** Most journal lines in the status. */
+/** The maximum number of journal entries shown. */
 const REASONS = 8;
-/** Most withheld actions that are shown with `--no-power`. */
+/** The maximum number of power actions shown that `--no-power` has suppressed. */
 const WITHHELD = 5;
 
-/** Most lines of a start program's output below its resource. */
+/** The maximum number of output lines of a start program shown below its resource. */
 const START_LINES = 3;
 /** Returns the lines. `nowMs` is the wall clock time at which the status was received. */
 export function renderDetails(status: Status, style: Style, nowMs = Date.now()): string[] {
@@ -66,7 +66,7 @@ function votes({ view: { votes, tieBreaker, disk }, tieBreakers, witness }: Stat
     lines.push(
       `Tie-breaker: ${state} (${tieBreaker.message}); by design, a tie-breaker alone can't rule out split brain`,
     );
-    // A single one has the same message as all of them together.
+    // With a single tie-breaker, its message is the same as the combined one above.
     if (tieBreakers.length > 1) lines.push(...tieBreakers.map((tieBreaker) => renderTieBreaker(tieBreaker, style)));
   }
   if (witness) lines.push(renderWitness(witness, style));
@@ -98,7 +98,7 @@ function renderTieBreaker({ name, reached, message }: TieBreakerState, style: St
   return `  ${(reached ? style.good : style.warn)(state.padEnd(11))} ${name.padEnd(16)} ${message}`;
 }
 
-/** During a change of the key: the servers that do not have the new one yet. */
+/** During a key rotation, shows the servers that do not have the new key yet. */
 function keys({ keys, server }: Status, style: Style): string[] {
   if (!keys || (keys.accepted === 1 && keys.waiting.length === 0)) return [];
   const who = keys.waiting.length === 0
@@ -110,7 +110,7 @@ function keys({ keys, server }: Status, style: Style): string[] {
   ];
 }
 
-/** Shows whether all servers have, and run, the same file. Empty when no file was ever applied and all are equal. */
+/** Shows whether all servers have and run the same configuration. Empty if they do and none was ever applied. */
 function file({ file, server }: Status, style: Style): string[] {
   if (!file) return [];
   const differ = file.others.filter(({ digest, running }) => digest !== file.digest || running !== file.digest);
@@ -144,7 +144,6 @@ function preflight({ preflight }: Status, style: Style): string[] {
   return lines.length === 0 ? [] : ["", "Preflight (run baton check --all for details):", ...lines];
 }
 
-/** Lists the drop-ins. */
 function dropIns({ dropIns }: Status, style: Style): string[] {
   const lines = renderDropIns(dropIns ?? [], style);
   return lines.length === 0 ? [] : ["", "Drop-in plugins:", ...lines];
@@ -217,7 +216,7 @@ function colour(status: string, style: Style): (text: string) => string {
   return style.warn;
 }
 
-/** Returns a text for each server and group: whether the server is ready to take the group. */
+/** Returns a line for each server and group, saying whether the server is ready to take over the group. */
 export function renderReadiness(readiness: readonly Readiness[], style: Style): string[] {
   return readiness.map(({ ready, message }) => {
     const show = ready === null ? style.warn : ready ? style.good : style.bad;

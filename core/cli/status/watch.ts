@@ -1,6 +1,7 @@
 /**
- * Shows the status again and again. On a terminal each picture is drawn over the one before, in one write, so that
- * nothing flickers. Otherwise a new text is printed when something has changed besides the times.
+ * `baton status --watch`: shows the status repeatedly. On a terminal, each frame is drawn over the previous one in a
+ * single write, so that nothing flickers. Otherwise the status is printed again only when more than its times has
+ * changed.
  *
  * @module
  */
@@ -11,24 +12,23 @@ import { printMessage, WorkError } from "../command.ts";
 import { onReaderGone, printNews } from "../reader.ts";
 import { onSignals } from "../signals.ts";
 
-/** The time between two looks, in milliseconds. */
 const INTERVAL_MS = 1_000;
 
-/** A look at the agent. Rejects with a {@linkcode WorkError} if no agent answers. */
+/** Fetches and renders the status. Rejects with a {@linkcode WorkError} if no agent responds. */
 export type Look = () => Promise<{ report: StatusReport; text: string }>;
 
 /** Where the status is shown. */
 export interface Screen {
-  /** `changed`: something has happened since the last text. */
+  /** `changed` is true if more than the times has changed since the last call. */
   draw(text: string, changed: boolean): void;
-  /** Gets, once, that no agent answers. Without it, that is drawn like a status. */
+  /** Called once when the agent stops responding. If absent, that message is drawn like a status. */
   tell?(text: string): void;
   close(): void;
 }
 
 /**
- * Shows the status, as text or as `json`, until somebody presses q or Ctrl-C, the process gets a signal, or nobody
- * reads it.
+ * Shows the status, as text or as `json`, until the user presses q or Ctrl-C, the process gets a signal, or the output
+ * pipe is closed.
  */
 export async function watchStatus(look: Look, json: boolean): Promise<void> {
   const stop = new AbortController();
@@ -48,8 +48,8 @@ export async function watchStatus(look: Look, json: boolean): Promise<void> {
 }
 
 /**
- * Draws the status until `signal` aborts. If the agent ends, what it last said stays, under a line that says so, until
- * an agent answers again.
+ * Draws the status until `signal` aborts. While no agent responds, the last known status stays under a line that says
+ * so.
  */
 export async function repeat(look: Look, screen: Screen, signal: AbortSignal, intervalMs = INTERVAL_MS): Promise<void> {
   let last = "";
@@ -78,7 +78,7 @@ export async function repeat(look: Look, screen: Screen, signal: AbortSignal, in
   } while (await elapsed(intervalMs, signal));
 }
 
-/** Returns what changes when something happens, and not with every look. */
+/** Returns a key for detecting changes. It leaves out values, such as times, that differ with every poll. */
 function keyOf({ groups, problems, servers, monitors }: StatusReport): string {
   return JSON.stringify([
     groups.map(({ name, state, servers, reserve }) => [name, state, servers, reserve]),
@@ -88,14 +88,14 @@ function keyOf({ groups, problems, servers, monitors }: StatusReport): string {
   ]);
 }
 
-/** For programs. */
+/** JSON lines, for programs. */
 const LINES: Screen = {
   draw: (text, changed) => changed ? printNews(text) : undefined,
   tell: printMessage,
   close: () => {},
 };
 
-/** For a pipe or a file. */
+/** Text, for a pipe or a file. */
 const LOG: Screen = {
   draw: (text, changed) => changed ? printNews(`${text}\n`) : undefined,
   close: () => {},
@@ -103,11 +103,11 @@ const LOG: Screen = {
 
 // Draws on a terminal, and reads its keys.
 
-/** Another screen, so that what stood on the terminal comes back; without cursor, and without wrapping long lines. */
+/** Switches to the alternate screen, which preserves the terminal's content, hides the cursor and disables wrapping. */
 const OPEN = "\x1b[?1049h\x1b[?25l\x1b[?7l";
 const CLOSE = "\x1b[?7h\x1b[?25h\x1b[?1049l";
 
-/** The keys that end the drawing: q, and Ctrl-C where the terminal makes no signal of it. */
+/** The keys that quit: q, and Ctrl-C where the terminal does not turn it into a signal. */
 const END = ["q", "Q", "\x03"];
 
 /** Opens the terminal for drawing. */
@@ -117,8 +117,8 @@ function openTerminal(): { draw(text: string): void; close(): void } {
 }
 
 /**
- * Returns the text as one picture for a terminal with so many `rows`. It replaces the former picture line by line, and
- * clears only what is left of it, so that nothing flickers.
+ * Returns the text as one frame for a terminal with `rows` rows. It overwrites the previous frame line by line and
+ * clears only the remainder, so that nothing flickers.
  */
 export function picture(text: string, rows: number): string {
   const lines = text.split("\n");
@@ -128,9 +128,9 @@ export function picture(text: string, rows: number): string {
   return `\x1b[H${shown.map((line) => `${line}\x1b[K`).join("\r\n")}\x1b[J`;
 }
 
-/** Calls `end` when somebody presses q or Ctrl-C. Returns a function that gives the keys back to the shell. */
+/** Calls `end` when the user presses q or Ctrl-C. Returns a function that restores the terminal's input mode. */
 function onKeys(end: () => void): () => void {
-  // With `cbreak`, Ctrl-C is a signal as ever. Windows has only the other mode.
+  // With `cbreak`, Ctrl-C still raises a signal. Windows supports only full raw mode.
   Deno.stdin.setRaw(true, { cbreak: Deno.build.os !== "windows" });
   const reader = Deno.stdin.readable.getReader();
   const read = async () => {
@@ -140,7 +140,7 @@ function onKeys(end: () => void): () => void {
       if (END.some((key) => typed.includes(key))) return end();
     }
   };
-  // Without a keyboard there is still the signal.
+  // If the keyboard can't be read, a signal can still stop the command.
   read().catch(() => {});
   return () => {
     Deno.stdin.setRaw(false);

@@ -1,6 +1,11 @@
+/**
+ * Entries of `baton explain` for errors with a group's IP address and its routes.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 7: the guide's "belongs to a VPC subnet" of the VIP, and its "does not exist" of the EIP. */
+/** Code 7, as in NEC EXPRESSCLUSTER: "belongs to a VPC subnet" for a VIP, and "does not exist" for an EIP. */
 export const ADDRESS: CodeEntry = {
   code: 7,
   title: "the group's IP address is on the wrong server or in the wrong network",
@@ -52,7 +57,7 @@ export const ADDRESS: CodeEntry = {
   guide: ["vip-7", "eipw-7"],
 };
 
-/** 8: the guide's "The routing for VIP was changed". */
+/** Code 8, as in NEC EXPRESSCLUSTER: "The routing for VIP was changed". */
 export const ROUTE: CodeEntry = {
   code: 8,
   title: "the VIP's route was changed",
@@ -77,7 +82,7 @@ export const ROUTE: CodeEntry = {
   guide: ["vipw-8"],
 };
 
-/** 12: the guide's "The IP address on ENI is not static". */
+/** Code 12, as in NEC EXPRESSCLUSTER: "The IP address on ENI is not static". */
 export const NIC: CodeEntry = {
   code: 12,
   title: "the NIC's address configuration is wrong",
@@ -104,7 +109,7 @@ export const NIC: CodeEntry = {
   guide: ["vip-12"],
 };
 
-/** 20: ours. The guide has no message for it. */
+/** Code 20, specific to Baton. */
 export const SOURCE_DEST_CHECK: CodeEntry = {
   code: 20,
   title: "EC2 drops packets that are sent to the VIP",

@@ -1,6 +1,11 @@
+/**
+ * Causes that `baton explain` lists for errors in reaching, or authenticating to, the AWS API.
+ *
+ * @module
+ */
 import type { Cause } from "../entry.ts";
 
-/** A change that AWS does not show yet. */
+/** A change that is not yet visible in AWS. */
 export const TOO_EARLY: Cause = {
   what: "AWS is still applying a change.",
   symptoms: ["too-early"],
@@ -8,7 +13,7 @@ export const TOO_EARLY: Cause = {
   remedy: "wait; Baton retries until the resource's timeout in cluster.yaml expires",
 };
 
-/** An answer that AWS does not give. */
+/** A response that AWS would not send. */
 export const ANSWER_STRANGE: Cause = {
   what: "The response came from something other than AWS, or a proxy modified it.",
   symptoms: ["answer-strange"],
@@ -17,7 +22,7 @@ export const ANSWER_STRANGE: Cause = {
     "must return the same responses as Amazon S3",
 };
 
-/** Causes for which AWS does not even look at a request. */
+/** Causes that keep AWS from processing a request at all. */
 export const AWS_ACCESS: readonly Cause[] = [
   {
     what: "This server has no AWS credentials: the instance has no IAM role, or its metadata service is off.",

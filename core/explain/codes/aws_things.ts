@@ -1,6 +1,11 @@
+/**
+ * Causes that `baton explain` lists for errors with AWS resources, such as interfaces, volumes and routes.
+ *
+ * @module
+ */
 import type { Cause } from "../entry.ts";
 
-/** Things that AWS does not know, or not as cluster.yaml describes them. */
+/** Causes in AWS resources that don't exist, or differ from what cluster.yaml describes. */
 export const AWS_THINGS: readonly Cause[] = [
   {
     what: "The VPC ID is wrong, or the VPC is in another region or account.",

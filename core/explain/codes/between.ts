@@ -1,8 +1,11 @@
+/**
+ * Entries of `baton explain` for problems between servers, which a check finds before they do harm.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** Problems between servers that a check finds before they do harm. */
-
-/** 40: ours. */
+/** Code 40, specific to Baton. */
 export const CLOCK: CodeEntry = {
   code: 40,
   title: "the system clocks of two servers differ",
@@ -20,7 +23,7 @@ export const CLOCK: CodeEntry = {
   guide: [],
 };
 
-/** 41: ours. */
+/** Code 41, specific to Baton. */
 export const PATH: CodeEntry = {
   code: 41,
   title: "a network path between two servers is down",
@@ -51,7 +54,7 @@ export const PATH: CodeEntry = {
   guide: [],
 };
 
-/** 42: ours. */
+/** Code 42, specific to Baton. */
 export const FILTER: CodeEntry = {
   code: 42,
   title: "a security group or network ACL rule is missing",
@@ -74,7 +77,7 @@ export const FILTER: CodeEntry = {
   guide: [],
 };
 
-/** 43: ours. */
+/** Code 43, specific to Baton. */
 export const BOOT: CodeEntry = {
   code: 43,
   title: "a server reboots in less than the failure detection time",
@@ -94,7 +97,7 @@ export const BOOT: CodeEntry = {
   guide: [],
 };
 
-/** 44: ours. */
+/** Code 44, specific to Baton. */
 export const FOREIGN: CodeEntry = {
   code: 44,
   title: "a machine outside the cluster uses the same address or record",
@@ -127,7 +130,7 @@ export const FOREIGN: CodeEntry = {
   guide: [],
 };
 
-/** 45: ours. */
+/** Code 45, specific to Baton. */
 export const DIFFERS: CodeEntry = {
   code: 45,
   title: "servers have different configurations or Baton versions",

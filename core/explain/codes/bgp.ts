@@ -1,6 +1,11 @@
+/**
+ * The entry of `baton explain` for errors with BGP.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 26: ours. */
+/** Code 26, specific to Baton. */
 export const BGP: CodeEntry = {
   code: 26,
   title: "a virtual IP is not announced by BGP",

@@ -1,6 +1,11 @@
+/**
+ * Entries of `baton explain` for errors of commands.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 311: ours. */
+/** Code 311, specific to Baton. */
 export const ARGUMENTS: CodeEntry = {
   code: 311,
   title: "invalid command arguments",
@@ -29,7 +34,7 @@ export const ARGUMENTS: CodeEntry = {
   guide: [],
 };
 
-/** 312: ours. */
+/** Code 312, specific to Baton. */
 export const NO_AGENT: CodeEntry = {
   code: 312,
   title: "the agent does not respond, or rejects the request",
@@ -64,7 +69,7 @@ export const NO_AGENT: CodeEntry = {
   guide: [],
 };
 
-/** 313: ours. */
+/** Code 313, specific to Baton. */
 export const REFUSED: CodeEntry = {
   code: 313,
   title: "an operation or configuration change was refused or timed out",
@@ -99,7 +104,7 @@ export const REFUSED: CodeEntry = {
   guide: [],
 };
 
-/** 314: ours. */
+/** Code 314, specific to Baton. */
 export const OUTPUT: CodeEntry = {
   code: 314,
   title: "the command can't create its output",

@@ -1,6 +1,11 @@
+/**
+ * Entries of `baton explain` for errors in `cluster.yaml`.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 300: ours. */
+/** Code 300, specific to Baton. */
 export const FILE_TEXT: CodeEntry = {
   code: 300,
   title: "cluster.yaml can't be read, or is not valid YAML",
@@ -34,7 +39,7 @@ export const FILE_TEXT: CodeEntry = {
   guide: [],
 };
 
-/** 301: ours. */
+/** Code 301, specific to Baton. */
 export const FILE_VALUE: CodeEntry = {
   code: 301,
   title: "a key or value in cluster.yaml is invalid",
@@ -62,7 +67,7 @@ export const FILE_VALUE: CodeEntry = {
   guide: [],
 };
 
-/** 302: ours. */
+/** Code 302, specific to Baton. */
 export const FILE_NAME: CodeEntry = {
   code: 302,
   title: "a name in cluster.yaml is unknown or used twice",
@@ -91,7 +96,7 @@ export const FILE_NAME: CodeEntry = {
   guide: [],
 };
 
-/** 303: ours. */
+/** Code 303, specific to Baton. */
 export const FILE_TIMES: CodeEntry = {
   code: 303,
   title: "the timing settings in cluster.yaml are inconsistent",
@@ -118,7 +123,7 @@ export const FILE_TIMES: CodeEntry = {
   guide: [],
 };
 
-/** 304: ours. */
+/** Code 304, specific to Baton. */
 export const FILE_TYPE: CodeEntry = {
   code: 304,
   title: "a `type` in cluster.yaml is invalid, or has invalid options",
@@ -159,7 +164,7 @@ export const FILE_TYPE: CodeEntry = {
   guide: [],
 };
 
-/** 305: ours. */
+/** Code 305, specific to Baton. */
 export const FILE_SENSE: CodeEntry = {
   code: 305,
   title: "two settings in cluster.yaml contradict each other",

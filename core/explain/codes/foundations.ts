@@ -1,8 +1,11 @@
+/**
+ * Entries of `baton explain` for problems with the prerequisites of a failover, which a check finds in advance.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** Problems with the foundations of a failover that a check finds before the failover. */
-
-/** 46: ours. */
+/** Code 46, specific to Baton. */
 export const CREDENTIALS: CodeEntry = {
   code: 46,
   title: "the AWS credentials will expire",
@@ -26,7 +29,7 @@ export const CREDENTIALS: CodeEntry = {
   guide: [],
 };
 
-/** 47: ours. */
+/** Code 47, specific to Baton. */
 export const WAY_OUT: CodeEntry = {
   code: 47,
   title: "access to the AWS API depends on an address that moves in a failover",
@@ -55,7 +58,7 @@ export const WAY_OUT: CodeEntry = {
   guide: [],
 };
 
-/** 48: ours. */
+/** Code 48, specific to Baton. */
 export const ROUTE_ROW: CodeEntry = {
   code: 48,
   title: "a route table has no working route for the VIP",
@@ -80,7 +83,7 @@ export const ROUTE_ROW: CodeEntry = {
   guide: [],
 };
 
-/** 49: ours. */
+/** Code 49, specific to Baton. */
 export const CONDITIONS: CodeEntry = {
   code: 49,
   title: "the store used for quorum does not enforce conditional writes",
@@ -99,7 +102,7 @@ export const CONDITIONS: CodeEntry = {
   guide: [],
 };
 
-/** 50: ours. */
+/** Code 50, specific to Baton. */
 export const AUTOSTART: CodeEntry = {
   code: 50,
   title: "a group's service starts automatically at boot",
@@ -117,7 +120,7 @@ export const AUTOSTART: CodeEntry = {
   guide: [],
 };
 
-/** 52: ours. */
+/** Code 52, specific to Baton. */
 export const UNIT: CodeEntry = {
   code: 52,
   title: "the Baton system service has unsafe settings, or can't be set up",
@@ -161,7 +164,7 @@ export const UNIT: CodeEntry = {
   guide: [],
 };
 
-/** 54: ours. */
+/** Code 54, specific to Baton. */
 export const UNPAUSABLE: CodeEntry = {
   code: 54,
   title: "a group can't be paused on this server",

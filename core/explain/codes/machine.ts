@@ -1,3 +1,8 @@
+/**
+ * Entries of `baton explain` for errors of programs and of the local machine.
+ *
+ * @module
+ */
 import type { Cause, CodeEntry } from "../entry.ts";
 import { ANSWER_STRANGE } from "./aws_access.ts";
 
@@ -31,7 +36,7 @@ const NO_RIGHTS: Cause = {
     "CAP_NET_RAW are enough",
 };
 
-/** 1: ours. A program of the operator has reported an error. */
+/** Code 1, specific to Baton: a user's program has reported an error. */
 export const PROGRAM: CodeEntry = {
   code: 1,
   title: "a script or OCF agent failed",
@@ -67,7 +72,7 @@ export const PROGRAM: CodeEntry = {
   guide: [],
 };
 
-/** 99: the guide's "Internal error". */
+/** Code 99, as in NEC EXPRESSCLUSTER: "Internal error". */
 export const INTERNAL: CodeEntry = {
   code: 99,
   title: "something that Baton needs on this machine is missing or broken",

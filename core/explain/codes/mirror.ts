@@ -1,6 +1,11 @@
+/**
+ * The entry of `baton explain` for errors with mirror disks.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 25: ours. */
+/** Code 25, specific to Baton. */
 export const MIRROR: CodeEntry = {
   code: 25,
   title: "a mirror disk is degraded, or this server's replica can't be used",

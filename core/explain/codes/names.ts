@@ -1,6 +1,11 @@
+/**
+ * Entries of `baton explain` for errors with floating IP addresses, DNS records and file systems.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 21: ours. */
+/** Code 21, specific to Baton. */
 export const ADDRESS_TAKEN: CodeEntry = {
   code: 21,
   title: "another machine is already using the address",
@@ -25,7 +30,7 @@ export const ADDRESS_TAKEN: CodeEntry = {
   guide: [],
 };
 
-/** 22: ours. */
+/** Code 22, specific to Baton. */
 export const NO_LINK: CodeEntry = {
   code: 22,
   title: "the NIC has no link",
@@ -44,7 +49,7 @@ export const NO_LINK: CodeEntry = {
   guide: [],
 };
 
-/** 23: ours. */
+/** Code 23, specific to Baton. */
 export const RECORD_CHANGED: CodeEntry = {
   code: 23,
   title: "the DNS record points to the wrong address",
@@ -69,7 +74,7 @@ export const RECORD_CHANGED: CodeEntry = {
   guide: [],
 };
 
-/** 24: ours. */
+/** Code 24, specific to Baton. */
 export const FILE_SYSTEM: CodeEntry = {
   code: 24,
   title: "a file system can't be mounted, unmounted or accessed",

@@ -1,6 +1,11 @@
+/**
+ * The entry of `baton explain` for undelivered notifications.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 53: ours. */
+/** Code 53, specific to Baton. */
 export const NOTIFICATION: CodeEntry = {
   code: 53,
   title: "a notification could not be delivered",

@@ -1,9 +1,14 @@
+/**
+ * The entry of `baton explain` for requests that AWS, a witness store or another service refuses.
+ *
+ * @module
+ */
 import { inArea } from "../areas.ts";
 import type { Cause, CodeEntry } from "../entry.ts";
 import { AWS_ACCESS } from "./aws_access.ts";
 import { AWS_THINGS } from "./aws_things.ts";
 
-/** Answers of a witness's store. */
+/** Causes in the store that holds the witness. */
 const STORES: readonly Cause[] = [
   {
     what: "The witness's bucket or table does not exist in this region.",
@@ -28,7 +33,7 @@ const STORES: readonly Cause[] = [
   },
 ];
 
-/** Answers of another program on the network. */
+/** Causes in another service on the network. */
 const NETWORK: readonly Cause[] = [
   {
     what: "No program listens on this port.",
@@ -94,7 +99,10 @@ const NETWORK: readonly Cause[] = [
   },
 ];
 
-/** 5: the guide's "the AWS CLI command failed". Baton has no command line client; here the service itself refused. */
+/**
+ * Code 5, as in NEC EXPRESSCLUSTER: "the AWS CLI command failed". Baton uses no AWS CLI, so here it means that the
+ * service itself refused.
+ */
 export const REQUEST: CodeEntry = {
   code: 5,
   title: "a request was refused, or its target does not exist",

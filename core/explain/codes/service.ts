@@ -1,6 +1,11 @@
+/**
+ * The entry of `baton explain` for a system service that is not running.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 27: ours. */
+/** Code 27, specific to Baton. */
 export const SERVICE: CodeEntry = {
   code: 27,
   title: "a service is not running",

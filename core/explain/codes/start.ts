@@ -1,6 +1,11 @@
+/**
+ * Entries of `baton explain` for errors that keep an agent from starting.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 306: ours. */
+/** Code 306, specific to Baton. */
 export const KEY: CodeEntry = {
   code: 306,
   title: "the cluster key can't be used",
@@ -40,7 +45,7 @@ export const KEY: CodeEntry = {
   guide: [],
 };
 
-/** 307: ours. */
+/** Code 307, specific to Baton. */
 export const IDENTITY: CodeEntry = {
   code: 307,
   title: "this machine can't be identified as one of the servers",
@@ -72,7 +77,7 @@ export const IDENTITY: CodeEntry = {
   guide: [],
 };
 
-/** 308: ours. */
+/** Code 308, specific to Baton. */
 export const STATE_FOLDER: CodeEntry = {
   code: 308,
   title: "the state directory can't be used",
@@ -127,7 +132,7 @@ export const STATE_FOLDER: CodeEntry = {
   guide: [],
 };
 
-/** 309: ours. */
+/** Code 309, specific to Baton. */
 export const PORT: CodeEntry = {
   code: 309,
   title: "the agent can't listen on an address or port",
@@ -155,7 +160,7 @@ export const PORT: CodeEntry = {
   guide: [],
 };
 
-/** 310: ours. */
+/** Code 310, specific to Baton. */
 export const WATCHDOG: CodeEntry = {
   code: 310,
   title: "the watchdog can't be used",

@@ -1,7 +1,12 @@
+/**
+ * The entry of `baton explain` for timeouts.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 import { TOO_EARLY } from "./aws_access.ts";
 
-/** 6: the guide's "Timeout occurred". */
+/** Code 6, as in NEC EXPRESSCLUSTER: "Timeout occurred". */
 export const TIMEOUT: CodeEntry = {
   code: 6,
   title: "a request or operation timed out",

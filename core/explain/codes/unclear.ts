@@ -1,6 +1,11 @@
+/**
+ * The entry of `baton explain` for packets from another server that can't be read.
+ *
+ * @module
+ */
 import type { CodeEntry } from "../entry.ts";
 
-/** 51: ours. */
+/** Code 51, specific to Baton. */
 export const UNCLEAR: CodeEntry = {
   code: 51,
   title: "packets arrive from a server, but can't be read",
