@@ -1,24 +1,30 @@
 /**
- * The requests of the page to the agent that has served it.
+ * The web console's HTTP requests to the agent that served the page.
  *
  * @module
  */
 
-/** The key of the proof of the session (`core/http/console/sessions.ts`). Only this origin can read it. */
+/**
+ * The `localStorage` key for the session's proof, a secret that must accompany the session cookie
+ * (`core/http/console/sessions.ts`). Only this origin can read it.
+ */
 const PROOF = "baton-proof";
-/** The longest wait for an operation or a story, in milliseconds. */
+/** The timeout for an operation or an outage report. */
 const ANSWER_MS = 60_000;
-/** The time after which the agent lets a reader ask again, in milliseconds. */
+/** The delay before retrying a request that the agent has rate-limited. */
 const TURN_MS = 5_000;
 
-/** The agent has answered, and refuses. The message is its sentence. */
+/** The agent responded with a refusal, whose text is the error's message. */
 export class Refused extends Error {
   constructor(readonly status: number, message: string) {
     super(message);
   }
 }
 
-/** Only requests of the user have it: after the end of a tunnel, another program may get those that go on. */
+/**
+ * Only user-initiated requests include the proof: after a tunnel closes, another program on that port may receive the
+ * background requests.
+ */
 function proof(): Record<string, string> {
   return { "Baton-Proof": localStorage.getItem(PROOF) ?? "" };
 }
@@ -31,7 +37,7 @@ export async function request(path: string, init: RequestInit = {}): Promise<Res
   throw new Refused(answer.status, error);
 }
 
-/** Reads from the history. A reader without the right to operate may have to wait for its turn. */
+/** Reads from the history. Retries if rate-limited, as a user without the right to operate may be. */
 export async function read<Answer>(path: string, query: Record<string, string>, signal: AbortSignal): Promise<Answer> {
   for (let tries = 1;; tries++) {
     try {
@@ -45,7 +51,7 @@ export async function read<Answer>(path: string, query: Record<string, string>, 
   }
 }
 
-/** Asks for an operation of the API. */
+/** Requests an operation of the API. */
 export async function operate<Answer>(name: string, fields: object): Promise<Answer> {
   const init = {
     method: "POST",
@@ -66,7 +72,7 @@ export async function logOut(): Promise<void> {
   localStorage.removeItem(PROOF);
 }
 
-/** Passes the result of a request to one of two functions, for event handlers, which nobody awaits. */
+/** Passes the result of a request to one of two callbacks. For event handlers, which can't be awaited. */
 export async function settle<Answer>(
   asked: Promise<Answer>,
   onAnswer: (answer: Answer) => void,
@@ -75,7 +81,7 @@ export async function settle<Answer>(
   await asked.then(onAnswer, onError);
 }
 
-/** Returns the sentence for an error of a request. */
+/** Returns the message for a failed request. */
 export function errorText(thrown: unknown): string {
   return thrown instanceof Refused ? thrown.message : "The agent is not responding.";
 }

@@ -1,6 +1,6 @@
 import { type Child, useEffect, useRef } from "hono/jsx/dom";
 
-/** A modal dialog. The browser keeps the focus in it, closes it at Escape, and gives the focus back. */
+/** A modal dialog. The browser traps the focus in it, closes it on Escape, and then restores the focus. */
 export function Dialog({ title, onClose, children }: { title: string; onClose(): void; children?: Child }) {
   const dialog = useRef<HTMLDialogElement>(null);
   useEffect(() => dialog.current!.showModal(), []);

@@ -1,5 +1,6 @@
 /**
- * Keeps the summary current: it asks again when the journal has news, and regularly besides.
+ * Keeps the console's status summary current. It polls the agent regularly, and sooner when the agent's event stream
+ * reports a new journal entry.
  *
  * @module
  */
@@ -7,21 +8,21 @@ import { useEffect, useState } from "hono/jsx/dom";
 import type { Summary } from "../status/summary.ts";
 import { Refused, request } from "./agent.ts";
 
-/** The longest and the shortest time between two questions, and the longest for an answer. In milliseconds. */
+/** The longest and the shortest interval between two polls, and the timeout of a poll. */
 const LOOK_MS = 1_000;
 const APART_MS = 250;
 const ANSWER_MS = 4_000;
 
-/** The latest that the page knows. */
+/** The page's latest state. */
 export interface Live {
-  /** `lost`: the agent does not answer, and the summary is old. `locked`: it wants a token. */
+  /** `lost`: the agent does not respond, and the summary is stale. `locked`: the agent requires a token. */
   connection: "opening" | "live" | "lost" | "locked";
   summary: Summary | null;
   mayOperate: boolean;
   loggedIn: boolean;
 }
 
-/** Returns the state, and a function that opens the connection anew. */
+/** Returns the state, and a function that reconnects. */
 export function useLive(): [Live, () => void] {
   const [live, setLive] = useState<Live>({ connection: "opening", summary: null, mayOperate: false, loggedIn: false });
   const [round, setRound] = useState(0);
@@ -29,7 +30,7 @@ export function useLive(): [Live, () => void] {
   return [live, () => setRound((before) => before + 1)];
 }
 
-/** Follows the agent. Returns the function that ends this. */
+/** Polls the agent and passes each result to `onUpdate`. Returns a function that stops polling. */
 function follow(tell: (news: Partial<Live>) => void): () => void {
   let [ended, asking, dueMs] = [false, false, 0];
   let events: EventSource | undefined;
@@ -39,7 +40,7 @@ function follow(tell: (news: Partial<Live>) => void): () => void {
     asking = false;
     if (ended) return;
     tell(news);
-    // A browser has only six connections to a server, so a page that is hidden gives its stream back.
+    // A browser allows only six connections to a server, so a hidden page closes its event stream.
     if (news.connection !== "live" || document.hidden) return events?.close();
     if (events !== undefined && events.readyState !== EventSource.CLOSED) return;
     events = new EventSource("/api/v1/events");

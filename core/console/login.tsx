@@ -1,7 +1,7 @@
 import { useState } from "hono/jsx/dom";
 import { errorText, logIn, settle } from "./agent.ts";
 
-/** The form that takes a token. */
+/** The login form, which takes an API token. */
 export function Login({ onDone }: { onDone(): void }) {
   const [problem, setProblem] = useState("");
   const submit = (event: Event) => {

@@ -3,13 +3,16 @@ import { duration } from "../base/durations.ts";
 import type { ServerSummary, Summary } from "../status/summary.ts";
 import { timeText } from "./words.tsx";
 
-/** The number of other servers that are offered. */
+/** The maximum number of other servers that are suggested. */
 const OFFERED = 3;
-/** The time for another console to answer, and the time before the page goes there. In milliseconds. */
+/** The timeout for probing another server's console, and the delay before redirecting there. */
 const ANSWER_MS = 3_000;
 const LEAVE_MS = 10_000;
 
-/** Says that the page is old, and goes to a current one if the browser reaches any. */
+/**
+ * The banner for a lost connection to the agent. It warns that the page is stale, and redirects to another server's
+ * console if the browser can reach one.
+ */
 export function Lost({ summary }: { summary: Summary | null }) {
   return (
     <div class="lost" role="alert">
@@ -25,7 +28,8 @@ function Elsewhere({ summary: { server, servers, statusPort, at } }: { summary: 
   useEffect(() => void Promise.any(others.map(reach)).then(setReached, () => {}), []);
   useEffect(() => {
     if (reached === null || stays) return;
-    // The agent may only restart, and an open dialog has what somebody has typed.
+    // The delay allows for an agent that is only restarting. Don't redirect while a dialog is open, which may hold the
+    // user's input.
     const timer = setInterval(
       () => document.querySelector("dialog") ?? location.assign(reached.console + location.hash),
       LEAVE_MS,

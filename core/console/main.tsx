@@ -1,6 +1,6 @@
 /**
- * The console: one page that shows the cluster as the agent sees it that has served it. The part of the address after
- * `#` says what it shows, so every view has a link.
+ * The entry point of the web console: a single page that shows the cluster as seen by the agent that served it. The URL
+ * fragment selects the view, so every view has a link.
  *
  * @module
  */
@@ -22,7 +22,7 @@ import { ZONE } from "./words.tsx";
 
 const VIEWS = { "": "Overview", why: "What happened", journal: "Journal", "what-if": "What if" };
 
-/** Returns the view of the address, and its parameters. */
+/** Returns the view that the URL fragment selects, and its parameters. */
 function useAddress(): [keyof typeof VIEWS, URLSearchParams] {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => addEventListener("hashchange", () => setHash(location.hash)), []);

@@ -1,11 +1,14 @@
 /**
- * States and times as the page shows them. A state always has a shape and a word beside its colour.
+ * Formats states and times for the web console. A state always has an icon and a label besides its colour.
  *
  * @module
  */
 import type { Child } from "hono/jsx/dom";
 
-/** Green, yellow, red and gray as in the guide; `busy` is on its way, and `wanted` is so by an operator's wish. */
+/**
+ * The first four are green, yellow, red and gray. `busy` is a transition, and `wanted` is a state that an operator has
+ * requested.
+ */
 export type Tone = "good" | "warn" | "bad" | "unknown" | "busy" | "wanted";
 
 const SHAPES: Readonly<Record<Tone, string>> = {
@@ -24,7 +27,7 @@ const TONES: Readonly<Record<string, Tone>> = {
   ...{ notice: "wanted", stopped: "wanted", suspended: "wanted", frozen: "wanted", drained: "wanted", left: "wanted" },
 };
 
-/** Returns the tone of a word for a state. */
+/** Returns the tone for a state's label. */
 export function toneOf(word: string): Tone {
   return TONES[word] ?? "unknown";
 }
@@ -50,13 +53,13 @@ export function Section({ title, children }: { title: string; children?: Child }
   );
 }
 
-// Swedish writes dates as ISO 8601 does.
+// The Swedish locale formats dates as ISO 8601.
 const DAY = new Intl.DateTimeFormat("sv", { dateStyle: "short" });
 const CLOCK = new Intl.DateTimeFormat("sv", { timeStyle: "medium" });
 /** The time zone of the browser. */
 export const ZONE: string = CLOCK.resolvedOptions().timeZone;
 
-/** Returns a time in the zone of the browser, with its day unless that is the day of `today`. */
+/** Formats a time in the browser's time zone, with its date unless that is the date of `today`. */
 export function timeText(time: string | number, today?: string): string {
   const [date, day] = [new Date(time), DAY.format(new Date(time))];
   return today !== undefined && day === DAY.format(new Date(today))
@@ -64,7 +67,7 @@ export function timeText(time: string | number, today?: string): string {
     : `${day} ${CLOCK.format(date)}`;
 }
 
-/** Returns a text with a capital letter at its beginning. Not for texts that may begin with a name. */
+/** Capitalizes the first letter. Not for texts that may begin with a name. */
 export function capital(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);
 }

@@ -1,10 +1,11 @@
 /**
- * Decides what a caller may do, by its token and by the way it came.
+ * Authorization for the agent's HTTP API: decides what a caller may do, from its token and from how it connected.
  *
- * On this machine (`local`), reading usually needs no token, and the commands of `baton` use the token of the running
- * agent. Wrong tokens are not counted there: all accounts share the address, so any of them could keep the operator
- * out. From other machines (`remote`), everything but health checks needs a token of `tokens.ts`. If they come without
- * TLS (`unencrypted`), no token is looked at: anybody on the way could have read it.
+ * - On this machine (`local`), reading usually needs no token, and `baton` commands use the running agent's own token.
+ *   Invalid tokens are not counted there: all accounts share the address, so any of them could lock the operator out.
+ * - From other machines (`remote`), everything but health checks needs a token from `tokens.ts`.
+ * - From other machines without TLS (`unencrypted`), tokens are ignored, because anyone on the network path could have
+ *   read them.
  *
  * @module
  */
@@ -17,27 +18,24 @@ import { isReadable, isThisMachine } from "../compat/open_status.ts";
 import { authorized, rightOf, type TokenHashes } from "./tokens.ts";
 import { type RefusalStatus, Refused } from "./refusal.ts";
 
-/** Wrong tokens that an address may send at once, and in a minute. */
+/** The number of invalid tokens that an address may send in a burst, and per minute. */
 export const MAX_WRONG = 10;
 /** How long an address is blocked, in milliseconds. */
 const BLOCK_MS = 60_000;
-/** The largest number of addresses that are remembered. */
+/** The maximum number of addresses that are tracked. */
 const MAX_ADDRESSES = 1_024;
 
-/**
- * Counts wrong tokens by the address that they come from. After too many, no token from there is looked at for a
- * minute.
- */
+/** Counts invalid tokens by source address. After too many, all tokens from that address are rejected for a minute. */
 export class WrongTokens {
-  /** The address that was wrong last is the last one. */
+  /** Ordered by the time of the latest invalid token, oldest first. */
   readonly #addresses = new Map<string, { allowance: TokenBucket; blockedUntilMs: number }>();
 
-  /** Returns true while no token from this address is looked at. */
+  /** Returns true while this address is blocked. */
   blocks(address: string, nowMs: number): boolean {
     return (this.#addresses.get(keyOf(address))?.blockedUntilMs ?? 0) > nowMs;
   }
 
-  /** Counts a wrong token. Returns true when the address is blocked from now on. */
+  /** Counts an invalid token. Returns true if the address is now blocked. */
   add(address: string, nowMs: number): boolean {
     const key = keyOf(address);
     const known = this.#addresses.get(key) ?? {
@@ -53,42 +51,42 @@ export class WrongTokens {
   }
 }
 
-/** One customer usually has a whole /64 of IPv6. */
+/** Counts IPv6 addresses by their /64, because one customer usually has a whole /64. */
 function keyOf(address: string): string {
   if (!isIPv6(address) || address.startsWith("::ffff:")) return address;
   const [head = ""] = address.split("::");
   return [...head.split(":"), "0", "0", "0"].slice(0, 4).join(":");
 }
 
-/** The parts of the decision. */
+/** The settings and dependencies of {@linkcode Access}. */
 export interface AccessParts {
   /** The token of the running agent. */
   token: string;
   /** True when reading needs no token on this machine. */
   open: boolean;
-  /** Writes into the journal. */
+  /** Writes to the journal. */
   record(reasons: readonly Reason[]): void;
 }
 
-/** Finds the caller of a request with this `Authorization` header. */
+/** Identifies the caller of a request from its `Authorization` header and source address. */
 export type CallerOf = (authorization: string | undefined, from: string) => Caller;
 
-/** The access to one agent. */
+/** The access control of one agent. */
 export class Access {
-  /** The tokens that were created with `baton token`. */
+  /** The hashes of the tokens that were created with `baton token`. */
   hashes: TokenHashes = {};
   readonly #wrong = new WrongTokens();
 
   constructor(private readonly parts: AccessParts) {}
 
-  /** Returns a caller on this machine. */
+  /** Identifies a caller on this machine. */
   readonly local: CallerOf = (authorization, from) => {
     if (authorization === undefined) return caller(from, this.parts.open ? "view" : "none", "none", 401, MISSING);
     if (authorized(authorization, this.parts.token)) return caller(from, "operate", "own", 401, MISSING);
     return this.#withToken(authorization, from) ?? caller(from, "none", "wrong", 401, WRONG);
   };
 
-  /** Returns a caller on another machine. */
+  /** Identifies a caller on another machine. */
   readonly remote: CallerOf = (authorization, from) => {
     if (authorization === undefined) return caller(from, "none", "none", 401, MISSING);
     const nowMs = performance.now();
@@ -102,7 +100,10 @@ export class Access {
     return caller(from, "none", "wrong", 401, WRONG);
   };
 
-  /** Returns the caller of a path without TLS; undefined if it is on this machine. Without `path` it may read nothing. */
+  /**
+   * Identifies a caller on another machine without TLS; undefined if `from` is this machine. Without `path` the caller
+   * may read nothing.
+   */
   unencrypted(from: string, path: string | undefined): Caller | undefined {
     if (isThisMachine(from)) return undefined;
     return caller(
@@ -144,19 +145,19 @@ function caller(from: string, right: Right, token: Credentials, status: RefusalS
   return { from, right, token, denial: () => new Refused(status, why, { headers }) };
 }
 
-// The rights of a caller. Each route names the one that it needs.
+// The rights of a caller. Each route declares the one that it requires.
 
 /** Nothing (health checks), reading, or reading and operations. */
 export type Right = "none" | "view" | "operate";
 
 /** The origin of a request, and what it may do. */
 export interface Caller {
-  /** The IP address from which it came. */
+  /** The source IP address. */
   from: string;
   right: Right;
-  /** The credentials that came with it, for the journal. */
+  /** The kind of credentials that the request had, for the journal. */
   token: Credentials;
-  /** Returns the answer to a request that needs a higher right. */
+  /** Returns the error for a request that requires a higher right. */
   denial(): Refused;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The endpoint without its socket: it finds the route, checks the caller's right and the request, and writes the
- * answer.
+ * The agent's HTTP API without its sockets: a Hono app that finds the route, checks the caller's right, validates the
+ * request, and writes the response.
  *
  * @module
  */
@@ -20,19 +20,22 @@ import { type Answers, bodyOf, type Fields, type Reply, type Route, type ValuesO
 import { allRoutes } from "./routes.ts";
 import type { StatusSource } from "./source.ts";
 
-/** The context of a request: hono calls what `fetch` got beside the request its bindings. */
+/** The context of a request. The caller is the second argument of `fetch`, which Hono calls the bindings. */
 type Asked = Context<{ Bindings: Caller }>;
 
-/** The values that handlers get beside the request. */
+/** The values that handlers receive besides the request. */
 type Own = { routes: readonly Route[]; agent: StatusSource; version: string; events: EventFeed; looks: TokenBucket };
 
-/** How often all servers read their histories for callers that only may read: in a second, and at once. */
+/**
+ * The rate limit and burst size for history queries by read-only callers. Each query makes all servers read their
+ * histories.
+ */
 const LOOKS = { perSecond: 0.2, atOnce: 5 } as const;
 
 const MAIN_ROUTES = "try / (the status as text), /api/v1/summary, /api/v1/status, /health, /groups/GROUP/active, " +
   "/metrics, /console, or /api for all routes";
 
-/** Creates the endpoint. Each request comes with its caller. */
+/** Creates the app. Each request must be passed to it together with its {@linkcode Caller}. */
 export async function createApp(
   agent: StatusSource,
   version: string,
@@ -41,7 +44,7 @@ export async function createApp(
   sessions = new Sessions(),
 ): Promise<Hono<{ Bindings: Caller }>> {
   const app = new Hono<{ Bindings: Caller }>();
-  const own = {
+  const own: Own = {
     routes: await allRoutes(features),
     agent,
     version,
@@ -106,25 +109,25 @@ function operationOf({ path }: Route): string {
 
 function written({ answers }: Route, { status, body }: Reply<Answers>): Response {
   const { type } = answers[status]!;
-  // Some texts come from programs, plugins and other servers.
+  // Strip control characters, because some texts come from programs, plugins and other servers.
   const sent = type === "application/json" ? JSON.stringify(plainValue(body)) : body as string | ReadableStream;
   return new Response(sent, { status, headers: { "Content-Type": type, "Cache-Control": "no-store" } });
 }
 
-// Notes operations in the journal that were refused because of their token. Strangers can send any number of them, so
-// only some get a line, and the next line says how many got none.
+// Records in the journal the operations that were denied because of their token. Unauthenticated clients can send any
+// number of them, so the entries are rate-limited, and the next entry says how many were skipped.
 
-/** Lines that refused operations get at once, and in an hour. */
+/** The number of journal entries for denied operations in a burst, and per hour. */
 export const MAX_DENIALS = 20;
 
-/** The refused operations of one endpoint. */
+/** The rate-limited log of denied operations. */
 export class Denials {
   readonly #allowance = new TokenBucket(MAX_DENIALS / 3_600, MAX_DENIALS);
   #unrecorded = 0;
 
   constructor(private readonly journal: Pick<StatusSource["journal"], "record">) {}
 
-  /** Notes that `caller` may not carry out `operation`. `nowMs` must never go back. */
+  /** Records that the caller was denied `operation`. `nowMs` must be monotonic. */
   recordDenial(operation: string, { from, token }: Pick<Caller, "from" | "token">, nowMs: number): void {
     if (!this.#allowance.take(nowMs)) {
       this.#unrecorded += 1;
@@ -137,9 +140,9 @@ export class Denials {
   }
 }
 
-// Checks what comes with a request against the declaration of its route.
+// Validates a request against the declaration of its route.
 
-/** Returns the values of the fields that `given` has as text. Throws a {@linkcode Refused}. */
+/** Parses the path or query parameters, whose text `given` returns. Throws a {@linkcode Refused}. */
 function readTexts<Some extends Fields>(
   fields: Some,
   given: (name: string) => string | undefined,
@@ -147,7 +150,7 @@ function readTexts<Some extends Fields>(
   return read(fields, Object.fromEntries(Object.keys(fields).map((name) => [name, given(name)])));
 }
 
-/** Returns the values of the fields in a JSON object. No body is an empty object. Throws a {@linkcode Refused}. */
+/** Parses the fields of a JSON body. A missing body counts as an empty object. Throws a {@linkcode Refused}. */
 function readBody<Some extends Fields>(fields: Some, bytes: ArrayBuffer): ValuesOf<Some> {
   let body: unknown;
   try {
@@ -180,7 +183,7 @@ function read<Some extends Fields>(fields: Some, given: object): ValuesOf<Some> 
   return Object.fromEntries(values) as ValuesOf<Some>;
 }
 
-/** Returns "too long (at most 200 characters)" and the like; undefined if the issue is about no limit. */
+/** Returns "too long (at most 200 characters)" and the like; undefined if the issue is not about a limit. */
 function limitBrokenBy(issue: z.core.$ZodIssue | undefined): string | undefined {
   if (issue?.code !== "too_big" && issue?.code !== "too_small") return undefined;
   const unit = { string: " characters", array: " items" }[issue.origin as string] ?? "";
@@ -191,7 +194,7 @@ function limitBrokenBy(issue: z.core.$ZodIssue | undefined): string | undefined 
     } ${issue.minimum}${unit})`;
 }
 
-/** Returns the description of a value, which may stand at the schema that an optional or converted one wraps. */
+/** Returns the description of a value, which may be on the inner schema of an optional or transformed one. */
 function descriptionOf(schema: z.core.$ZodType): string {
   const { innerType, in: before } = schema._zod.def as { innerType?: z.core.$ZodType; in?: z.core.$ZodType };
   const inner = innerType ?? before;

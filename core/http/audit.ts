@@ -1,6 +1,6 @@
 /**
- * Notes every operation in the journal: who asked for it, from where and with which token, what, and with
- * which result.
+ * Records every operation of the HTTP API in the journal: who requested it, from where and with which token, its
+ * arguments, and its result.
  *
  * @module
  */
@@ -8,12 +8,12 @@ import { plainText } from "../base/plain_text.ts";
 import type { Caller } from "./access.ts";
 import type { StatusSource } from "./source.ts";
 
-/** Most characters of a name, or of a field in the journal, which has no room for a whole file. */
+/** The maximum length of a name or a field value in the journal, which must not hold a whole file. */
 const MAX_TEXT = 64;
-/** The longest reason, in characters. Some are in every heartbeat, which must stay small. */
+/** The maximum length of an operator's reason. Some reasons are in every heartbeat, which must stay small. */
 export const MAX_REASON = 200;
 
-/** An operation that somebody requests. */
+/** A requested operation. */
 export interface Requested {
   operation: string;
   by: string;
@@ -23,7 +23,7 @@ export interface Requested {
   fields: object;
 }
 
-/** Carries out an operation with `work`, and notes it. */
+/** Executes an operation by calling `work`, and records it in the journal. */
 export async function audited<Result>(
   { journal }: Pick<StatusSource, "journal">,
   { operation, by, caller: { from, token }, fields }: Requested,
@@ -61,13 +61,13 @@ export function authorOf(by: unknown): string {
   return plainText(String(by ?? "").trim(), MAX_TEXT).trim() || "operator";
 }
 
-/** Of a table, such as files with their texts, only the names are logged. */
+/** For a map, such as files with their contents, only the keys are logged. */
 function namesIn(value: unknown): unknown {
   return typeof value === "object" && value !== null && !Array.isArray(value) ? Object.keys(value) : value;
 }
 
 function shortened(fields: object): Record<string, string> {
-  // What was left out, or is off, would only make the line longer.
+  // Absent, false and empty values would only make the entry longer.
   const given = Object.entries(fields).map(([name, value]) => [name, namesIn(value)] as const).filter(([name, value]) =>
     name !== "by" && value !== undefined && value !== false && String(value) !== ""
   );

@@ -1,10 +1,10 @@
 /**
- * The lines of the journal as server-sent events. A client that was away sends the id of its latest event, and gets
+ * Streams journal entries as server-sent events. A client that reconnects sends the id of its latest event, and gets
  * what it has missed.
  *
- * The thread that sends events also renews the leases. So lines are collected for a moment, clients with the same wish
- * share their bytes, and other work runs between two parts of the clients. A slow client has no queue: it gets the new
- * lines when it has read the earlier ones.
+ * The thread that sends events also renews the leases. So entries are batched briefly, clients at the same position
+ * share the encoded bytes, and the feed yields to the event loop between batches of clients. A slow client has no
+ * queue: it gets the new entries once it has read the earlier ones.
  *
  * @module
  */
@@ -12,42 +12,42 @@ import { setImmediate } from "node:timers";
 import type { Journal, JournalLine } from "../agent/journal.ts";
 import { every, later } from "../base/callbacks.ts";
 
-/** The largest number of lines that are kept for clients. */
+/** The number of entries that are kept for clients. */
 const KEPT = 1_000;
-/** The time for which lines are collected, in milliseconds. */
+/** How long new entries are collected before they are sent. */
 const COLLECT_MS = 100;
-/** The number of clients that get their events in one go. */
+/** The number of clients that are served before yielding to the event loop. */
 const AT_ONCE = 50;
-/** The interval of the signs of life, in milliseconds. Proxies end a connection that is silent for longer. */
+/** The interval between keep-alive comments. Proxies close a connection that is idle for longer. */
 const ALIVE_MS = 15_000;
 
 const ALIVE = new TextEncoder().encode(":\n\n");
-/** Clients that lose the connection come back after two seconds. */
+/** Tells clients to reconnect two seconds after losing the connection. */
 const OPENING = new TextEncoder().encode("retry: 2000\n\n");
-/** Tells a client that lines are missing: it was away for too long, or the agent has started again. */
+/** Tells a client that entries are missing: it was disconnected for too long, or the agent has restarted. */
 const GAP = "event: gap\ndata: {}\n\n";
 
 interface Client {
   controller: ReadableStreamDefaultController<Uint8Array>;
-  /** The number of the latest line that it has got; -1 if it has missed lines that are not here. */
+  /** The number of the latest entry that it has received; -1 if it has missed entries that are not available. */
   latest: number;
-  /** True when it has read everything that it was given. */
+  /** True when it has read everything that was sent to it. */
   waits: boolean;
 }
 
 /** The events of one agent. */
 export class EventFeed {
-  /** The ids of another run of the agent are told from those of this one. */
+  /** Distinguishes this run's event ids from those of other runs of the agent. */
   readonly #run = crypto.randomUUID().slice(0, 8);
-  /** The latest lines; the last one has the number `#count`. */
+  /** The latest entries; the last one has the number `#count`. */
   readonly #kept: string[] = [];
   #count = 0;
   readonly #clients = new Set<Client>();
-  /** How often all streams were ended. */
+  /** The number of calls to `endAll`. */
   #ends = 0;
   #alive: ReturnType<typeof setInterval> | undefined;
   #collecting: ReturnType<typeof setTimeout> | undefined;
-  /** The latest result of `#after`, which most clients share. */
+  /** The cached result of `#encodeAfter`, which most clients share. */
   #shared = { latest: 0, count: 0, bytes: new Uint8Array() };
 
   constructor(journal: Pick<Journal, "recent" | "onLine">) {
@@ -63,8 +63,8 @@ export class EventFeed {
   }
 
   /**
-   * Returns the events for a new client, until it cancels the stream or `endAll` is called. `latestId`: the id of the
-   * latest event that it has; without one it gets only new lines.
+   * Returns the event stream for a new client. It lasts until the client cancels it or `endAll` is called. `latestId`
+   * is the id of the client's latest event; without one it gets only new entries.
    */
   open(latestId?: string): ReadableStream<Uint8Array> {
     const latest = latestId === undefined ? this.#count : this.#numberOf(latestId);
@@ -78,7 +78,7 @@ export class EventFeed {
           return;
         }
         if (ends !== this.#ends) return controller.close();
-        // Nobody reads the answer to a HEAD. So a client counts from its first look.
+        // The response to a HEAD request is never read, so a client is registered only on its first read.
         client = { controller, latest, waits: false };
         this.#clients.add(client);
         this.#alive ??= every(
@@ -95,7 +95,7 @@ export class EventFeed {
     }, { highWaterMark: 0 });
   }
 
-  /** Ends all streams. Clients come back with the id of their latest event, and their right is checked again. */
+  /** Closes all streams. Clients reconnect with the id of their latest event, and their right is checked again. */
   endAll(): void {
     this.#ends += 1;
     for (const { controller } of this.#clients) controller.close();
@@ -104,7 +104,7 @@ export class EventFeed {
     this.#rest();
   }
 
-  /** Stops the timers, which only clients need. */
+  /** Stops the timers, which are needed only while there are clients. */
   #rest(): void {
     clearInterval(this.#alive);
     clearTimeout(this.#collecting);
@@ -122,7 +122,7 @@ export class EventFeed {
     return run === this.#run && Number(number) <= this.#count ? Number(number) : -1;
   }
 
-  /** Sends a client what it has not got, unless it still reads. */
+  /** Sends a client the entries that it lacks, unless it is still reading. */
   #send(client: Client): void {
     if (client.latest === this.#count || !client.waits) return;
     give(client, this.#after(client.latest));

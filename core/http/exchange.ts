@@ -1,6 +1,7 @@
 /**
- * Answers one request to the endpoint. It reads a body only with the operator's token, and never beyond the limit. A
- * connection with unread data is closed after the answer.
+ * Handles one request to the agent's HTTP API: checks its `Host` header, identifies the caller, and passes it to the
+ * app. The body is read only if the caller may operate, and never beyond the limit. A connection with unread data is
+ * closed after the response.
  *
  * @module
  */
@@ -9,25 +10,28 @@ import type { HttpRequest } from "../base/http_connection.ts";
 import { type Caller, may } from "./access.ts";
 import { refusal, Refused } from "./refusal.ts";
 
-/** The endpoint. */
+/** The application behind a listener. */
 export interface Exchanger {
   answer(request: Request, caller: Caller): Response | Promise<Response>;
-  /** Returns the caller of a request with these headers from this address, for this path. */
+  /** Identifies the caller from a request's headers, source address and path. */
   callerOf(headers: Headers, from: string, path: string): Caller;
-  /** The accepted host names, besides addresses. */
+  /** The accepted host names, besides IP addresses. */
   names: ReadonlySet<string>;
 }
 
-/** Most bytes of a body: enough for the longest `cluster.yaml` (256 KiB) as a JSON text. */
+/** The maximum size of a body: enough for the largest `cluster.yaml` (256 KiB) as a JSON string. */
 export const MAX_BODY_BYTES = 520 * 1024;
 
-/** The health checks. Load balancers ask them by any name, and a web page learns no more from them than one word. */
+/**
+ * The paths of health checks. Load balancers request them under any host name, and they reveal only one word to a web
+ * page.
+ */
 const HEALTH_CHECK = /^\/(?:healthz?|readyz|groups\/\w[\w.-]*\/active)(?:\?|$)/;
 
 /** Methods that a `Request` can't have. */
 const IMPOSSIBLE: readonly string[] = ["CONNECT", "TRACE", "TRACK"];
 
-/** Answers one request. Calls `work` when the request is complete. */
+/** Returns the response to one request. Calls `onRequestRead` once the request has been read. */
 export async function exchange(
   request: HttpRequest,
   from: string,
@@ -63,7 +67,7 @@ async function respond(
   let body: Uint8Array<ArrayBuffer> | ReadableStream | null = null;
   if (request.hasBody && may(caller, "operate")) {
     body = await request.body(MAX_BODY_BYTES) ?? tooLarge();
-    // The token may have been removed meanwhile.
+    // The token may have been revoked while the body was read.
     caller = callerOf(headers, from, url.pathname);
   }
   work();
@@ -78,7 +82,7 @@ function misdirected(): Refused {
   );
 }
 
-/** Returns a body that refuses to be read, so that its operation is noted as any other. */
+/** Returns a body that fails when it is read, so that the operation is recorded in the journal like any other. */
 function tooLarge(): ReadableStream {
   return new ReadableStream({
     start: (controller) =>
@@ -86,15 +90,15 @@ function tooLarge(): ReadableStream {
   });
 }
 
-// Checks that a request was meant for this endpoint. A web page can let its own name point to this machine (DNS
-// rebinding), and so make a browser here read the status, even from behind a firewall. The browser then sends the
-// page's name in `Host`. So the endpoint answers only to names that nobody else can own: addresses, `localhost`, and
-// the names in the file. Only health checks are answered by any name.
+// Protects against DNS rebinding: a web page can point its own name at this machine, and so make a browser here read
+// the status, even from behind a firewall. The browser then sends the page's name in `Host`. So the API accepts only
+// names that nobody else can own: IP addresses, `localhost`, and the names in the configuration. Only health checks are
+// answered under any name.
 
 /** The longest possible host name, in characters. */
 const MAX_HOST = 255;
 
-/** Returns the accepted names besides addresses, in one spelling. */
+/** Returns the accepted host names besides IP addresses, normalized. */
 export function hostNames(names: readonly string[]): ReadonlySet<string> {
   return new Set(["localhost", ...names.map(plain)]);
 }

@@ -1,5 +1,5 @@
 /**
- * The status as metrics for Prometheus, by its conventions: base units, and a name says what it counts.
+ * Renders the agent's status as Prometheus metrics, following the Prometheus conventions for names and base units.
  *
  * @module
  */
@@ -10,9 +10,10 @@ import { SEVERITIES } from "../problems/problem.ts";
 import { problemsOf } from "../problems/problems.ts";
 import { serves } from "../problems/troubles.ts";
 
-// The text format of Prometheus. A library would keep a registry between requests; this page is made from one view.
+// The Prometheus text format. A library would keep a registry between requests, whereas this output is rendered from
+// one snapshot of the status.
 
-/** The content type of a page in this format. */
+/** The content type of this format. */
 export const METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8";
 
 type Labels = Readonly<Record<string, string>>;
@@ -20,7 +21,7 @@ type Labels = Readonly<Record<string, string>>;
 /** A sample. Without a value it is left out. */
 type Sample = readonly [labels: Labels, value: number | boolean | null | undefined];
 
-/** Returns all samples of one name, or nothing when there are none. */
+/** Renders all samples of one metric; empty if there are none. */
 function family(name: string, help: string, samples: readonly Sample[], type = "gauge"): string {
   const lines = samples.flatMap(([labels, value]) =>
     value === null || value === undefined ? [] : [`${name}${labelled(labels)} ${Number(value)}\n`]
@@ -29,8 +30,8 @@ function family(name: string, help: string, samples: readonly Sample[], type = "
 }
 
 /**
- * Returns a histogram without labels. `within`: the number of values that were at most `upTo`, the smallest bound
- * first.
+ * Renders a histogram with one series per set of labels. `within` holds the cumulative buckets: the number of values
+ * that were at most `upTo`, smallest bound first.
  */
 function histogram(
   name: string,
@@ -64,7 +65,7 @@ function seconds(ms: number | null): number | null {
 
 const VERDICTS = ["normal", "warning", "error", "unknown"] as const;
 
-/** Returns the page. */
+/** Renders all metrics. */
 export function metrics(agent: AgentView, version: string): string {
   const { view, checks, modules } = agent;
   const types = new Map(modules.filter(({ kind }) => kind === "monitor").map(({ name, type }) => [name, type]));
@@ -272,7 +273,7 @@ function times(name: string, help: string, ...all: ((HistogramView & { source?: 
   return histogram(name, help, series);
 }
 
-/** Counts the problems of each kind. A kind without a problem is 0, so that an alert ends. */
+/** Counts the problems of each kind. A kind without a problem is reported as 0, so that its alert resolves. */
 function problems(agent: AgentView): Sample[] {
   const counts = new Map(Object.entries(SEVERITIES).map(([kind, severity]) => [`${kind} ${severity}`, 0]));
   for (const { kind, severity } of problemsOf(agent)) {

@@ -1,5 +1,6 @@
 /**
- * The OpenAPI document. The schema library writes the JSON Schema of each part, which OpenAPI 3.1 uses as it is.
+ * Generates the OpenAPI document from the route declarations. Zod produces the JSON Schema of each part, which OpenAPI
+ * 3.1 uses unchanged.
  *
  * @module
  */
@@ -17,7 +18,7 @@ const DESCRIPTION = "Every agent in a cluster serves this API at the address tha
   "`https` is set, the agent also serves the API to other machines over TLS. Unless stated otherwise, any agent " +
   "accepts operations for the whole cluster.";
 
-/** The refusals, which are the same for all routes. */
+/** The error responses, which are the same for all routes. */
 const REFUSALS = {
   Wrong: "The request is invalid.",
   NoToken: "The token is missing or invalid.",

@@ -1,5 +1,6 @@
 /**
- * Describes the present state of a group that is online nowhere. A story only says how it went down.
+ * Describes the current state of a group that is not online on any server. It complements the outage report of `baton
+ * why`, which says only how the group went down.
  *
  * @module
  */
@@ -7,7 +8,7 @@ import type { AgentView } from "../agent/agent.ts";
 import { problemsAbout, problemsOf } from "../problems/problems.ts";
 import { tellProblem, type ToldProblem } from "../sentences/problems/tell.ts";
 
-/** The present state of such a group, as an agent knows it. */
+/** The current state of such a group, as an agent knows it. */
 export interface Present {
   /** True if the group is known to be offline on all servers. A server without quorum cannot know that. */
   certain: boolean;
@@ -15,7 +16,7 @@ export interface Present {
   problems: ToldProblem[];
 }
 
-/** Returns what the status says about `group`, or about all groups. */
+/** Returns the current state of `group`, or of all groups. */
 export function presentOf(status: AgentView, group: string | undefined): Present {
   const groups = status.view.groups.filter(({ name }) => group === undefined || name === group);
   const problems = problemsOf(status);

@@ -1,6 +1,7 @@
 /**
- * Serves the routes of the preview, by the tables of `core/compat`. An operation becomes a request to the route of
- * today, with the same caller, so that rights, checks and the journal have one place.
+ * Serves the HTTP routes of the preview (the release before 0.1.0), using the tables in `core/compat`. An operation is
+ * forwarded to the current route with the same caller, so that authorization, validation and journaling stay in one
+ * place.
  *
  * @module
  */
@@ -13,7 +14,10 @@ import { type Caller, may } from "./access.ts";
 import { Refused } from "./refusal.ts";
 import type { StatusSource } from "./source.ts";
 
-/** Adds the routes. They must come before those of today, because one of them changes an answer of those. */
+/**
+ * Adds the routes. They must come before the current routes, because the one for `/healthz` replaces a current
+ * response.
+ */
 export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusSource, version: string): void {
   app.get("/status", ({ env: caller }) => {
     if (!may(caller, "view")) throw caller.denial();
@@ -25,7 +29,7 @@ export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusS
     const { req, res: { status }, env: caller } = context;
     if (!/\bapplication\/json\b/i.test(req.header("Accept") ?? "") || (status !== 200 && status !== 503)) return;
     const healthy = status === 200;
-    // Otherwise hono keeps the headers of the answer that is replaced.
+    // Otherwise Hono keeps the headers of the response that is replaced.
     context.res = undefined;
     context.res = json(may(caller, "view") ? previewHealth(agent.view(), healthy) : { healthy }, status);
   });
@@ -33,7 +37,7 @@ export function addPreviewRoutes(app: Hono<{ Bindings: Caller }>, agent: StatusS
     app.post(path, async ({ req, env: caller }) => {
       const query = req.query();
       const text = async () => textOf(await req.arrayBuffer());
-      // The route of today refuses a caller without the right, and notes it.
+      // The current route rejects a caller without the right, and records that in the journal.
       const body = may(caller, "operate")
         ? { ...await fields({ name: req.param("name"), query, server: agent.view().server, text }), by: query["by"] }
         : {};
@@ -48,7 +52,7 @@ function textOf(bytes: ArrayBuffer): string {
   try {
     return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
   } catch {
-    // The status is that of the preview.
+    // The preview used this status code.
     throw new Refused(413, "the uploaded configuration is not UTF-8 text");
   }
 }

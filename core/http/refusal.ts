@@ -1,5 +1,5 @@
 /**
- * Answers for refused requests: a sentence with the reason, and the code for `baton explain` at its end.
+ * Error responses of the HTTP API. Each has a message with the reason, followed by the code for `baton explain`.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { explained, FAULT_CODES } from "../base/fault.ts";
 import { text } from "./fields.ts";
 import { type ReasonBody, shape } from "./shapes.ts";
 
-/** The statuses of refusals, with the fault code of each. */
+/** The error code for each HTTP status of a refusal. */
 const NUMBERS = {
   400: FAULT_CODES.arguments,
   401: FAULT_CODES.noAgent,
@@ -30,12 +30,10 @@ export const REFUSAL = z.object({
   why: z.optional(shape<ReasonBody>("Reason")),
 }).check(z.meta({ id: "Refusal", description: "A refused request." }));
 
-/** The status of a refusal. */
+/** The HTTP status of a refusal. */
 export type RefusalStatus = keyof typeof NUMBERS;
 
-/**
- * Thrown where a request is refused. The message is a sentence; `why` is the same as data, if the engine refused it.
- */
+/** Thrown to refuse a request. If the engine refused it, `why` holds the reason as data. */
 export class Refused extends Error {
   override name = "Refused";
   constructor(
@@ -47,7 +45,7 @@ export class Refused extends Error {
   }
 }
 
-/** Returns the answer for something that was thrown. */
+/** Returns the response for a thrown value. */
 export function refusal(thrown: unknown): Response {
   const { status, details } = thrown instanceof Refused ? thrown : { status: 500 as const, details: {} };
   const message = thrown instanceof Error ? thrown.message : String(thrown);
@@ -58,7 +56,7 @@ export function refusal(thrown: unknown): Response {
   return Response.json(body, { status, headers: { "Cache-Control": "no-store", ...details.headers } });
 }
 
-/** A problem with the status endpoint that prevents the agent from starting. */
+/** A problem with the HTTP API's listener that prevents the agent from starting. */
 export class StatusError extends Error {
   override name = "StatusError";
 }

@@ -1,6 +1,6 @@
 /**
- * The declaration of a route: one for each method of a path. The type of the handler, the check of what comes in, the
- * needed right and the OpenAPI document (`openapi.ts`) all follow from it.
+ * The declaration of a route of the HTTP API: one for each method of a path. The handler's type, the validation of
+ * requests, the required right and the OpenAPI document (`openapi.ts`) are all derived from it.
  *
  * @module
  */
@@ -12,46 +12,46 @@ import type { Caller, Right } from "./access.ts";
 import type { EventFeed } from "./event_feed.ts";
 import type { StatusSource } from "./source.ts";
 
-/** Named values that come with a request. Each schema has a description. */
+/** The schemas of a request's named values. Each schema has a description. */
 export type Fields = Readonly<Record<string, z.ZodMiniType>>;
 
-/** The values of fields, after their check. */
+/** The validated values of fields. */
 export type ValuesOf<Some extends Fields> = { [Name in keyof Some]: z.output<Some[Name]> };
 
-/** A possible answer. */
+/** A possible response. */
 export interface Answer<Body = unknown> {
   description: string;
-  /** The content type. JSON is written by the endpoint; other types are text. */
+  /** The content type. A JSON body is serialized for the handler; other bodies are sent as they are. */
   type: string;
   /** Only the OpenAPI document uses it. */
   schema: z.ZodMiniType<Body>;
 }
 
-/** The possible answers by their status. Refusals need no declaration. */
+/** The possible responses, by HTTP status. Refusals need no declaration. */
 // deno-lint-ignore no-explicit-any -- each answer has a body of its own type.
 export type Answers = Readonly<Record<number, Answer<any>>>;
 
-/** One of the declared answers. */
+/** One of the declared responses. */
 export type Reply<Some extends Answers> = {
   [Status in keyof Some & number]: { status: Status; body: Some[Status] extends Answer<infer Body> ? Body : never };
 }[keyof Some & number];
 
-/** A request after its checks. */
+/** A validated request, with the dependencies of its handler. */
 export interface Call<Path extends Fields, Query extends Fields, Body extends Fields> {
   agent: StatusSource;
   events: EventFeed;
-  /** How often callers that only may read can let all servers read their histories. */
+  /** Limits how often read-only callers can make all servers read their histories. */
   looks: TokenBucket;
   /** The version of Baton. */
   version: string;
   caller: Caller;
   /** The name of the author of an operation, for the journal. */
   by: string;
-  /** All routes of the endpoint. */
+  /** All routes of the API. */
   routes: readonly Route[];
   path: ValuesOf<Path>;
   query: ValuesOf<Query>;
-  /** The id of the latest event that the client has. */
+  /** The `Last-Event-ID` header. */
   latestEvent: string | undefined;
   body: ValuesOf<Body>;
 }
@@ -75,18 +75,18 @@ export interface Declaration<
   description?: string;
   /** The parameters in the path. */
   in?: Path;
-  /** The parameters after the question mark. */
+  /** The query parameters. */
   query?: Query;
   /** The fields of the JSON object in the body of an operation. `reason` and `by` are added to them. */
   body?: Body;
   /** True when the client may send the id of its latest event. */
   resumable?: boolean;
   answers: Some;
-  /** Answers a request. Throws a `Refused` for a refusal. */
+  /** Handles a request. Throws a `Refused` to refuse it. */
   handle(call: Call<Path, Query, Body>): Reply<Some> | Promise<Reply<Some>>;
 }
 
-/** A route, whatever its types are. */
+/** A route with its type parameters erased. */
 export type Route = Omit<Declaration, "handle"> & {
   handle(call: unknown): Reply<Answers> | Promise<Reply<Answers>>;
 };
@@ -118,19 +118,19 @@ export function route<
   return declaration as unknown as Route;
 }
 
-/** Declares an answer in JSON. */
+/** Declares a JSON response. */
 export function json<Body>(description: string, schema: Answer<Body>["schema"]): Answer<Body> {
   return { description, type: "application/json", schema };
 }
 
-/** Declares an answer that goes on, as server-sent events. */
+/** Declares a response that is a stream of server-sent events. */
 export function eventStream(description: string): Answer<ReadableStream<Uint8Array>> {
-  // For the document, it is text.
+  // The OpenAPI document describes it as text.
   const schema = z.string() as unknown as z.ZodMiniType<ReadableStream<Uint8Array>>;
   return { description, type: EVENTS_TYPE, schema };
 }
 
-/** Returns an answer of a handler. */
+/** Builds a handler's response. */
 export function reply<Status extends number, Body>(status: Status, body: Body): { status: Status; body: Body } {
   return { status, body };
 }

@@ -1,6 +1,6 @@
 /**
- * The sockets of the status endpoint, and their limits for strangers: one on loopback for this machine, and one with
- * TLS for other machines if the file has `https`.
+ * Opens the listeners of the agent's HTTP API (the status endpoint), with limits on what unauthenticated clients can
+ * use: one on loopback for this machine, and one with TLS for other machines if the configuration has `https`.
  *
  * @module
  */
@@ -25,7 +25,7 @@ export interface StatusServer {
   url: string;
   /** The address for other machines; null when there is none. */
   httpsUrl: string | null;
-  /** Moves the listener without TLS to another address with the same port. If that fails, the journal says so. */
+  /** Moves the listener without TLS to another address with the same port. A failure is recorded in the journal. */
   move(host: string): Promise<void>;
   close(): Promise<void>;
 }
@@ -37,7 +37,7 @@ export interface Secured {
   key: string;
 }
 
-/** The parts of the endpoint. */
+/** The settings and dependencies of the endpoint. */
 export interface StatusParts {
   at: Endpoint;
   https?: Secured | undefined;
@@ -47,7 +47,7 @@ export interface StatusParts {
   token: string;
   /** True when reading needs a token on this machine too. */
   needsToken?: boolean;
-  /** The folder with the hashes of the other tokens. */
+  /** The state directory, which holds the hashes of the other tokens. */
   stateDir: string;
   version: string;
   /** The accepted host names of this server, besides addresses and `localhost`. */
@@ -64,12 +64,12 @@ const LIMITS: HttpLimits = {
   headBytes: 8_192,
   headMs: 5_000,
   bodyMs: 10_000,
-  // Enough to apply a file, or for a preflight of all servers.
+  // Enough to apply a configuration, or for a preflight of all servers.
   workMs: 300_000,
   sendMs: 5_000,
 };
 const READ_BY_OTHERS = 0o004;
-/** A handshake of TLS can take a millisecond of the thread that renews the leases. */
+/** A TLS handshake can take a millisecond on the thread that renews the leases. */
 const HTTPS_LIMITS: Partial<HttpLimits> = { perSecond: 50, atOnce: 50 };
 
 /**
@@ -84,7 +84,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     stop.abort();
     await Promise.all([...servers.map((server) => server.close()), ...watching]);
   };
-  /** Watches files of the endpoint. Until their new content can be used, the earlier one is. */
+  /** Watches a file for changes. The previous content stays in use until the new one is usable. */
   const follow = <Value>(
     latest: Value,
     read: () => Promise<Value>,
@@ -95,12 +95,13 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
   try {
     const access = new Access({ token: parts.token, open: !parts.needsToken, record: parts.agent.journal.record });
     const hashes = () => readHashes(parts.stateDir);
-    // Without tokens the agent still serves its groups. The first look of `follow` tells what is wrong with the file.
+    // Without tokens the agent can still run its groups. The first poll of `follow` reports what is wrong with the
+    // file.
     access.hashes = await hashes().catch(() => ({}));
     const events = new EventFeed(parts.agent.journal);
     follow(access.hashes, hashes, (read) => {
       access.hashes = read;
-      // A right is checked only when a stream begins, and streams have no end of their own.
+      // A right is checked only when a stream opens, and streams never end by themselves.
       events.endAll();
     });
     const sessions = new Sessions();
@@ -108,7 +109,7 @@ export async function serveStatus(parts: StatusParts): Promise<StatusServer> {
     let hasJoined = false;
     const joined = Promise.resolve(parts.joined).then(() => hasJoined = true);
     let { host } = at;
-    // A connection may outlive the address at which it was accepted.
+    // Stays true after a move back to loopback, because connections from other machines may outlive that move.
     let wasOpen = !isLoopback(host);
     const unencrypted = (from: string, path: string) =>
       wasOpen ? access.unencrypted(from, isLoopback(host) ? undefined : path) : undefined;
@@ -189,7 +190,10 @@ async function readCertificate({ certificate, key }: Secured): Promise<Certifica
   return own;
 }
 
-/** Anyone who has the private key can pass for this server, and gets the tokens of operators. */
+/**
+ * Rejects a private key that other users can access: with it they could impersonate this server and collect operators'
+ * tokens.
+ */
 async function refuseOpenKey(path: string): Promise<void> {
   const refuse = (problem: string, remedy: string) => {
     throw new StatusError(`the TLS private key ${problem}; ${remedy}`);
@@ -208,15 +212,15 @@ function urlOf(protocol: string, { host }: Endpoint, { ports: [port] }: HttpServ
   return `${protocol}://${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-/** The interval between two looks, and the longest time for one, in milliseconds. */
+/** The interval between two reads of a watched file, and the timeout of each. */
 const LOOK_MS = 2_000;
 
 /** A file, or several, that may change while the agent runs. */
 interface Watched<Value> {
   read(): Promise<Value>;
-  /** Gets the value when it has changed. */
+  /** Called with the new value when it has changed. */
   onChange(value: Value): void | Promise<void>;
-  /** Gets a problem once. The earlier value stays in use. */
+  /** Called once for each problem. The previous value stays in use. */
   trouble(message: string): void;
 }
 

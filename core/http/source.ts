@@ -4,13 +4,13 @@ import type { Journal } from "../agent/journal.ts";
 import type { Operations, Statuses } from "../agent/operations.ts";
 import type { Layout } from "../status/layout.ts";
 
-/** The part of the agent that the endpoint needs. */
+/** The part of the agent that the HTTP API needs. */
 export interface StatusSource extends AgentApi {
   readonly journal: Pick<Journal, "record" | "recent" | "onLine">;
   view(): AgentView;
   layout(): Layout;
-  /** Carries out requests of operators, here or on other servers. */
+  /** Executes operators' requests, here or on other servers. `rehearse` is a dry run. */
   readonly operations: Pick<Operations, "carryOut" | "rehearse"> & { readonly statuses: Pick<Statuses, "read"> };
-  /** Returns everything that its engine remembers, as plain data. */
+  /** Returns the complete state of the agent's engine, as plain data. */
   engineState(): unknown;
 }

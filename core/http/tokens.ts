@@ -1,7 +1,7 @@
 /**
- * The tokens for people and programs that are not on this machine, or have not the agent's account: one for reading,
- * and one for reading and operations. The state folder has only their SHA-256. The tokens are random and long, so
- * nobody can guess one from it.
+ * API tokens for people and programs that are on another machine, or don't run under the agent's account: one for
+ * reading, and one for reading and operations. The state directory holds only their SHA-256 hashes. The tokens are long
+ * and random, so they can't be guessed from a hash.
  *
  * @module
  */
@@ -40,7 +40,7 @@ export function hashOf(token: string): string {
   return createHash("sha256").update(token).digest("hex");
 }
 
-/** Reads the hashes; there are none without a file. Throws when the file is damaged. */
+/** Reads the hashes; empty if the file does not exist. Throws if the file is corrupt. */
 export async function readHashes(stateDir: string): Promise<TokenHashes> {
   const path = hashesPath(stateDir);
   let text: string;
@@ -55,12 +55,12 @@ export async function readHashes(stateDir: string): Promise<TokenHashes> {
     const sound = (hash: unknown) => hash === undefined || (typeof hash === "string" && HASH.test(hash));
     if (sound(view) && sound(operate)) return { view, operate };
   } catch {
-    // It is no JSON object.
+    // Not a JSON object.
   }
   throw new Error(`${path} is corrupt; run \`baton token\` to replace it`);
 }
 
-/** Returns the right of a token, or undefined for a wrong one. Takes the same time for every wrong one. */
+/** Returns the right of a token, or undefined for an invalid one. Runs in constant time for invalid tokens. */
 export function rightOf(token: string, hashes: TokenHashes): TokenRight | undefined {
   const given = Buffer.from(hashOf(token), "hex");
   const same = (hash = "") => timingSafeEqual(given, Buffer.from(hash.padEnd(64, "0"), "hex")) && hash !== "";
@@ -68,9 +68,10 @@ export function rightOf(token: string, hashes: TokenHashes): TokenRight | undefi
   return operate ? "operate" : view ? "view" : undefined;
 }
 
-// The token for operations. The accounts that can read its file may operate: root, and that of the agent.
+// The agent's own token, which local commands use. The accounts that can read its file may operate: root and the
+// agent's account.
 
-/** Returns the path of the token file in the state folder. */
+/** Returns the path of the token file in the state directory. */
 export function tokenPath(stateDir: string): string {
   return join(stateDir, "operator.token");
 }
@@ -84,7 +85,7 @@ export async function writeToken(stateDir: string): Promise<string> {
   return token;
 }
 
-/** Returns true when the `Authorization` header contains the token. Takes the same time for every wrong one. */
+/** Returns true if the `Authorization` header contains the token. Runs in constant time for invalid tokens. */
 export function authorized(header: string | undefined, token: string): boolean {
   const encoder = new TextEncoder();
   const given = encoder.encode(header ?? "");

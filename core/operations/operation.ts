@@ -1,6 +1,6 @@
 /**
- * The form of an entry in `table.ts`. It is data and pure functions, so that the agent, the command line and the
- * browser can all read it.
+ * The type of an entry in `table.ts`, which defines the operator requests such as move and drain. An entry is only data
+ * and pure functions, so that the agent, the command line and the web console can all use it.
  *
  * @module
  */
@@ -8,12 +8,13 @@ import type { OperatorRequest } from "../cluster/events.ts";
 import type { Happenings, OperatorKind } from "../cluster/reasons/happening.ts";
 import type { View } from "../cluster/view.ts";
 
-/** A request that any server may pass on. A server is never asked from elsewhere to leave. */
+/** A request that may be forwarded to another server. `leave` (shut the agent down) is always local. */
 export type PassedRequest = Exclude<OperatorRequest, { op: "leave" }>;
 
 /**
- * An argument. A `name` is required, and the command takes it as the argument `arg`. The others may be left out, and
- * are options with the lines `help`: a `time` is `--for`.
+ * An argument of an operation; `about` describes it in the API. A `name` is required, and is the command's positional
+ * argument `arg`. The other kinds are optional, and become options with the text `help`. The option for a `time` is
+ * `--for`.
  */
 export type Field =
   | { kind: "name"; about: string; arg: string }
@@ -32,7 +33,7 @@ export type Values<Some extends Fields = Fields> = {
   }[Some[Name]["kind"]];
 };
 
-/** An operation. Every one needs the right `operate`. */
+/** An operation. All operations require the right `operate`. */
 export interface Operation<Some extends Fields = Fields> {
   /** Its name in the OpenAPI document. */
   id: string;
@@ -41,54 +42,54 @@ export interface Operation<Some extends Fields = Fields> {
   /** Whole sentences, for the API. */
   description?: string;
   fields: Some;
-  /** Only if every server would answer in the same way. */
+  /** Whether it supports a dry run. True only if every server would give the same result. */
   dryRun: boolean;
   /** Returns the request for the engine. */
   request(values: Values<Some>, by: string): PassedRequest;
-  /** Returns whether a server knows of the request. Left out: its status does not show it. */
+  /** Returns whether a server's view shows that it has received the request. Absent if views don't show that. */
   isHeard?(values: Values<Some>, view: View): boolean;
   command?: CommandWords<Some>;
-  /** The buttons of the console that make sense now. */
+  /** Returns the console's buttons that apply in the current state. */
   buttons?: {
     group?(group: GroupSummary): Button<GroupSummary>[];
     server?(server: ServerSummary): Button<ServerSummary>[];
     monitor?(monitor: MonitorSummary): Button<MonitorSummary>[];
   };
-  /** The sentences for the lines that its rule writes into the journal. */
+  /** The messages for the journal entries that the engine writes for this operation. */
   journal?: Partial<OperatorWording>;
 }
 
-/** The sentence of each line that tells of an operator's request. */
+/** The message for each kind of journal entry about an operator's request. */
 export type OperatorWording = { [Kind in OperatorKind]: (facts: Happenings[Kind]) => string };
 
-/** The command of an operation. Its texts have lines of at most 80 characters. */
+/** The CLI command of an operation. Its texts have lines of at most 80 characters. */
 export interface CommandWords<Some extends Fields = Fields> {
-  /** Left out: that of the operation. */
+  /** Defaults to the operation's summary. */
   summary?: string;
   help: string;
-  /** The help of `--on`, if it is not the usual one; null if there is no such option. */
+  /** The help of `--on`, if it differs from the default; null if there is no such option. */
   on?: string | null;
-  /** True if `--all` stands for every group. */
+  /** True if the command accepts `--all` for all groups. */
   all?: boolean;
   /** The help of `--dry-run`, if the command has it. */
   dryRun?: string;
-  /** A flag that asks for the operation with its name instead, and its help. */
+  /** A flag that requests the operation of that name instead, and its help. */
   opposite?: { name: string; help: string };
-  /** The help of `--yes`, and the refusal without it. */
+  /** The help of `--yes`, and the error message without it. */
   consent?: { help: string; refusal(values: Values<Some>): string };
-  /** The result to wait for (`core/cli/operations/command.ts`). Left out: none. */
+  /** The result to wait for (`core/cli/operations/command.ts`), if any. */
   waitsFor?: "group" | "drain" | "suspension" | "resumption" | "version";
-  /** Returns the sentence for a request that was accepted by the server `on`, if nothing is waited for. */
+  /** For a command that does not wait: returns the message for a request that the server `on` has accepted. */
   accepted?(values: Values<Some>, on: string | undefined, opposite: boolean): string;
-  /** The exit statuses, if they are not the usual ones. */
+  /** The help on exit statuses, if it differs from the default. */
   exit?: string;
 }
 
-/** The facts of the console's summary that buttons depend on. */
+/** The fields of the console's summary that buttons depend on. */
 interface GroupSummary {
   name: string;
   state: string;
-  /** The servers that carry it, and those that it can be moved to. */
+  /** The servers that run it, and those that it can be moved to. */
   servers: readonly string[];
   targets: readonly { server: string; unfit: boolean }[];
   frozen: boolean;
@@ -109,15 +110,15 @@ interface MonitorSummary {
 /** A button for a group, a server or a monitor. */
 export interface Button<Subject> {
   label: string;
-  /** Its consequences, in sentences. */
+  /** A description of its consequences. */
   effect: string;
   /** The arguments besides the name of the subject. */
   fields?: Record<string, unknown>;
-  /** Returns whether the result is there. Left out: the answer of the agent is the result. */
+  /** Returns whether the result has been reached. If absent, the operation is done once the agent has responded. */
   isDone?(now: Subject, summary: { groups: readonly GroupSummary[] }): boolean;
 }
 
-/** The longest suspension with an end, and the latest reminder of a freeze, in milliseconds: a year. */
+/** The maximum of `--for`, the duration of a suspension or the planned duration of a freeze: one year. */
 export const MAX_FOR_MS = 365 * 86_400_000;
 
 /** Declares an operation. */

@@ -1,7 +1,7 @@
 /**
- * The operations on groups, servers and monitors. The route and its OpenAPI, the question between agents, the command
- * with its help and completion, the console's buttons and the journal's lines are all made from these entries. A new
- * operation needs its request and rule in `core/cluster`, an entry here, and tests.
+ * The table of operations on groups, servers and monitors. Each entry is the source of the HTTP route and its OpenAPI
+ * description, the RPC between agents, the CLI command with its help and completion, the console's buttons and the
+ * journal messages. A new operation needs its request and rule in `core/cluster`, an entry here, and tests.
  *
  * @module
  */
@@ -119,7 +119,8 @@ recorded failures on all its servers.`,
     journal: { "operator-stops": ({ group, by }) => `${by} stops ${group}.` },
   }),
 
-  // Its command is `baton restart`, which without an argument restarts the agent.
+  // This entry has no `command`: `baton restart` is defined elsewhere, because without an argument it restarts the
+  // agent.
   "restart": operation({
     id: "restartInPlace",
     summary: "restart a group or a resource on its active server",

@@ -9,10 +9,10 @@ import { usePrefilled } from "../prefilled.ts";
 import { State } from "../words.tsx";
 import { type Action, actionsFor, type Subject } from "./actions.ts";
 
-/** The key under which the browser remembers the name of its user. */
+/** The `localStorage` key for the user's name. */
 const AUTHOR = "baton-author";
 
-/** The fields of answers that the dialog reads. */
+/** The response fields that the dialog reads. */
 type Answer = { took?: Took; to?: string; text?: string; readiness?: PreflightState["readiness"] };
 
 interface ActProps {
@@ -22,9 +22,12 @@ interface ActProps {
   onClose(): void;
 }
 
-/** The dialog in which an operator chooses an action, reads what it will do, confirms it, and sees it become true. */
+/**
+ * The dialog in which an operator chooses an action, reads the result of its dry run, confirms it, and follows its
+ * progress. `lost` is true while the connection to the agent is down.
+ */
 export function Act({ subject, summary, lost, onClose }: ActProps) {
-  // The choices stay as they were when it opened, so that none changes under the pointer.
+  // The choices are fixed when the dialog opens, so that none changes under the pointer.
   const [actions] = useState(() => actionsFor(subject, summary));
   const [action, choose] = useState<Action | null>(null);
   const [answer, setAnswer] = useState<Answer | null>(null);
@@ -88,7 +91,7 @@ function Confirmation({ action, onAccepted }: { action: Action; onAccepted(answe
   );
 }
 
-/** Returns the result of a dry run. */
+/** Describes the result of a dry run. */
 function foreseenText(operation: string, { took, to, text }: Answer): string {
   if (text !== undefined) return text;
   const times = [["stop", took?.stopMs], ["start", took?.startMs]] as const;

@@ -1,5 +1,5 @@
 /**
- * The operations that the console offers for a group, a server or a monitor in its present state.
+ * The operations that the web console offers for a group, a server or a monitor in its current state.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { GroupSummary, MonitorSummary, Summary } from "../../status/summary
 
 /** The thing to act on. */
 export interface Subject {
-  /** A mirror has the name of its monitor. */
+  /** A mirror disk is identified by the name of its monitor. */
   kind: "group" | "server" | "monitor" | "mirror";
   name: string;
 }
@@ -17,13 +17,13 @@ export interface Subject {
 /** An operation of the API. */
 export interface Action {
   label: string;
-  /** Its consequences, in sentences. */
+  /** A description of its consequences. */
   effect: string;
   operation: string;
   fields: Record<string, unknown>;
   /** True if it changes nothing, so that it needs no dry run. */
   harmless?: boolean;
-  /** Returns whether a summary shows the result. Absent: the answer of the agent is the result. */
+  /** Returns whether a status summary shows the result. If absent, the action is done once the agent has responded. */
   isDone?(summary: Summary): boolean;
 }
 
@@ -63,7 +63,7 @@ const PREFLIGHT: Action = {
   harmless: true,
 };
 
-/** The dry run says what each will do. */
+/** Returns the actions that recover a mirror disk. The dry run describes what each will do. */
 function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers }: Summary): Action[] {
   const action = (label: string, effect: string, fields = {}) => ({
     label,
@@ -79,7 +79,7 @@ function mirrorActions({ group }: MonitorSummary, { server: me, groups, servers 
         `Data that exists only on ${discard} will be lost. The other server keeps its data. If ${discard} is up, ` +
           `run this action twice: first in the console of ${discard}, then in the console of the other server. If ` +
           `${discard} is down, run the action only in the console of the other server.`,
-        // A server that loses and runs has taken the snapshot itself.
+        // If the server whose writes are discarded is online, it has taken the snapshot itself.
         {
           discard,
           snapshot: discard === me || !servers.some(({ name, status }) => name === discard && status === "online"),

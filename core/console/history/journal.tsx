@@ -5,7 +5,9 @@ import { usePrefilled } from "../prefilled.ts";
 import { State, timeText } from "../words.tsx";
 import { useReading } from "./reading.ts";
 
-/** The journals of all servers, the latest line first. `words`: only lines with all of them. */
+/**
+ * The console's journal view: the entries of all servers, newest first. It shows only entries that contain all `words`.
+ */
 export function Journal({ summary, words }: { summary: Summary; words: string }) {
   const [round, setRound] = useState(0);
   const field = usePrefilled(words);
@@ -36,7 +38,7 @@ export function Journal({ summary, words }: { summary: Summary; words: string })
   );
 }
 
-/** The lines up to a time, and on request those before them. */
+/** One page of entries up to the time `to`, with a button that loads the older ones. */
 function Part({ words, to, today }: { words: string; to: string; today: string }) {
   const { answer, problem } = useReading<Found>("/console/search", { q: words, to });
   const [older, setOlder] = useState(false);

@@ -1,13 +1,16 @@
 import { useEffect, useState } from "hono/jsx/dom";
 import { errorText, read, settle } from "../agent.ts";
 
-/** An answer, or why there is none; both are null while the first one is on its way. */
+/** The response to a query, or an error message. Both are null while the first request is pending. */
 export interface Reading<Answer> {
   answer: Answer | null;
   problem: string | null;
 }
 
-/** Reads from the history, and again when `news` changes. An earlier answer to the same question stays meanwhile. */
+/**
+ * A hook that queries the agent's history, and repeats the query when `refreshKey` changes. The previous response to
+ * the same query stays visible meanwhile.
+ */
 export function useReading<Answer>(path: string, query: Record<string, string>, news?: unknown): Reading<Answer> {
   const question = JSON.stringify(query);
   const [state, setState] = useState<Reading<Answer> & { question: string }>({ answer: null, problem: null, question });

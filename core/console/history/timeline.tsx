@@ -4,7 +4,7 @@ import type { Phase, PhaseCause } from "../../features/history/story/phases.ts";
 import type { ToldStory } from "../../features/history/story/text.ts";
 import { timeText } from "../words.tsx";
 
-/** The name of each kind of phase in the picture. */
+/** The label of each kind of phase in the diagram. */
 const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
   "stop": "stop",
   "emergency-stop": "self-fencing",
@@ -24,12 +24,15 @@ const NAMES: Readonly<Record<Phase["kind"] | PhaseCause, string>> = {
   "no-server": "no server ready",
 };
 
-/** The part of the picture before and after the outage, in percent. */
+/** The space before and after the outage, in percent of the diagram's width. */
 const MARGIN = 9;
-/** A narrower phase has only its number, in percent. */
+/** A phase narrower than this, in percent, shows only its number. */
 const NAMED = 11;
 
-/** The phases of an outage in a lane for each server, and the same as a list of sentences. `simulated`: it has no time of day. */
+/**
+ * Shows the phases of an outage as a diagram with one lane per server, and as a list. `story` is the outage report. A
+ * `simulated` one has no time of day.
+ */
 export function Timeline(
   { story: { phases, from, to, servedMs }, simulated }: { story: ToldStory; simulated?: boolean },
 ) {

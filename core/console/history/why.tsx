@@ -5,12 +5,15 @@ import { Section, timeText } from "../words.tsx";
 import { useReading } from "./reading.ts";
 import { Timeline } from "./timeline.tsx";
 
-/** Returns the link to the latest change of a group, or to that of a time in milliseconds since 1970. */
+/** Returns the link to a group's latest state change, or to the one at `ms` (milliseconds since 1970). */
 export function whyLink(group: string, ms?: number): string {
   return `#why?${new URLSearchParams(defined({ group, at: ms === undefined ? undefined : String(Math.ceil(ms)) }))}`;
 }
 
-/** One change of a group as a picture and in words, and the changes before it. */
+/**
+ * The console's equivalent of `baton why`: the outage report (`story`) for one state change of a group, as a timeline
+ * and as text, followed by the earlier changes.
+ */
 export function Why({ summary, query }: { summary: Summary; query: URLSearchParams }) {
   const asked = defined({ group: query.get("group") ?? undefined, at: query.get("at") ?? undefined });
   const news = summary.groups.filter(({ name }) => name === (asked.group ?? name))

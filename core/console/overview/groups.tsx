@@ -4,7 +4,10 @@ import { whyLink } from "../history/why.tsx";
 import { Section, State, timeText } from "../words.tsx";
 import { ActButton, few, type Offer, Table } from "./table.tsx";
 
-/** Who carries what, and who could. Groups that do not serve come first. */
+/**
+ * The table of groups, with each one's active server and eligible standbys (`reserve`). Groups that are not serving
+ * come first.
+ */
 export function Groups({ summary: { groups, at }, act }: { summary: Summary; act: Offer }) {
   const sorted = groups.toSorted((a, b) => Number(a.serving) - Number(b.serving));
   return (
@@ -39,7 +42,7 @@ function placeText({ servers, lastKnown }: GroupSummary): string {
   return servers.join(" and ") || (lastKnown === null ? "" : `last seen on ${lastKnown}`);
 }
 
-/** The time that is left of a lease, as a bar that runs out unless the next summary renews it. */
+/** The remaining time of a lease, as a bar that runs out unless the next summary renews it. */
 function Lease({ ms, at }: { ms: number; at: string }) {
   return (
     <span class="lease">

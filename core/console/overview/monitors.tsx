@@ -3,7 +3,7 @@ import type { Colour, Summary } from "../../status/summary.ts";
 import { Section, State, type Tone } from "../words.tsx";
 import { ActButton, type Offer, Table } from "./table.tsx";
 
-/** The meaning of the guide's colours for a copy. */
+/** The label and tone for each state of a replica. The states are named after EXPRESSCLUSTER's colours. */
 const COPIES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
   green: ["current", "good"],
   yellow: ["synchronizing", "warn"],
@@ -11,7 +11,7 @@ const COPIES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
   gray: ["unknown", "unknown"],
 };
 
-/** The two copies of each mirror. */
+/** The table of mirror disks, with the state of both replicas. */
 export function Mirrors({ summary: { monitors, server }, act }: { summary: Summary; act: Offer }) {
   const mirrors = monitors.flatMap(({ name, group, mirror }) => mirror ? [{ name, group, ...mirror }] : []);
   const copy = (colour: Colour) => <State word={COPIES[colour][0]} tone={COPIES[colour][1]} />;
@@ -36,7 +36,7 @@ export function Mirrors({ summary: { monitors, server }, act }: { summary: Summa
   );
 }
 
-/** The monitors of the server that is asked. */
+/** The table of monitors on the server that served the page. */
 export function Monitors({ summary: { monitors, server }, act }: { summary: Summary; act: Offer }) {
   return monitors.length === 0 ? null : (
     <Section title={`Monitors on ${server}`}>
@@ -56,7 +56,7 @@ export function Monitors({ summary: { monitors, server }, act }: { summary: Summ
   );
 }
 
-/** Times in milliseconds as a line from 0 to the longest one, with the latest as text. */
+/** Plots durations in milliseconds on a scale from 0 to the longest, and shows the latest as text. */
 function Sparkline({ values }: { values: number[] }) {
   const most = Math.max(1, ...values);
   const points = values.map((value, index) => `${80 - 4 * (values.length - 1 - index)},${19 - 18 * value / most}`);

@@ -11,7 +11,7 @@ const STATE_WORDS: Readonly<Record<string, string>> = {
   "offline-failure": "failed to stop",
 };
 
-/** The resources of each group, in the order of their start, as the server that is asked has them. */
+/** The table of each group's resources in start order, with their state on the server that served the page. */
 export function Resources({ summary: { resources, monitors, server } }: { summary: Summary }) {
   const states = new Map(monitors.map(({ name, status }) => [name, status]));
   const time = (ms: number | null) => ms === null ? "" : measured(ms);

@@ -3,7 +3,7 @@ import type { ServerSummary, Summary } from "../../status/summary.ts";
 import { capital, Section, State } from "../words.tsx";
 import { ActButton, few, type Offer } from "./table.tsx";
 
-/** The servers by their zone. */
+/** The servers, grouped by availability zone. */
 export function Servers({ summary, act }: { summary: Summary; act: Offer }) {
   const zones = [...Map.groupBy(summary.servers, ({ zone }) => zone ?? "")];
   return (
@@ -50,7 +50,7 @@ function Server({ server, act }: { server: ServerSummary; act: Offer }) {
   );
 }
 
-/** The votes in sight, and the witness or the tie-breakers. */
+/** The reachable votes, and the state of the witness or the tie-breakers. */
 export function Votes({ summary: { votes: { visible, total, majority, others } } }: { summary: Summary }) {
   const enough = visible.length >= majority;
   return (

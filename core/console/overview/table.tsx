@@ -1,12 +1,12 @@
 /**
- * The common parts of the overview.
+ * Components that the sections of the console's overview share.
  *
  * @module
  */
 import type { Child } from "hono/jsx/dom";
 import type { Subject } from "../actions/actions.ts";
 
-/** Opens the actions for something; null if the reader may not act. */
+/** Opens the action dialog for a subject; null if the user may not operate. */
 export type Offer = ((subject: Subject) => void) | null;
 
 export function ActButton({ act, ...subject }: Subject & { act: Offer }) {
@@ -15,7 +15,10 @@ export function ActButton({ act, ...subject }: Subject & { act: Offer }) {
   );
 }
 
-/** A table whose first cell names its row. On a narrow screen each row becomes a card, with the heads as labels. */
+/**
+ * A table whose first cell names its row. On a narrow screen each row becomes a card, with the column headings as
+ * labels.
+ */
 export function Table({ heads, rows }: { heads: string[]; rows: [name: string, ...cells: Child[]][] }) {
   return (
     <table class="card">
@@ -34,7 +37,7 @@ export function Table({ heads, rows }: { heads: string[]; rows: [name: string, .
   );
 }
 
-/** Returns the first names of a list, and the number of the others. */
+/** Joins the first names of a list, and counts the rest. */
 export function few(names: readonly string[], most = 3): string {
   return names.length > most + 1
     ? `${names.slice(0, most).join(", ")} and ${names.length - most} more`

@@ -2,14 +2,14 @@ import type { Summary } from "../../status/summary.ts";
 import { whyLink } from "../history/why.tsx";
 import { capital, State, timeText, toneOf } from "../words.tsx";
 
-/** So many problems are open at first. */
+/** The number of problems that are shown without expanding the list. */
 const SHOWN = 4;
 
-/** The verdict, each problem with its next steps, and the latest change. */
+/** The cluster's overall health, each problem with its next steps, and the latest change. */
 export function Verdict(
   { summary: { verdict, since, at, groups, problems: all, latestChange } }: { summary: Summary },
 ) {
-  // Several problems often have the same next step. It stands at the most urgent one.
+  // Several problems often share a next step. Show it only with the most urgent one.
   const said = new Set<string>();
   const problems = all.map((one) => ({ ...one, todo: one.todo.filter((step) => !said.has(step) && said.add(step)) }));
   const online = groups.filter(({ serving }) => serving).length;

@@ -1,5 +1,5 @@
 /**
- * The fields for the keys of `cluster.yaml`, with the remarks about them.
+ * The form fields of the setup wizard, one for each key of `cluster.yaml`, with their validation messages (`notes`).
  *
  * @module
  */
@@ -8,7 +8,7 @@ import type { Note } from "../../features/setup/routes.ts";
 import { State } from "../words.tsx";
 import { isValues, type Schema, type Shape, shapeOf, textOf, valueOf, type Values } from "./shapes.ts";
 
-/** The things that all fields share. */
+/** The state that all fields share. */
 export interface Form {
   notes: readonly Note[];
   set(path: readonly string[], value: unknown): void;
@@ -33,13 +33,15 @@ export function Notes({ notes, id }: { notes: readonly Note[]; id?: string }) {
   );
 }
 
-/** The keys of an object: those that are needed or have a value at once, the others on request. */
+/**
+ * The fields for the keys of an object. Those in `shown` or with a value are visible at once, the others on request.
+ */
 export function Keys({ form, path, keys, shown, value }: Omit<FieldProps, "schema"> & {
   keys: Record<string, Schema>;
   shown: readonly string[];
 }) {
   const values = isValues(value) ? value : {};
-  // A field stays where it is while somebody types.
+  // Computed once, so that a field does not move while the user types.
   const [given] = useState(() => Object.keys(values));
   const [more, setMore] = useState(false);
   const isShown = (key: string) => shown.includes(key) || given.includes(key);
@@ -94,7 +96,7 @@ function Field({ form, path, schema, value, children }: FieldProps & { children?
   );
 }
 
-/** Things by their names, such as servers. */
+/** An editable map of named entries, such as servers. */
 function Named({ form, path, schema, value }: FieldProps) {
   const values: Values = isValues(value) ? value : {};
   const add = (event: Event) => {

@@ -1,5 +1,5 @@
 /**
- * The page of `baton setup`: the steps of the guide's wizard, and the file that follows from them.
+ * The page of `baton setup`: a wizard that edits `cluster.yaml` step by step and shows the resulting file.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { Refused, request, settle } from "../agent.ts";
 import { Keys, Notes } from "./fields.tsx";
 import { type Schema, type Values, withValue } from "./shapes.ts";
 
-/** The keys of each step. The first one also has all that no step names. */
+/** The top-level keys of each step. The first step also gets all keys that no step lists. */
 const STEPS: Readonly<Record<string, string[]>> = {
   "Cluster": ["cluster", "timing"],
   "Servers and interconnect": ["servers"],
@@ -19,7 +19,7 @@ const STEPS: Readonly<Record<string, string[]>> = {
   "Review": [],
 };
 const NAMES = Object.keys(STEPS);
-/** The pause after the last keystroke before the file is checked, in milliseconds. */
+/** The delay after the last keystroke before the configuration is validated. */
 const TYPING_MS = 400;
 
 async function ask<Answer>(what: string, body = {}): Promise<Answer> {
@@ -49,7 +49,7 @@ export function Setup() {
 function Wizard({ start }: { start: SetupStart }) {
   const [values, setValues] = useState(start.values as Values);
   const [step, setStep] = useState(NAMES[0]!);
-  // Each answer belongs to the values that were asked about.
+  // Each response is stored with the values that it applies to (`of`).
   const [review, setReview] = useState<Review & { of: Values } | null>(null);
   const [found, setFound] = useState<{ of: Values; notes: Note[] } | null>(null);
   const [status, setStatus] = useState({ text: "", busy: false });

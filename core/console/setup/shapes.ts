@@ -1,6 +1,6 @@
 /**
- * Decides from the JSON Schema of `cluster.yaml` which kind of field a key gets. So a new key or type needs no change
- * here.
+ * Decides from the JSON Schema of `cluster.yaml` which kind of form field a key gets in the setup wizard. So a new key
+ * or type needs no change here.
  *
  * @module
  */
@@ -27,7 +27,7 @@ export type Shape =
   | { is: "keys"; keys: Record<string, Schema>; required: string[] }
   | { is: "named"; each: Schema }
   | { is: "choice"; choices: (string | boolean)[] }
-  /** `single`: one line is written as a text, and not as a list. `json`: a line may be a number or an object. */
+  /** `single`: a single line is written as a string instead of a list. `json`: a line may be a number or an object. */
   | { is: "lines"; single: boolean; json: boolean }
   | { is: "text" | "number" | "fixed" };
 
@@ -37,7 +37,7 @@ export function isValues(value: unknown): value is Values {
 
 const branchesOf = (schema: Schema): Schema[] => schema.type ? [schema] : schema.anyOf?.flatMap(branchesOf) ?? [];
 
-/** Returns the shape. Where the schema allows several, the present value decides, or else the simplest. */
+/** Returns the kind of field. If the schema allows several, the current value decides, or else the simplest is used. */
 export function shapeOf(schema: Schema, value: unknown): Shape {
   const branches = branchesOf(schema);
   const of = (type: string) => branches.find((branch) => branch.type === type);
@@ -53,7 +53,7 @@ export function shapeOf(schema: Schema, value: unknown): Shape {
   const choices = first.type === "boolean"
     ? [true, false]
     : first.enum ?? first.anyOf?.flatMap((one) => one.const ?? []);
-  // The file may name a drop-in, which the schema does not know.
+  // The value may name a drop-in (a user's plugin), which the schema does not list.
   if (choices?.length) {
     return { is: "choice", choices: [...new Set([...choices, ...[value ?? []].flat() as string[]])] };
   }
@@ -66,7 +66,7 @@ function objectShape(schema: Schema, value: Values): Shape {
   const own = schema.allOf?.find((one) => one.if?.properties.type.const === value["type"])?.then ?? {};
   const declared = [...Object.entries(properties), ...Object.entries(own.properties ?? {})];
   const keys: Record<string, Schema> = Object.fromEntries(declared.filter(([, one]) => one !== true)) as never;
-  // A key that the schema does not know must be there too, so that it can be corrected.
+  // Include keys that the schema does not know, so that they can be corrected.
   for (const key of Object.keys(value)) keys[key] ??= {};
   const required = [schema, own, ...own.anyOf ?? [], ...own.allOf?.flatMap((one) => (one as Schema).anyOf ?? []) ?? []]
     .flatMap((one) => one.required ?? []).filter((key) => key !== "individually");
@@ -78,7 +78,10 @@ export function textOf(value: unknown): string {
   return [value ?? []].flat().map((item) => isValues(item) ? JSON.stringify(item) : item).join("\n");
 }
 
-/** Returns the value for the file; undefined for an empty field. The check of the file names what is wrong. */
+/**
+ * Returns the configuration value for a field's text; undefined if it is empty. Invalid values are reported by the
+ * later validation.
+ */
 export function valueOf(text: string, shape: Shape): unknown {
   if (text.trim() === "") return undefined;
   if (shape.is === "choice") return shape.choices.find((choice) => String(choice) === text);

@@ -6,10 +6,10 @@ import { useReading } from "../history/reading.ts";
 import { Timeline } from "../history/timeline.tsx";
 import { Section, State, toneOf } from "../words.tsx";
 
-/** With more servers than that, only the links of the one that is asked are offered. */
+/** With more servers than this, only the links of the server that served the page are offered. */
 const ALL_LINKS = 6;
 
-/** Returns the faults to choose from: for each heading their labels by their words (`faultsIn` reads them). */
+/** Returns the faults to choose from, by heading, as pairs of an identifier (which `faultsIn` parses) and a label. */
 function choicesOf({ servers, server: me, votes }: Summary): [string, [word: string, label: string][]][] {
   const names = servers.map(({ name }) => name);
   const each = (kind: string) => names.map((name): [string, string] => [`${kind}:${name}`, name]);
@@ -27,11 +27,11 @@ function choicesOf({ servers, server: me, votes }: Summary): [string, [word: str
 
 const linkTo = (query: Record<string, string>) => `#what-if?${new URLSearchParams(query)}`;
 
-/** Lets the user choose faults, and shows what the engine would do after them. */
+/** Lets the user choose faults, and shows a simulation of how the cluster would respond. */
 export function WhatIf({ summary, query }: { summary: Summary; query: URLSearchParams }) {
   const faults = query.get("faults") ?? "";
   const form = useRef<HTMLFormElement>(null);
-  // Only when the address changes: each new summary would undo what the user has ticked.
+  // Only when the URL changes: otherwise each new summary would undo what the user has ticked.
   useEffect(() => {
     for (const box of form.current!.querySelectorAll("input")) box.checked = faults.split(",").includes(box.value);
   }, [faults]);

@@ -1,5 +1,5 @@
 /**
- * The files of the console, which `packaging/console.ts` builds from `core/console`.
+ * Serves the static files of the web console, which `packaging/console.ts` builds from `core/console`.
  *
  * @module
  */
@@ -14,7 +14,10 @@ const TYPES: Readonly<Record<string, string>> = {
   svg: "image/svg+xml",
 };
 
-/** Only files of this agent, no script in the page itself, and no frame around it. The hosts to ask follow. */
+/**
+ * The Content Security Policy: only files from this agent, no inline scripts, and no framing. Further `connect-src`
+ * entries are appended to it.
+ */
 const POLICY = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; " +
   "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; connect-src 'self'";
 
@@ -26,11 +29,14 @@ const FILES = new Map(
   ),
 );
 
-/** Returns the answer to a request for a file; undefined if there is none with this name. `others`: the URLs of the consoles that the page may look for. */
+/**
+ * Returns the response for a file; undefined if there is none with this name. `others` are the URLs of the other
+ * servers' consoles, which the page may probe.
+ */
 export function fileAnswer(name: string, asked: Headers, others: readonly string[] = []): Response | undefined {
   const file = FILES.get(name);
   if (file === undefined) return undefined;
-  // Anybody gets this file, so it names no host.
+  // This file needs no token, so the policy must not reveal host names.
   const icons = others.map((url) => new URL(url)).map(({ protocol, port }) =>
     `${protocol}//*${port && `:${port}`}/console/icon.svg`
   );

@@ -1,6 +1,6 @@
 /**
- * The requests below `/console`: its files, its login, and its own views of the cluster. For operations, stories and
- * events, the page uses the API.
+ * The routes below `/console`: the web console's files, its login, and its own views of the cluster. For operations,
+ * outage reports and events, the console uses the public API.
  *
  * @module
  */
@@ -13,11 +13,17 @@ import { Refused } from "../refusal.ts";
 import type { StatusSource } from "../source.ts";
 import type { Sessions } from "./sessions.ts";
 
-/** All pages get the same summary for so long, in milliseconds, or for so many times as long as it took to make it. */
+/**
+ * The summary is cached for all clients for this long, or for this multiple of the time that it took to build,
+ * whichever is longer.
+ */
 const SHARED_MS = 200;
 const SHARED_TIMES = 20;
 
-/** The parts of the console. `looks`: how often callers that only may read can let all servers read their histories. */
+/**
+ * The dependencies of the routes. `historyQueryLimit` limits how often read-only callers can make all servers read
+ * their histories.
+ */
 export interface ConsoleParts {
   agent: StatusSource;
   version: string;
@@ -26,7 +32,7 @@ export interface ConsoleParts {
   features: readonly HttpFeature[];
 }
 
-/** Returns the routes. They load their modules, so an agent that nobody looks at never has those in its memory. */
+/** Returns the routes. They import their modules on first use, which saves memory if nobody opens the console. */
 export function consoleRoutes({ agent, version, sessions, looks, features }: ConsoleParts): Hono<{ Bindings: Caller }> {
   const app = new Hono<{ Bindings: Caller }>();
   let shared = { text: "", untilMs: 0 };

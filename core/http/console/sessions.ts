@@ -1,10 +1,10 @@
 /**
- * The sessions of browsers. A login exchanges a token for a cookie that scripts can't read, and for a proof that only
- * the page has.
+ * Browser sessions for the web console. A login exchanges a token for a cookie that scripts can't read, and for a proof
+ * (a CSRF token) that only the page has.
  *
  * A cookie alone allows reading at most. Browsers send it with requests that other pages make, and to every port of the
- * host, so also to other programs on localhost. The proof comes in a header, which only the origin of the console can
- * set and know.
+ * host, so also to other programs on localhost. The proof is sent in a header, which only the console's origin can know
+ * and set.
  *
  * @module
  */
@@ -13,20 +13,20 @@ import type { Caller, CallerOf } from "../access.ts";
 import { authorized } from "../tokens.ts";
 import { Refused } from "../refusal.ts";
 
-/** The time after which somebody has to log in again, in milliseconds. */
+/** The lifetime of a session. */
 const SESSION_MS = 12 * 3_600_000;
-/** The largest number of sessions for each right. A further one ends the oldest. */
+/** The maximum number of sessions for each right. One more evicts the oldest. */
 const MAX_SESSIONS = 200;
 
 interface Session {
-  /** The header of the login. It is checked at each request, so a session ends with its token. */
+  /** The `Authorization` header of the login. It is checked on each request, so revoking the token ends the session. */
   authorization: string;
   right: Caller["right"];
   proof: string;
   endsMs: number;
 }
 
-/** The sessions of one agent. They end with it. */
+/** The sessions of one agent. They do not survive its restart. */
 export class Sessions {
   readonly #open = new Map<string, Session>();
 
@@ -61,7 +61,7 @@ export class Sessions {
     }
     const caller = this.nowMs() < session.endsMs ? byToken(session.authorization, from) : undefined;
     if (caller === undefined || caller.token === "wrong") {
-      // Otherwise an open page would go on with a wrong token until its address is blocked.
+      // Otherwise an open page would keep using the revoked token until its address is blocked.
       this.#open.delete(id);
       return byToken(undefined, from);
     }
@@ -72,7 +72,7 @@ export class Sessions {
   }
 }
 
-/** Tunnels to several servers end at the same host, so each port has a cookie of its own. */
+/** Returns the cookie's name. It includes the port, because tunnels to several servers end at the same host. */
 function nameOf(headers: Headers): string {
   return `baton-${/:(\d{1,5})$/.exec(headers.get("Host") ?? "")?.[1] ?? "session"}`;
 }

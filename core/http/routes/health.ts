@@ -1,5 +1,6 @@
 /**
- * The routes for load balancers and service managers. They answer everywhere without a token: a status and one word.
+ * The health check routes for load balancers and service managers. They need no token on any listener, and return only
+ * a status code and one word.
  *
  * @module
  */
@@ -12,10 +13,13 @@ import { serves } from "../../problems/troubles.ts";
 import { json, reply, type Route, route } from "../route.ts";
 import { text } from "../fields.ts";
 
-/** The problems of the answering server that make it useless for its cluster, whatever the other servers do. */
+/** The problems that make the responding server useless to its cluster, whatever the other servers do. */
 const UNHEALTHY: readonly ProblemKind[] = ["no-majority", "state-folder", "leaving"];
 
-/** An answer in one word: the kind of the first problem that `counts`, or `well`. */
+/**
+ * Declares a health check. It responds 503 with the kind of the first problem for which `counts` is true, or else 200
+ * with the word in `well`.
+ */
 function word(
   { well, counts, ...declared }: {
     id: string;

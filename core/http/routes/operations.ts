@@ -1,5 +1,5 @@
 /**
- * The route of each entry in the table of operations: `POST /api/v1/operations/NAME` with a JSON object.
+ * Builds an HTTP route for each entry in `core/operations/table.ts`: `POST /api/v1/operations/NAME` with a JSON object.
  *
  * @module
  */

@@ -1,3 +1,8 @@
+/**
+ * The read-only routes of the HTTP API: status, problems, events, metrics, and the API's own description.
+ *
+ * @module
+ */
 import * as z from "zod/mini";
 import type { AgentView } from "../../agent/agent.ts";
 import { plainValue } from "../../base/plain_text.ts";
@@ -19,7 +24,7 @@ function withVerdict<Status extends AgentView>(status: Status): Status & { verdi
   return { verdict: verdictOf(problemsOf(status)), ...status };
 }
 
-/** Returns the report of `baton status`. Its modules load with the first request. */
+/** Returns the report of `baton status`. Its modules are loaded on the first request. */
 async function currentReport(agent: StatusSource, version: string): Promise<StatusReport> {
   const { reportOf } = await import("../../status/report.ts");
   return reportOf({ version, ...agent.view() }, Date.now());
@@ -69,7 +74,7 @@ const statuses = route({
   id: "getStatuses",
   method: "GET",
   path: "/api/v1/statuses",
-  // It makes other servers work.
+  // This route puts load on the other servers.
   right: "operate",
   summary: "the cluster status as each server sees it",
   description: "During a network partition, the servers' views differ. `baton report` includes all of them.",
@@ -89,7 +94,7 @@ const statuses = route({
   },
   async handle({ agent }) {
     const read = await agent.operations.statuses.read();
-    // The status of an earlier release may lack facts that a verdict needs.
+    // The status of an earlier release may lack fields that the verdict depends on.
     const judged = Object.entries(read.statuses).map((
       [server, one],
     ) => [server, one.version === read.statuses[read.server]?.version ? withVerdict(one) : one]);
@@ -141,7 +146,7 @@ const state = route({
   id: "getState",
   method: "GET",
   path: "/api/v1/state",
-  // The state shows how this server could be deceived: the latest messages, with their senders.
+  // The state includes the latest messages and their senders, which would help an attacker to deceive this server.
   right: "operate",
   summary: "the internal state of this server's agent",
   description: "Intended for bug reports. The format changes between versions of Baton.",
@@ -186,7 +191,7 @@ const document = route({
   right: "view",
   summary: "this API as an OpenAPI 3.1 document",
   answers: { 200: json("The OpenAPI document.", z.record(z.string(), z.unknown())) },
-  // Few ask for it, and no agent has to have its parts in memory before that.
+  // Rarely requested, so the generator is loaded on demand to save memory.
   handle: async ({ routes }) => reply(200, (await import("../openapi.ts")).openApi(routes)),
 });
 
