@@ -1,11 +1,11 @@
-/** Finds the servers whose votes are missing, and why. */
+/** Finds the servers that are not online, and why. Also reports drained servers and suspended monitors. */
 import { type Away, type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** If the last packet is not older than this, packets still arrive. In milliseconds. */
+/** Packets count as still arriving if the latest one is newer than this. */
 const ARRIVING_MS = 5_000;
 
-/** Returns what is known of a server that is not online; null if it is online, or the viewing server itself. */
+/** Returns what is known about a server that is not online; null if it is online, or is the local server. */
 export function awayServer(seen: Seen, name: string): Away | null {
   const { view } = seen;
   const server = view.servers.find((one) => one.name === name);
@@ -14,7 +14,7 @@ export function awayServer(seen: Seen, name: string): Away | null {
   return { server: name, left, silentMs, unclear, arriving: left || unclear ? [] : arrivingFrom(seen, name) };
 }
 
-/** Returns the addresses from which packets of a server arrive. */
+/** Returns the addresses from which packets of a server are arriving. */
 export function arrivingFrom({ paths = [] }: Seen, name: string): string[] {
   return paths.filter(({ server, silentMs }) => server === name && silentMs !== null && silentMs < ARRIVING_MS)
     .map(({ address }) => address);
@@ -25,9 +25,7 @@ export function awayServers(seen: Seen): Away[] {
   return seen.view.servers.flatMap(({ name }) => awayServer(seen, name) ?? []);
 }
 
-// Finds the requests that operators left in force: drained servers and suspended monitors.
-
-/** Returns the drains and suspensions, so that nobody forgets them. */
+/** Returns a notice for each drain and suspension that is in force, so that operators don't forget them. */
 export function maintenanceProblems({ view: { servers, monitors } }: Seen): Problem[] {
   return [
     ...servers.flatMap(({ name, drained }) =>

@@ -1,8 +1,11 @@
-/** Problems with what all servers should have in common: `cluster.yaml`, the key and the cluster version. */
+/**
+ * Detects problems with what all servers should have in common: `cluster.yaml`, the drop-in plugins, the cluster key
+ * and the cluster version. `problem.ts` describes each kind.
+ */
 import { type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** Returns the problems with the file, the key and the version. */
+/** Returns the problems with the configuration, the key and the version. */
 export function fileProblems({ view, file, keys }: Seen): Problem[] {
   return [
     ...(file ? differing(view, file) : []),
@@ -49,7 +52,7 @@ function differing({ me, servers }: Seen["view"], file: NonNullable<Seen["file"]
     ...(running !== digest || waits !== null
       ? [problem("file-differs", { kind: "server", name: me }, { is: "before", generation, waits })]
       : []),
-    // What a server said before it went down is no news.
+    // Ignore what an offline server last reported: it is stale.
     ...file.others.filter((other) => online(other.server) && (other.digest !== digest || other.running !== digest)).map(
       (
         other,
@@ -63,7 +66,7 @@ function differing({ me, servers }: Seen["view"], file: NonNullable<Seen["file"]
   ];
 }
 
-/** Compares the drop-ins of servers that have the same configuration. Earlier releases name none. */
+/** Compares the drop-ins of servers that have the same configuration. Earlier releases don't report theirs. */
 function differingDropIns(
   { servers }: Seen["view"],
   { digest, dropIns = {}, others }: NonNullable<Seen["file"]>,

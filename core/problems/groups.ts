@@ -1,4 +1,7 @@
-/** Problems of groups: down, carried twice, something left over, no reserve. */
+/**
+ * Detects problems of groups, such as an outage, split brain, a failed stop, or no eligible standby. `problem.ts`
+ * describes each kind.
+ */
 import { type GroupView, witnessedCarrier } from "../cluster/view.ts";
 import { awayServer } from "./away.ts";
 import { outageOf } from "./outage.ts";
@@ -58,23 +61,28 @@ function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
   return problem("group-down", subject, { cause: outageOf(seen, group) });
 }
 
-/** Warns if no other server could take the group over, and of each server that could not although others could. */
+/**
+ * Warns if the group has no eligible standby. If it has one, warns about each other server that could not take over.
+ */
 function reserveProblems(seen: Seen, group: GroupView, subject: Subject, carrier: string): Problem[] {
   const reserve = reserveOf(seen, group, carrier);
   const others = group.servers.filter(({ name }) => name !== carrier && !reserve.includes(name));
-  // A server that an exclusion rule keeps free of the group is as the file wants it.
+  // A server that an exclusion rule keeps the group off is configured that way, and is no problem.
   const unready = unreadyServers(seen, group, others.map(({ name }) => name)).filter(({ is }) =>
     is?.kind !== "excluded"
   );
   if (unready.length === 0) return [];
   if (reserve.length === 0) return [problem("no-reserve", subject, { carrier, servers: unready })];
-  // Of a server that is away or drained, there is one problem for all groups.
+  // An offline or drained server is reported once, not for each group.
   return unready.filter(({ is, away }) => away === null && is?.kind !== "drained").map((one) =>
     problem("server-not-ready", { kind: "server", name: one.server, group: group.name }, { unready: one })
   );
 }
 
-/** Warns while groups of an exclusion rule share a server. The last of them in the configuration has the problem. */
+/**
+ * Warns while groups of an exclusion rule share a server. The problem is reported for the last of them in the
+ * configuration.
+ */
 function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, server: string): Problem[] {
   const { groups } = seen.view;
   for (const { rule, groups: names } of group.apartFrom ?? []) {
@@ -89,7 +97,7 @@ function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, serve
   return [];
 }
 
-/** Names the resources that are down although their group is online here. */
+/** Reports the resources that are down although their group is online on this server. */
 function resourceProblems({ view: { me } }: Seen, { name, status, resources }: GroupView): Problem[] {
   if (status !== "online") return [];
   return resources.filter((resource) => resource.status !== "online").map((resource) =>
@@ -105,8 +113,8 @@ function resourceProblems({ view: { me } }: Seen, { name, status, resources }: G
 // Problems of frozen groups.
 
 /**
- * Returns what is to be said of a freeze. It is only a notice as long as everything is as somebody wants it, the agent
- * is there, and the freeze does not last longer than it should.
+ * Reports a frozen group (`baton freeze`). This is only a notice if the freeze is confirmed and not ending, the group's
+ * agent is online, and the planned duration has not passed.
  */
 function frozenProblems(seen: Seen, group: GroupView): Problem[] {
   const { name, frozen, intent } = group;
@@ -118,7 +126,7 @@ function frozenProblems(seen: Seen, group: GroupView): Problem[] {
   return [problem("group-frozen", { kind: "group", name }, facts, calm ? { severity: "notice" } : {})];
 }
 
-/** Returns whether the group may run although nobody hears its server. */
+/** Returns whether the group may still be running, because it is frozen on a server that is now offline. */
 function mayRunUnheard(seen: Seen, { frozen }: GroupView): boolean {
   const server = frozen?.server ?? null;
   return server !== null && awayServer(seen, server) !== null;

@@ -1,18 +1,18 @@
-/** Problems that monitors have found, or have themselves. */
+/** Detects failing monitors, and problems of the monitors themselves. `problem.ts` describes each kind. */
 import type { Kept } from "../cluster/reasons/recovery.ts";
 import type { MonitorView } from "../cluster/view.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** A recovery that begins this often within an hour does not help. */
+/** A recovery that starts this often within an hour is reported as a loop. */
 const LOOPS = 5;
 
-/** Returns the problems of all monitors that run on the viewing server. */
+/** Returns the problems of all monitors that run on the local server. */
 export function monitorProblems({ view: { me, monitors, groups }, troubles = [] }: Seen): Problem[] {
   return monitors.flatMap((monitor) => {
     const { name, group, begun } = monitor;
     const subject: Subject = { kind: "monitor", name, ...(group ? { group } : {}) };
-    // That is a critical problem of its own.
+    // An `unchecked` monitor is reported as a critical problem by `troubles.ts`.
     const unchecked = troubles.some((one) => one.kind === "unchecked" && one.name === name && one.server === me);
     const isHere = groups.some((one) => one.name === group && one.status !== "offline");
     const kept = troubles.find((one) => one.name === name && one.server === me)?.kept;
@@ -31,7 +31,7 @@ function foundProblems(
 ): Problem[] {
   if (forcedBy) return [problem("monitor-forced", subject, { by: forcedBy })];
   const failure = code === null ? { message } : { code, message };
-  // An error of what clients use costs them something now. Other errors may cost a failover.
+  // An error in a group that runs here affects clients now. Other errors may only impair a failover.
   if (status === "error") {
     return [
       problem("monitor-error", subject, { failure, failures, ...kept && { kept } }, {

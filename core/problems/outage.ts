@@ -1,6 +1,6 @@
 /**
- * Why a group that should run is online nowhere, as far as the viewing server knows. There is always a reason, and each
- * has its own next steps.
+ * Determines why a group that should run is not online on any server, as far as the local server knows. There is always
+ * a cause, and each has its own next steps. `Outage` in `problem.ts` describes the causes.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { Seen } from "./seen.ts";
 import { failureOf } from "./troubles.ts";
 import { missingVotes, unheardOf } from "./votes.ts";
 
-/** Returns the reason for the outage of a group. */
+/** Returns the cause of a group's outage. */
 export function outageOf(seen: Seen, group: GroupView): Outage {
   const { view } = seen;
   const { name, intent: { run }, servers, waiting } = group;
@@ -81,16 +81,16 @@ export function outageOf(seen: Seen, group: GroupView): Outage {
   }
 }
 
-// The way out of an outage in which every copy of mirrored data lacks something, or may lack something: an operator
-// gives up what only one server has.
+// If every replica of a mirror disk lacks writes, or may lack some, the outage ends only when an operator discards the
+// writes that only one server has.
 
 /**
- * Returns what an operator could give up: one choice if one copy is clearly the best that is left, several if somebody
- * has to compare them, and none if data is not the reason.
+ * Returns what an operator could discard: one choice if one remaining replica is clearly the best, several if the
+ * operator has to compare them, and none if data is not the cause.
  */
 export function discardsOf(servers: readonly Unready[]): Discard[] {
   const present = servers.flatMap(({ server, is, away }) => away === null && is !== null ? [{ server, is }] : []);
-  // A server that waits for something else may have all data.
+  // A server that is waiting for something else may have all the data.
   if (!present.every(({ is }) => lacksData(is))) return [];
   const copies = present.map(({ server, is }) => ({ keeps: server, loss: lossOf(is) })).filter(({ loss }) =>
     loss < Infinity
@@ -102,8 +102,8 @@ export function discardsOf(servers: readonly Unready[]): Discard[] {
 }
 
 /**
- * Returns how much a copy lacks, as a rank: 0 perhaps nothing, 1 perhaps the latest writes. A volume with another name
- * may be older or later than an old copy. Half a copy is no data, and can't be kept.
+ * Ranks how much a replica lacks: 0 perhaps nothing, 1 perhaps the latest writes. A replaced volume may be older or
+ * newer than an outdated replica. A partial replica is unusable, and can't be kept.
  */
 function lossOf(is: Condition): number {
   if (is.kind === "copy-behind") return 1;

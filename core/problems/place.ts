@@ -1,15 +1,15 @@
-/** Where a group is, in one word and the name of a server. */
+/** Summarizes a group's state across the cluster as one word and the servers that it applies to. */
 import type { Asker } from "../cluster/reasons/why.ts";
 import type { GroupView } from "../cluster/view.ts";
 
 /** The state of a group in the whole cluster, as one server knows it. */
 export interface Place {
   /**
-   * `unknown`: the viewing server can't know it. `failed`: something of the group could not be stopped on the server.
-   * `stopped`: an operator wants it so; `down`: nobody does.
+   * `unknown`: the local server can't know. `failed`: part of the group could not be stopped on the server. `stopped`:
+   * by an operator. `down`: not running, although no operator has stopped it.
    */
   state: "online" | "starting" | "stopping" | "failed" | "unknown" | "stopped" | "down";
-  /** The servers on which the group is, or is on its way up or down. More than one is a problem. */
+  /** The servers on which the group is in that state. More than one is a problem. */
   servers: string[];
 }
 
@@ -20,7 +20,7 @@ const STATES = [
   ["offline-failure", "failed"],
 ] as const;
 
-/** Returns the place of a group. */
+/** Returns the state and location of a group. */
 export function placeOf(group: GroupView): Place {
   const { servers, known, intent } = group;
   for (const [status, state] of STATES) {
@@ -31,7 +31,10 @@ export function placeOf(group: GroupView): Place {
   return { state: known ? "down" : "unknown", servers: [] };
 }
 
-/** Returns the author of the latest wish for a group. If a view has texts, the author is one, and stands beside it. */
+/**
+ * Returns who made the latest request to run or stop a group. In a view with texts added (`core/sentences/view.ts`),
+ * `by` is a text and the structured author is in `because`.
+ */
 export function authorOf({ intent }: GroupView): Asker {
   return (intent as { because?: Asker }).because ?? intent.by;
 }

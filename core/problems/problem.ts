@@ -1,9 +1,12 @@
 /**
  * A problem of the cluster, as data: what is wrong, how urgent it is, and the facts from which
- * `core/sentences/problems` says what it means and what to do.
+ * `core/sentences/problems` builds its description and next steps.
  *
- * Status, explanations, health checks, metrics and notifications all read the same list (`problems.ts`). So they never
+ * Status, explanations, health checks, metrics and notifications all read the same list (`problems.ts`), so they never
  * disagree.
+ *
+ * "The local server" is the one from whose view the problems are derived. Fields named `is` hold a server's condition,
+ * and fields named `away` describe servers that are not online.
  *
  * @module
  */
@@ -18,12 +21,12 @@ import type { GroupStatus } from "../cluster/groups/status.ts";
 import type { DrainView, FailbackView, FrozenView, SuspensionView } from "../cluster/view.ts";
 
 /**
- * `critical`: clients are not served, or may soon not be, and somebody should look now. `warning`: the cluster serves,
- * but the next fault may end that. `notice`: somebody wants it so, or it passes by itself.
+ * `critical`: clients are not served, or soon may not be, and an operator should act now. `warning`: the cluster
+ * serves, but may not survive the next fault. `notice`: the state is intended, or passes by itself.
  */
 export type Severity = "critical" | "warning" | "notice";
 
-/** The thing with the problem. */
+/** The object that has the problem. */
 export interface Subject {
   /**
    * The kind of the affected object: group, server, resource, monitor, vote, drop-in or cluster.
@@ -37,14 +40,17 @@ export interface Subject {
   group?: string;
 }
 
-/** A server whose vote is missing because it is silent, has left, or is not understood. */
+/**
+ * A server whose vote is missing because it is unreachable, has left gracefully, or sends unreadable packets
+ * (`unclear`).
+ */
 export interface Away {
   server: string;
   left: boolean;
-  /** Null if the server was never heard. */
+  /** The time since its last heartbeat; null if none was ever received. */
   silentMs: number | null;
   unclear: { cause: Obscurity; message: string } | null;
-  /** Addresses from which its packets arrive, although it does not hear this server. */
+  /** Addresses from which its packets arrive, although it does not receive the local server's. */
   arriving: string[];
 }
 
@@ -57,45 +63,48 @@ export interface Instance {
   events: readonly { code: string; notBefore: string }[];
 }
 
-/** The votes that a server sees, and what keeps it from seeing more. */
+/** The votes that the local server (`me`) can reach, and why it can't reach more. */
 export interface MissingVotes {
   me: string;
   visible: string[];
   total: number;
   majority: number;
-  /** True if the server hears nobody and sees no other vote, so it may be the one that is cut off. */
+  /** True if it reaches no other server and no other vote, so it may be the one that is cut off. */
   alone: boolean;
-  /** Why the server itself has no vote; null if it has one, or has just started. */
+  /** Why the local server itself has no vote; null if it has one, or has just started. */
   voteless: Condition | null;
-  /** The servers that the server must hear once before it votes, because it has no memory. */
+  /** The servers that it must contact once before it votes, because it has no saved state. */
   unheard: readonly string[];
-  /** True if it votes as well when an operator is certain that they are off. */
+  /** True if an operator's confirmation that they are off also lets it vote. */
   orOff: boolean;
   away: Away[];
-  /** Servers that are heard, and whose votes do not count here; and those that have no vote themselves. */
+  /** Reachable servers whose votes do not count here, and (`without`) those that currently have no vote. */
   unconfirmed: string[];
   without: string[];
-  /** The message of the witness or tie-breaker that does not answer. */
+  /** The error message of the witness or tie-breaker, if it is unreachable. */
   witness: string | null;
   tieBreaker: string | null;
-  /** Silent servers whose vote would not be needed if they were certainly off. */
+  /** Unreachable servers whose vote would not be needed if they were confirmed off. */
   fenceable: string[];
 }
 
-/** A server that could not take a group now. */
+/** A server that could not take over a group now. */
 export interface Unready {
   server: string;
   is: Condition | null;
-  /** The finding of its preflight, if that is the reason and its release shares no obstacles. */
+  /** Its preflight finding, if that is the reason and its release is too old to report obstacles (see `reserve.ts`). */
   found: string | null;
   /** True if a start or stop of the group failed there. */
   failed: boolean;
-  /** The resource that failed, if the viewing server knows it. */
+  /** The resource that failed, if the local server knows it. */
   failure: (Said & { resource: string }) | null;
   away: Away | null;
 }
 
-/** A way out if no server may use its copy of mirrored data: `keeps` goes on without what only `gives` has. */
+/**
+ * A remedy if no server may use its replica of a mirror disk: `keeps` continues without the writes that only `gives`
+ * has.
+ */
 export interface Discard {
   keeps: string;
   gives: string;
@@ -104,11 +113,11 @@ export interface Discard {
 /** A server that must be off before a group may start elsewhere. */
 export interface Unfenced {
   server: string;
-  /** The result of the latest attempt to stop it; an empty text if there was none. */
+  /** The result of the latest fencing attempt; empty if there was none. */
   said: Why | string;
 }
 
-/** A group that is frozen for maintenance, is to be, or was thawed and is still frozen. */
+/** A group that is frozen for maintenance, is about to be, or has been thawed but is still frozen. */
 export interface Frozen extends FrozenView {
   by: Asker;
   reason: string | null;
@@ -116,29 +125,32 @@ export interface Frozen extends FrozenView {
   away: Away | null;
 }
 
-/** Why a group that should run is online nowhere. */
+/** Why a group that should run is not online on any server. In `asked-*`, the "asked" server is the local one. */
 export type Outage =
   | { kind: "no-majority"; votes: MissingVotes }
-  /** `leftMs`: until the pause ends; null if that is not known. `votes`: null if the viewing server has quorum. */
+  /** `leftMs`: until the pause ends; null if that is not known. `votes`: null if the local server has quorum. */
   | { kind: "paused"; server: string; leftMs: number | null; votes: MissingVotes | null }
-  /** Servers without memory vote only when they have heard others (`votes.unheard`). */
+  /** A server without saved state votes only after it has contacted the servers in `votes.unheard`. */
   | { kind: "first-start"; votes: MissingVotes }
   | { kind: "dual-active"; carriers: readonly Carrier[]; servers: string[] }
-  /** The cluster itself has stopped the group for good. */
+  /** The cluster itself has stopped the group, and will not restart it. */
   | { kind: "given-up"; by: Exclude<Asker, string> }
-  /** `alone`: no other server of the group is heard. */
+  /** `alone`: no other server of the group is reachable. */
   | { kind: "asked-server-leaves"; server: string; alone?: true }
   | { kind: "asked-elsewhere"; server: string; servers: string[] }
   | { kind: "fence"; servers: Unfenced[] }
   /** The group does not run any more on the server on which it is frozen. */
   | { kind: "frozen"; server: string }
   | { kind: "starts-after"; groups: string[] }
-  /** `discard`: the mirrored data of which server an operator may give up, so that `keeps` can carry the group. */
+  /** `discard`: whose writes an operator could discard, so that another server can run the group. */
   | { kind: "no-server-ready"; servers: Unready[]; discard: Discard[] }
   | { kind: "failover-by-hand" }
-  /** Too few servers agree, because `away` are there but not understood. That does not pass by itself. */
+  /**
+   * Too few servers agree, because those in `away` are running but their packets are unreadable. That does not pass by
+   * itself.
+   */
   | { kind: "not-understood"; waiting: Why; away: Away[] }
-  /** `server`: the one on which the group is on its way up or down, with its status; null if none has it yet. */
+  /** `server`: where the group is starting or stopping, with its status there; null if no server has it yet. */
   | {
     kind: "on-its-way";
     server: string | null;
@@ -154,18 +166,29 @@ export interface Problems {
   // Critical.
   "dual-active": { servers: string[] };
   "group-down": { cause: Outage };
-  /** This server can't know whether another one carries the group. `witnessed`: the one that the witness hears. */
+  /**
+   * The local server can't know whether another one runs the group. `witnessed`: the server that still writes to the
+   * witness.
+   */
   "group-unknown": { lastKnown: string | null; agoMs: number | null; votes: MissingVotes; witnessed: string | null };
-  /** Something of the group could not be stopped on `server`. */
+  /** Part of the group could not be stopped on `server`. */
   "group-stuck": { server: string };
-  /** A resource that has never been online has failed to stop. `why` is null if its server has not told it. */
+  /**
+   * A resource that has never been online has failed to stop. `why` is null if its server has not reported the cause.
+   */
   "group-blocked": { server: string; why: Why | null; away: Away | null };
   "no-majority": { votes: MissingVotes };
-  /** The agent ends when it can't remember its next vote. */
+  /** The state directory is unusable. The agent exits when it can't persist its next vote. */
   "state-folder": { message: string };
-  /** `server`: the carrier, if the viewing server has only heard of it. Then there may have been more `failures`. */
+  /**
+   * `server`: the active server, if the local server knows of the error only from it. Then there may have been more
+   * `failures`. `kept`: why the group stays up anyway.
+   */
   "monitor-error": { failure: Said; failures: number; server?: string; kept?: Kept };
-  /** No check of the group has passed on its carrier for long. `unserved`: the service does not answer this one. */
+  /**
+   * No check of the group has passed on its active server for a long time. `unserved`: the service does not respond to
+   * this check.
+   */
   "group-unchecked": { server: string; failure: Said | null; unserved: boolean };
   /** A resource runs on a server on which its group is offline. */
   "resource-stray": { server: string; is: Stray | null };
@@ -173,14 +196,14 @@ export interface Problems {
   // Warnings.
   /** A check passes on loopback, but nothing listens on the group's address. */
   "not-listening": { server: string; address: string; port: number };
-  /** Baton waits for somebody's restart or upgrade of a service. */
+  /** Baton is waiting for a restart or upgrade of a service that was started outside Baton. */
   "maintenance-wait": { server: string; work: string | null };
   "no-reserve": { carrier: string; servers: Unready[] };
-  /** Groups that an exclusion rule should keep apart share a server. `free`: a server that could take this one. */
+  /** Groups that an exclusion rule should keep apart share a server. `free`: a server that could take over this one. */
   "groups-together": { server: string; rule: string; others: string[]; free: string | null };
-  /** `optional`: `cluster.yaml` says that the group goes on without it. */
+  /** `optional`: `cluster.yaml` lets the group continue without it. */
   "resource-down": { server: string; failure: Said | null; optional: boolean };
-  /** `servers`: those that can't reach it, if the viewing server can. */
+  /** `servers`: those that can't reach it, if the local server can. */
   "vote-unreachable": { vote: "witness" | "tie-breaker"; message: string; servers?: string[] };
   /** `obstacle`: that of the first of the `servers`. */
   "witness-read-only": { servers: string[]; obstacle: Obstacle };
@@ -200,31 +223,41 @@ export interface Problems {
   "answers-late": { me: string; tookMs: number; waitsMs: number };
   "path-down": { path: number; address: string; silentMs: number | null };
   "clocks-differ": { message: string };
-  /** `other`: the server has another file. `before`: it has the file, and still runs the one before. */
+  /**
+   * `other`: the server has a different configuration. `before`: it has the same one, but still runs the previous one.
+   */
   "file-differs": { is: "other" | "before"; generation: number; waits: FileWait | null };
   /** The server has another version of these files in `plugins`. */
   "drop-ins-differ": { files: readonly string[] };
-  /** The server has gone back to a release that does not speak the cluster version. */
+  /**
+   * The server was downgraded to a release that does not support the cluster version. `speaks`: the version that it
+   * supports.
+   */
   "server-too-old": { speaks: number; uses: number };
   "server-removed": { generation: number };
-  /** `servers`: those that may have the file; empty if a server that was heard has it, or has had it. */
+  /**
+   * The local server lacks a newer configuration. `servers`: those that may have it; empty if a server that has been
+   * reachable has it, or had it.
+   */
   "file-missing": { generation: number; servers: readonly string[] };
-  /** `blocks`: other groups wait for that. */
+  /**
+   * The group may still run under a previous configuration. `blocks`: other groups can't start until that is ruled out.
+   */
   "not-seen-down": { blocks: boolean };
   "timing-changes": { servers: readonly string[] };
-  /** `asks`: a server on which the operator can say that the old machine is gone. */
+  /** `asks`: a server on which the operator can confirm that the old machine is gone. */
   "replacement-waits": { asks: string | null };
   "monitor-unsure": { status: "warning" | "unknown"; failure: Said };
   "monitor-forced": { by: string };
   "recovery-loop": { times: number };
   "drop-in-outdated": { why: string };
-  /** The history of the viewing server can't be written now. */
+  /** The local server's history can't be written now. */
   "history-waits": { problem: HistoryTrouble };
-  /** Actions that `--no-power` has withheld: their number, and the latest ones as text. */
+  /** Actions that `--no-power` has suppressed: their number, and the latest ones as text. */
   "power-withheld": { count: number; latest: string[] };
 
   // Notices.
-  /** The configuration promises a pause, but the running resource does not allow one. */
+  /** The configuration relies on pausing the group after a loss of quorum, but the running resource can't be paused. */
   "group-unpausable": { server: string; cause: string | null };
   /** The service has been running since before the installation, and Baton does not manage it yet. */
   "service-unmanaged": { servers: readonly string[] };
@@ -264,8 +297,8 @@ export interface ProblemOf<Kind extends ProblemKind> {
 }
 
 /**
- * The severity of each kind. Among problems of one severity, the order here is the order of the list: what costs
- * clients most comes first.
+ * The default severity of each kind. Problems of the same severity are listed in this order: the most harmful to
+ * clients first.
  */
 export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
   "dual-active": "critical",
@@ -333,7 +366,7 @@ export const SEVERITIES: Readonly<Record<ProblemKind, Severity>> = {
 /** All kinds, the most urgent first. */
 export const PROBLEM_KINDS: readonly ProblemKind[] = Object.keys(SEVERITIES) as ProblemKind[];
 
-/** Returns a problem. `severity`: if it is not the usual one of the kind. */
+/** Creates a problem. `more.severity` overrides the kind's default. */
 export function problem<Kind extends ProblemKind>(
   kind: Kind,
   subject: Subject,

@@ -1,6 +1,6 @@
 /**
- * The list of everything that is wrong, as one server sees it. It is empty if the cluster is healthy. If a group should
- * run and no server carries it, the list says why, and there is something to do about it.
+ * Derives the list of everything that is wrong with the cluster from one server's view. The list is empty if the
+ * cluster is healthy. If a group should run and no server runs it, the list always gives a cause and a next step.
  *
  * @module
  */
@@ -50,7 +50,7 @@ export function problemsAbout(problems: readonly Problem[], group: string): Prob
   return problems.filter(({ subject }) => subject.kind === "group" ? subject.name === group : subject.group === group);
 }
 
-/** Returns a text that is the same as long as the problem lasts, and different from those of all other problems. */
+/** Returns a key that identifies the problem for as long as it lasts. */
 export function keyOf({ kind, subject, facts }: Problem): string {
   // A subject may have several problems of these kinds.
   const which = kind === "path-down"

@@ -1,17 +1,21 @@
-/** Which servers could take a group over now, and why the others could not. */
+/**
+ * Determines which servers could take over a group now (the eligible standbys), and why the others could not. An
+ * obstacle is a known reason why a takeover would fail, such as a failed start or preflight check. Each server reports
+ * its own in its heartbeats.
+ */
 import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts";
 import type { GroupView, View } from "../cluster/view.ts";
 import { awayServer } from "./away.ts";
 import type { Unready } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** A server that a group can be moved to. `unfit`: only with force. */
+/** A server that a group can be moved to. `unfit`: only with `--force`. */
 export interface MoveTarget {
   server: string;
   unfit: boolean;
 }
 
-/** Returns the servers besides `carrier` that could take the group over. */
+/** Returns the servers besides `activeServer` that could take over the group. */
 export function reserveOf(seen: Seen, group: GroupView, carrier: string): string[] {
   return group.servers.filter(({ name, ready, status }) =>
     name !== carrier && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
@@ -38,7 +42,7 @@ export function moveTargets({ view }: Pick<Seen, "view">, group: GroupView): Mov
   }));
 }
 
-/** Returns the cluster as a planned move finds it: the active server still votes, so the witness is not needed. */
+/** Returns the cluster as it applies to a planned move: the active server still votes, so the witness is not needed. */
 export function withoutVoteObstacles(seen: Seen): Seen {
   const servers = seen.view.servers.map((server) =>
     server.obstacles ? { ...server, obstacles: server.obstacles.filter((one) => !isAboutVotes(one)) } : server
@@ -46,7 +50,7 @@ export function withoutVoteObstacles(seen: Seen): Seen {
   return { ...seen, view: { ...seen.view, servers } };
 }
 
-/** Returns why each of these servers could not take the group. */
+/** Returns why each of these servers could not take over the group. */
 export function unreadyServers(seen: Seen, group: GroupView, servers: readonly string[]): Unready[] {
   return group.servers.filter(({ name }) => servers.includes(name)).map(({ name, ready, why, status, errors }) => {
     const obstacle = ready ? obstacleOf(seen.view, group, name) : undefined;
@@ -61,7 +65,7 @@ export function unreadyServers(seen: Seen, group: GroupView, servers: readonly s
   });
 }
 
-/** A server that still stops the group reports itself as ready, because it judges its replica only afterwards. */
+/** A server that is still stopping the group reports itself as ready, because it checks its replica only afterwards. */
 function isStopping(status: GroupView["servers"][number]["status"]): boolean {
   return status === "offline-pending";
 }
@@ -87,7 +91,7 @@ function failedStartOf({ servers }: View, group: GroupView, server: string): Unr
   return name && message ? { resource: name, message, ...code !== undefined && { code } } : null;
 }
 
-/** Returns the preflight error of a server whose release shares no obstacles; null if it has none. */
+/** Returns the preflight error of a server whose release is too old to report obstacles; null if it has none. */
 function legacyFinding({ view, preflight }: Seen, { name }: GroupView, server: string): string | null {
   if (view.servers.find((one) => one.name === server)?.obstacles) return null;
   return preflight?.readiness.find((one) => one.ready === false && one.group === name && one.server === server)

@@ -1,6 +1,7 @@
 /**
- * The cluster as one server sees it, as far as problems follow from it. The agent's view (`GET /api/v1/status`) has
- * this form. Only the view of the engine is always there: a simulated server has nothing else.
+ * The input of problem detection: the parts of one server's status that problems are derived from. The agent's status
+ * (`GET /api/v1/status`) satisfies this type. Only the engine's `view` is required, because a simulated server has
+ * nothing else.
  *
  * @module
  */
@@ -14,18 +15,18 @@ import type { Instance } from "./problem.ts";
 /** The cluster as one server sees it. */
 export interface Seen {
   view: View;
-  /** The troubles that this server has found, and those that it hears of. */
+  /** Faults of groups that only one server can observe: this server's, and those that the others report. */
   troubles?: readonly (Trouble & { server: string })[];
   /** The paths of the interconnect to the other servers. `down`: nothing has arrived for many heartbeats. */
   paths?: readonly { server: string; path: number; address: string; silentMs: number | null; down?: boolean }[];
   tieBreakers?: readonly { name: string; reached: boolean | null; message: string }[];
   witness?: { name: string; reached: boolean | null; message: string } | null;
-  /** Whether the other servers could be stopped. */
+  /** Whether the other servers could be fenced. */
   fence?: {
     type: string;
     targets: readonly { target: string; ready: string | null; code: number | null; message: string }[];
   } | null;
-  /** EC2's word on the instances of the other servers. */
+  /** What EC2 reports about the instances of the other servers. */
   instances?: { failure: Said | null; servers: readonly (Instance & { server: string })[] } | null;
   /** The results of the latest preflights. */
   preflight?: {
@@ -33,13 +34,13 @@ export interface Seen {
     peers: Readonly<Record<string, { version: string }>>;
     readiness: readonly { group: string; server: string; ready: boolean | null; message: string }[];
   };
-  /** The files of the servers; null if the agent takes up no new ones. */
+  /** The configurations of the servers; null if the agent does not accept configuration changes. */
   file?: (FileSeen & { waits: FileWait | null; others: readonly (FileSeen & { server: string })[] }) | null;
   keys?: { accepted: number; waiting: string[] };
   dropIns?: readonly { type: string; outdated: string | null }[];
   noPower?: { withheld: readonly { text: string }[] } | null;
   stateFolder?: string | null;
-  /** Why the history is not written; null while it is. */
+  /** Why the history can't be written; null if it can. */
   history?: HistoryTrouble | null;
   /** How long each problem has lasted, by its key (`keyOf`), in milliseconds. */
   lasting?: { problems: Readonly<Record<string, number>> };
@@ -47,7 +48,7 @@ export interface Seen {
 
 interface Finding {
   status: string;
-  /** The number for `baton explain`. */
+  /** The numeric code for `baton explain`. */
   code: number | null;
   subject: string;
   message: string;

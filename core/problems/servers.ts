@@ -1,10 +1,13 @@
-/** Problems of the other servers: silent, not understood, late, with another version or a wrong clock. */
+/**
+ * Detects problems of servers: the other servers (unreachable, unreadable packets, slow, a different version or a wrong
+ * clock), their fencing and EC2 instances, and the local server. `problem.ts` describes each kind.
+ */
 import type { Condition } from "../cluster/reasons/why.ts";
 import { arrivingFrom, awayServer } from "./away.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** The number of the finding that wall clocks differ. */
+/** The code of the preflight finding that wall clocks differ. */
 const CLOCK_CODE = 40;
 
 /** Returns the problems of the other servers. */
@@ -44,7 +47,7 @@ function onlineProblems(seen: Seen, subject: Subject): Problem[] {
   );
   return [
     ...lateProblems(seen, subject),
-    // If all were down, the server would not be online.
+    // If all paths were down, the server would not be online.
     ...paths.filter(({ server, down }) => server === name && down).map(({ path, address, silentMs }) =>
       problem("path-down", { ...subject, name }, { path: path + 1, address, silentMs }, { forMs: silentMs })
     ),
@@ -55,7 +58,7 @@ function onlineProblems(seen: Seen, subject: Subject): Problem[] {
   ];
 }
 
-/** Returns the problem of a server that is too slow to be preferred; none if it is not. */
+/** Returns a problem if the server is so slow that placement prefers other servers. */
 export function lateProblems({ view: { groups } }: Seen, subject: Subject): Problem[] {
   for (const { servers } of groups) {
     const is = servers.find(({ name }) => name === subject.name)?.why;
@@ -73,7 +76,7 @@ function isDisk({ kind }: Condition): boolean {
   return kind === "disk-waits" || kind === "disk-took";
 }
 
-// Problems of the fence: servers that it could not stop, or has failed to stop.
+// Problems of the fence: servers that it would be unable to stop, or has failed to stop.
 
 /** Returns the problems of the fence. */
 export function fenceProblems({ view, fence }: Seen): Problem[] {
@@ -91,7 +94,7 @@ export function fenceProblems({ view, fence }: Seen): Problem[] {
   ];
 }
 
-// Problems that EC2 reports of the instances of the other servers.
+// Problems that EC2 reports for the instances of the other servers.
 
 /** Returns the problems of the instances. */
 export function instanceProblems({ view, instances }: Seen): Problem[] {
@@ -101,7 +104,7 @@ export function instanceProblems({ view, instances }: Seen): Problem[] {
   return servers.flatMap(({ server, id, state, impaired, events }) => {
     const subject: Subject = { kind: "server", name: server };
     const seen = view.servers.find(({ name }) => name === server);
-    // A heartbeat is newer than any read of EC2.
+    // A heartbeat is more recent than any data from EC2.
     const isOff = state !== "running" && state !== "pending" && seen?.status !== "online";
     if (isOff) return [problem("instance-off", subject, { id, state }, seen?.left ? { severity: "notice" } : {})];
     return [
@@ -111,12 +114,12 @@ export function instanceProblems({ view, instances }: Seen): Problem[] {
   });
 }
 
-// Problems of the viewing server itself: its disk, its state folder, its files and drop-ins, and what it may not do.
+// Problems of the local server itself: its disk, its state directory, its history and drop-ins, and `--no-power`.
 
-/** Most withheld actions that are named. */
+/** The maximum number of actions listed that `--no-power` has suppressed. */
 const LATEST = 5;
 
-/** Returns the problems of the viewing server. */
+/** Returns the problems of the local server. */
 export function ownProblems(seen: Seen): Problem[] {
   const { view: { me, leaving, disk }, stateFolder, history, dropIns = [], noPower } = seen;
   const subject: Subject = { kind: "server", name: me };

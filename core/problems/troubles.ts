@@ -1,10 +1,15 @@
-/** Problems that only one server can see, and tells the others (`core/cluster/protocol/trouble.ts`). */
+/**
+ * Derives problems from "troubles": faults of a group that only one server can observe, and reports to the others in
+ * its heartbeats (`core/cluster/protocol/trouble.ts`).
+ */
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { GroupView } from "../cluster/view.ts";
 import { type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** Returns the problems that follow from the troubles of all servers, and are not in the view of this one. */
+/**
+ * Returns the problems for the troubles of all servers, except those that the local server's own view already yields.
+ */
 export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
   return troubles.flatMap((trouble): Problem[] => {
     const { kind, server, group, name, optional = false } = trouble;
@@ -13,10 +18,10 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
     const here = view.groups.find((one) => one.name === group);
     if (here === undefined) return [];
     if (kind === "stray") return [problem("resource-stray", resource, { server, is: trouble.is ?? null })];
-    // Of two carriers, one is enough.
+    // Only the active server's troubles count. In a split brain, those of one server are enough.
     if (server !== here.carrier) return [];
     switch (kind) {
-      // It is part of the reason why the group is down (`outage.ts`).
+      // These are reported as part of the cause of an outage (`outage.ts`).
       case "awaited":
       case "restarting":
         return [];
@@ -53,7 +58,10 @@ export function troubleProblems({ view, troubles = [] }: Seen): Problem[] {
   });
 }
 
-/** Returns whether the group is online on `server`, or on any server, and nothing shows that it does not serve there. */
+/**
+ * Returns whether the group is online on `server`, or on any server, and no check shows that its service is failing
+ * there.
+ */
 export function serves({ troubles = [] }: Pick<Seen, "troubles">, group: GroupView, server?: string): boolean {
   return group.servers.some(({ name, status }) =>
     status === "online" && name === (server ?? name) &&
@@ -61,7 +69,7 @@ export function serves({ troubles = [] }: Pick<Seen, "troubles">, group: GroupVi
   );
 }
 
-/** Returns the words of the check or the start, if the trouble has them. */
+/** Returns the error of the check or the start, if the trouble includes it. */
 export function failureOf({ code, message }: Trouble): { code?: number; message: string } | null {
   return message === undefined ? null : code === undefined ? { message } : { code, message };
 }

@@ -1,4 +1,6 @@
-/** Problems with votes: no majority, and a witness or tie-breaker that does not answer. */
+/**
+ * Detects problems with votes: no quorum, and an unreachable witness or tie-breaker. `problem.ts` describes each kind.
+ */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import { within } from "../cluster/reasons/within.ts";
 import type { GroupView, View } from "../cluster/view.ts";
@@ -6,10 +8,10 @@ import { awayServers } from "./away.ts";
 import { type MissingVotes, type Problem, problem } from "./problem.ts";
 import type { Seen } from "./seen.ts";
 
-/** Without a quorum every group asks, and the answer depends on all groups. */
+/** Cached, because without quorum the result is needed for every group, and computing it scans all groups. */
 const answers = new WeakMap<Seen, MissingVotes>();
 
-/** Returns the votes that the viewing server sees, and what keeps it from seeing more. */
+/** Returns the votes that the local server can reach, and why it can't reach more. */
 export function missingVotes(seen: Seen): MissingVotes {
   if (!answers.has(seen)) answers.set(seen, findMissingVotes(seen));
   return answers.get(seen)!;
@@ -35,12 +37,13 @@ function findMissingVotes(seen: Seen): MissingVotes {
     without: missing.filter(({ votes }) => votes.length === 0).map(({ name }) => name),
     witness: witness && witness.reached !== true ? witness.message : null,
     tieBreaker: tieBreaker && tieBreaker.reached !== true ? tieBreaker.message : null,
-    // A server that is there is not off, and the other side gets the same advice. So both would carry.
+    // A server whose packets arrive is not off, and the other side would get the same advice, so both would run the
+    // group.
     fenceable: fence ? away.filter(({ unclear }) => !unclear).map(({ server }) => server) : [],
   };
 }
 
-/** Returns the servers that the viewing server must hear once before it votes, because it has no memory. */
+/** Returns the servers that the local server must contact once before it votes, because it has no saved state. */
 export function unheardOf({ me }: View, { waiting, servers }: GroupView): readonly string[] {
   const mine = servers.find(({ name }) => name === me);
   return within(waiting, "no-memory")?.unheard ?? within(mine?.why, "vote-forgotten")?.unheard ?? [];
@@ -55,7 +58,7 @@ export function voteProblems(seen: Seen): Problem[] {
     ...(view.witness?.reached === false
       ? [vote("witness", witness?.name ?? "witness", witness?.message ?? view.witness.message)]
       : []),
-    // A single tie-breaker may have answered late, and then only the engine knows that it does not count.
+    // A single tie-breaker may have responded late, and then only the engine knows that it does not count.
     ...(tieBreakers.length > 1
       ? tieBreakers.filter(({ reached }) => reached === false).map(({ name, message }) =>
         vote("tie-breaker", name, message)

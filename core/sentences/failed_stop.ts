@@ -1,10 +1,10 @@
-/** The sentences about what follows a failed stop. */
+/** The messages about the consequences of a failed stop, such as a blocked group or a reboot. */
 import { measured } from "../base/durations.ts";
 import type { FailedCommand, FailedStopHappenings, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { list, type Wording } from "./words.ts";
 
-/** The clauses. */
+/** The clauses for these reasons; see `why.ts`. */
 export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
   "blocked": ({ group, server }) =>
     `a resource of ${group} failed to start and then failed to stop on ${server}. ` +
@@ -19,7 +19,7 @@ export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
     `Start the other servers, or fix the stop command and run: baton stop ${group}`,
 };
 
-/** Returns the sentences of the journal. */
+/** Returns the messages for these journal entries. */
 export function failedStopSentences(
   clause: (why: Why) => string,
 ): Wording<Omit<FailedStopHappenings<Why>, "operator-unblocks">> {

@@ -1,5 +1,6 @@
 /**
- * Makes texts of the reasons that have to do with `cluster.yaml`. Each is a clause without its full stop.
+ * The messages about configuration changes: what an agent is waiting for before it switches to a new `cluster.yaml`,
+ * and why a change was refused or rolled back. Each is a clause without its full stop.
  *
  * @module
  */
@@ -32,7 +33,7 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
     "and the two witnesses, old and new, could vote for different servers",
 };
 
-/** Returns why groups must be down before a file counts. */
+/** Returns why groups must be stopped before a configuration can take effect. */
 export function downText(why: DownWhy): string {
   return DOWN[why] ?? why;
 }
@@ -94,12 +95,12 @@ const waits = (me: string): Wording<FileWaits> => ({
     }`,
 });
 
-/** Returns which start has failed with a change, and why. */
+/** Describes which start failed with a new configuration, and why. */
 export function failedChangeText({ group, server, name, message }: FailedChange): string {
   return `${group} failed to start on ${server} with the new configuration (${name}: ${message})`;
 }
 
-/** Returns why new groups stay down while servers are left out. */
+/** Returns why new groups can't start while the `absent` servers are left out of a change. */
 export function cannotStartText(groups: readonly string[], absent: readonly string[]): string {
   return `${list(groups)} can't start until Baton runs on ${list(absent)} again, because the witness has no record ` +
     `of a new group. If you are sure that the machine is off, run \`baton confirm-stopped ${absent[0]} --yes\``;
@@ -112,18 +113,18 @@ export function mistakeText({ kind, server, name, message }: Mistake): string {
     : `the resource "${name}" would not start on ${server}: ${message}`;
 }
 
-/** Returns what an agent waits for before it runs the file on its disk. */
+/** Returns what an agent is waiting for before it switches to the configuration on its disk. */
 export function fileWaitText(wait: FileWait, server = "the server"): string {
   return worded(waits(server), wait);
 }
 
-/** Returns why no agent can start with a file. */
+/** Returns why an agent could not start with a configuration. */
 export function startFailureText(failure: StartFailure): string {
   if (failure.kind === "failed") return failure.message;
   return `the agent exited ${failure.starts} times within ${duration(failure.withinMs)} of starting`;
 }
 
-/** Returns the author of a rollback: the server that asks for it, and why. */
+/** Returns the author of a rollback: the server that requests it, and why. */
 export function rollbackAuthor(server: string, generation: number, failure: StartFailure): string {
   return `${server} to undo generation ${generation}, which had failed on ${server} (${startFailureText(failure)})`;
 }
@@ -150,7 +151,7 @@ function rollbackText(rollback: Rollback, me: string): string {
   }
 }
 
-/** Returns the differences that a running agent has taken up. */
+/** Describes the changes that a running agent has applied without restarting. */
 export function takenUpText({ monitors, options, rules, added, tieBreakers, witness, more = [] }: TakenUp): string {
   const parts = [
     ...monitors.length === 0 ? [] : [`updated the checks or recovery rules of ${named("monitor", monitors)}`],
@@ -247,7 +248,7 @@ const OBSTACLES: Wording<FileObstacles> = {
     startFirst(absent),
 };
 
-/** Returns the condition that an operator has to change, or to allow. */
+/** Describes an obstacle to a configuration change, which an operator has to remove or override. */
 export function obstacleText(obstacle: FileObstacle): string {
   return worded(OBSTACLES, obstacle);
 }
@@ -298,7 +299,7 @@ const REFUSALS: Wording<FileRefusals> = {
   "failed": ({ message }) => message,
 };
 
-/** Returns why a file was not applied. */
+/** Returns why a configuration was not applied. */
 export function fileRefusalText(why: FileRefusal): string {
   return worded(REFUSALS, why);
 }

@@ -1,8 +1,8 @@
-/** The words for what keeps a server from taking a group over. */
+/** The messages for obstacles: known reasons why a server would fail to take over a group. */
 import type { Obstacle } from "../cluster/protocol/obstacle.ts";
 import { quoted } from "./words.ts";
 
-/** Returns the predicate of a sentence whose subject is the server. */
+/** Describes the obstacle as a phrase that follows the server's name. */
 export function obstacleText({ kind, group = "the group", name, code, message }: Obstacle): string {
   const said = message === undefined ? "" : code === undefined ? `: ${message}` : ` ${quoted({ code, message })}`;
   switch (kind) {
@@ -19,7 +19,7 @@ export function obstacleText({ kind, group = "the group", name, code, message }:
   }
 }
 
-/** Returns what removes the obstacle. */
+/** Returns how to remove the obstacle. */
 export function obstacleRemedy({ kind, group, name }: Obstacle, server: string): string {
   switch (kind) {
     case "start":

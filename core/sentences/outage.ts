@@ -1,5 +1,5 @@
 /**
- * Says in a sentence or two where a group went, and how long clients were without it.
+ * Builds the title of an outage report: a sentence or two on where a group went, and how long clients were without it.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { list } from "./words.ts";
 /** The evidence for the beginning of an outage. */
 export type OutageEvidence = "failed" | "stopped" | "switch" | "ended" | "agent-ended" | "silent";
 
-/** The subject of the title of a story. */
+/** The facts that the title is built from. */
 export interface Titled {
   group: string;
   from: { server: string } | null;
@@ -20,13 +20,13 @@ export interface Titled {
   drill: { by: string } | null;
   /** Resources that could not be started. */
   without: readonly string[];
-  /** True if it was only paused. */
+  /** True if the group was only paused. */
   resumed?: true;
 }
 
 /**
- * Returns what happened, in one sentence or two: where the group went, and for how long clients were without it.
- * `certain`: if it came online nowhere, is this certain? Only an agent that is in a majority knows it.
+ * Returns where the group went, and how long clients were without it. `certain` matters if the group is not known to
+ * have come online again: it says that the group is certainly down, which only an agent with quorum can know.
  */
 export function storyTitle(story: Titled, certain = false): string {
   if (story.to === null) return downText(story, certain);

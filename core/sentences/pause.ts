@@ -1,10 +1,13 @@
-/** The sentences about pauses, and about the clean-up of a fenced group. */
+/**
+ * The messages about pausing a group (halting its processes after a loss of quorum, so that it can resume), and about
+ * the cleanup of a fenced group.
+ */
 import { measured } from "../base/durations.ts";
 import type { PauseHappenings, PauseWhys } from "../cluster/reasons/pause.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { quoted, type Wording } from "./words.ts";
 
-/** The clauses. */
+/** The clauses for these reasons; see `why.ts`. */
 export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "resumed": ({ forMs }) =>
     `Baton suspended the group's processes when quorum was lost, and resumed them after ${measured(forMs)}`,
@@ -25,7 +28,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
     `Failover is delayed for another ${measured(leftMs)}, in case ${server} resumes the group`,
 };
 
-/** Returns the sentences of the journal. */
+/** Returns the messages for these journal entries. */
 export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappenings<Why>> {
   return {
     "paused": ({ group, limitMs }) =>

@@ -1,5 +1,6 @@
 /**
- * Makes sentences of the lines of the journal.
+ * Turns journal entries into readable messages. An entry is data of the form `{ kind, ...facts }`
+ * (`core/cluster/reasons`), and each table here maps a kind to the function that formats it.
  *
  * @module
  */
@@ -24,7 +25,7 @@ import { WITNESS_STORE } from "./witness.ts";
 import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
-/** The sentences about receivers of notifications. */
+/** The messages about notifications. The table also includes those about repairs, recovery and services. */
 const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
   ...REPAIR_SENTENCES,
   ...RECOVERY_SENTENCES,
@@ -38,7 +39,7 @@ const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
 
 type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
 
-/** The sentences about the processes of drop-ins. */
+/** The messages about the processes of drop-in plugins. */
 const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
     sentence(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
@@ -58,7 +59,7 @@ function few(names: readonly string[]): string {
   return names.length <= 4 ? names.join(", ") : `${names.slice(0, 3).join(", ")} and ${names.length - 3} more`;
 }
 
-/** The effect of a drill on `carrier`, as the end of a sentence. */
+/** What each kind of drill does to the active server, as the end of a sentence. */
 const DEEDS: Readonly<Record<DrillHow, (carrier: string, forMs: number | null) => string>> = {
   move: (carrier) => `the group is moved away from ${carrier}`,
   agent: (carrier) => `the agent on ${carrier} is killed`,
@@ -66,7 +67,7 @@ const DEEDS: Readonly<Record<DrillHow, (carrier: string, forMs: number | null) =
   power: (carrier) => `${carrier} is powered off by fencing`,
 };
 
-/** The sentences about drills. */
+/** The messages about drills. */
 const DRILL_SENTENCES: Wording<DrillHappenings> = {
   "drill": ({ group, by, how, carrier, forMs }) =>
     `${by} started a failover drill of ${group}: ${DEEDS[how](carrier, forMs)}.`,
@@ -88,7 +89,7 @@ function outageText({ probed, outageMs }: DrillResult): string {
   return probed ? `the probe failed for ${exactly(outageMs)}` : `the service was down for ${exactly(outageMs)}`;
 }
 
-/** The sentences about mirrored data. */
+/** The messages about mirrored data. */
 const COPY_SENTENCES: Wording<
   Pick<Happenings, "data-current" | "goes-on-without">
 > = {
@@ -112,7 +113,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
   blocked: "a token",
 };
 
-/** The sentences about requests to the API. */
+/** The messages about requests to the API. */
 const ACCESS_SENTENCES: Wording<
   Pick<Happenings, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
 > = {
@@ -455,7 +456,7 @@ const SENTENCES: Wording<Happenings> = {
     "that fails to stop here stays up, so a split brain is possible; " +
     "a failover that requires fencing waits for an operator.",
 
-  // The agent around the engine.
+  // Events of the agent, outside the engine.
   "fence-ready": ({ fence, peer, found }) =>
     `The fence "${fence}" passed its readiness check for powering off ${peer}${foundText(found)}`,
   "fence-unready": ({ fence, peer, status, found }) => {
@@ -532,7 +533,7 @@ const SENTENCES: Wording<Happenings> = {
     `${group} is down on ${me}, but processes that were started for it are still running: ${processes}. ` +
     "If that is not intended, make the stop script stop them.",
 
-  // The memory of the agent before.
+  // The state saved by the previous agent.
   "state-unreadable": ({ message, kept }) => `${message}. The file is saved as ${kept}.`,
   "state-missing": ({ path }) =>
     `The state file ${path} is missing, so this server may have forgotten how it voted in recent elections. ` +
@@ -576,12 +577,12 @@ const SENTENCES: Wording<Happenings> = {
     `Some interconnect errors were not logged, because too many different errors are occurring${repeated(times)}.`,
 };
 
-/** Returns a line of the journal as a sentence. */
+/** Returns the message for a journal entry. */
 export function sentenceOf(reason: Reason): string {
   return worded(SENTENCES, reason);
 }
 
-/** Describes why the history is not written, without the full stop. */
+/** Describes why the history can't be written, without the full stop. */
 export function historyProblem({ kind, message }: HistoryTrouble): string {
   switch (kind) {
     case "full":
@@ -600,22 +601,22 @@ function because(reason: string | null): string {
   return reason === null ? "" : `: ${reason}`;
 }
 
-/** Returns a failure in brackets, with its number if it has one. */
+/** Formats a failure, in brackets with its numeric code if it has one. */
 function failureText(failure: Said): string {
   return failure.code === undefined ? failure.message : quoted(failure);
 }
 
-/** Returns the result of a check, with its number in brackets if it has one. */
+/** Formats the result of a check, in brackets with its numeric code if it has one. */
 function foundText(found: Said): string {
   return found.code === undefined ? `: ${found.message}.` : `. ${quoted(found)}`;
 }
 
-/** Returns the digest of a file in its short form. */
+/** Returns the short form of a configuration's digest. */
 function short(digest: string): string {
   return digest.slice(0, 12);
 }
 
-/** Returns how often something has happened since the last line about it, unless it was once. */
+/** Returns how often an event has occurred since it was last logged; empty if only once. */
 function repeated(times: number): string {
   return times > 1 ? `; ${times} times since this was last logged` : "";
 }

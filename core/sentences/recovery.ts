@@ -2,7 +2,7 @@ import { measured } from "../base/durations.ts";
 import type { RecoveryHappenings } from "../cluster/reasons/recovery.ts";
 import { list, quoted, type Wording } from "./words.ts";
 
-/** The sentences about a recovery that is cut short or held back. */
+/** The journal messages about a recovery that is cut short or deferred. */
 export const RECOVERY_SENTENCES: Wording<RecoveryHappenings> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
     `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, although the service normally starts ` +

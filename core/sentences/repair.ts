@@ -1,7 +1,7 @@
 import type { RepairHappenings } from "../cluster/reasons/repair.ts";
 import type { Wording } from "./words.ts";
 
-/** The sentences about repairs in place. */
+/** The journal messages about repairing a resource in place, without restarting it. */
 export const REPAIR_SENTENCES: Wording<RepairHappenings> = {
   "repaired": ({ resource, monitor, failure: { code, message } }) =>
     `${resource} was repaired in place after ${monitor} detected an error. (${code ? `${code} : ` : ""}${message})`,

@@ -1,4 +1,4 @@
-/** The sentences about a restart of the agent under running groups. */
+/** The messages about restarting an agent while its groups keep running. */
 import { measured } from "../base/durations.ts";
 import type { RestartHappenings, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
 import type { Wording } from "./words.ts";
@@ -13,13 +13,13 @@ const OBSTACLES: Readonly<Record<RestartObstacle, string>> = {
   "configuration": "the agent will restart with a different configuration",
 };
 
-/** The clauses. */
+/** The clauses for these reasons; see `why.ts`. */
 export const RESTART_CLAUSES: Wording<RestartWhys> = {
   "inherited": () => "the group kept running while the agent restarted",
   "agent-restarts": ({ server }) => `the agent of ${server} is restarting, and the group keeps running there`,
 };
 
-/** The sentences of the journal. */
+/** The messages for these journal entries. */
 export const RESTART_SENTENCES: Wording<RestartHappenings> = {
   "restart-keeps": ({ group, withinMs }) =>
     `${group} keeps running while the agent restarts. If the agent does not return, ` +

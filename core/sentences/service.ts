@@ -3,7 +3,7 @@ import type { Stray } from "../cluster/protocol/trouble.ts";
 import type { ServiceHappenings } from "../cluster/reasons/service.ts";
 import type { Wording } from "./words.ts";
 
-/** The sentences about what the checks and probes say of a service. */
+/** The journal messages about the state of a service, as its checks and probes report it. */
 export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
   "service-fails": ({ group, monitor, passedAgoMs }) =>
     `${group} is not serving: monitor ${monitor} has not passed ${
@@ -35,7 +35,7 @@ export const SERVICE_SENTENCES: Wording<ServiceHappenings> = {
     })[outcome],
 };
 
-/** Returns how to end a resource that runs where it should not. */
+/** Returns how to stop a resource that runs on a server where it should not. */
 export function strayRemedy(resource: string, server: string, is: Stray | null): string {
   switch (is?.kind) {
     case "unit":

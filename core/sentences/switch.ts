@@ -2,7 +2,9 @@ import type { SwitchHappenings } from "../cluster/reasons/switch.ts";
 import type { Blindness } from "../cluster/stopping/sight.ts";
 import { sentence, type Wording } from "./words.ts";
 
-/** The sentences about dead man's switches. */
+/**
+ * The journal messages about dead man's switches: the helper processes that stop a group if its agent dies or hangs.
+ */
 export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
   "peer-died": ({ peer, group }) =>
     `The agent of ${peer} has died. Its helper process has stopped ${group}, so another server may take over.`,
@@ -41,7 +43,7 @@ export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
     "nothing is running: Baton relies on it to stop the group after a loss of quorum.",
 };
 
-/** Returns why Baton can't see a resource end, and what would change that. */
+/** Returns why Baton can't verify that all of a resource's processes have exited, and what would change that. */
 function blindnessClause(resource: string, blindness: Blindness): string {
   switch (blindness.kind) {
     case "no-command":

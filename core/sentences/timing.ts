@@ -1,12 +1,12 @@
 /**
- * Makes texts of the inequalities that a timing breaks.
+ * The messages for timing settings that violate one of the inequalities in `core/cluster/timing.ts`.
  *
  * @module
  */
 import { CLOCK_DRIFT, LOST_HEARTBEATS, ROUND_TRIP_MS, type TimingProblem } from "../cluster/timing.ts";
 import { about, duration, noLess, noMore } from "../base/durations.ts";
 
-/** Returns what is wrong with a timing and what would be right, without the full stop. */
+/** Returns what is wrong with the settings and what would be valid, without the full stop. */
 export function timingText(problem: TimingProblem): string {
   switch (problem.kind) {
     case "not-positive":

@@ -1,6 +1,6 @@
 /**
- * The cluster as a server sees it, with a text beside each reason. The text is for people with `curl`, and for clients
- * of another version, which may not know all reasons of the agent.
+ * Adds a readable text to each reason in a server's view of the cluster. The texts are for people who use `curl`, and
+ * for clients of another version, which may not know all of the agent's reasons.
  *
  * @module
  */

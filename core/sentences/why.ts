@@ -1,6 +1,7 @@
 /**
- * The texts of reasons, from which sentences are made. Each is a clause without its full stop. If a reason contains
- * another, its text contains the other's.
+ * Turns the engine's reasons into text. A `Why` is the reason for a decision, a wait or a refusal, and a `Condition` is
+ * the state of a server; both are data of the form `{ kind, ...facts }` (`core/cluster/reasons/why.ts`). Each text is a
+ * clause without its full stop, from which messages are built. Reasons can nest, and so do their texts.
  *
  * @module
  */
@@ -30,7 +31,7 @@ const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
 export const WITNESS = "the witness (a vote stored in S3, DynamoDB or etcd)";
 
 const CLAUSES: Wording<Whys> = {
-  // The reasons for which a group is where it is, or leaves.
+  // Why a group is where it is, or is being stopped.
   "agent-started": () => "the agent has just started",
   "never-active": () => "the group has not run here since the agent started",
   "sweep-failed": ({ group, failure, blocked }) =>
@@ -77,7 +78,7 @@ const CLAUSES: Wording<Whys> = {
   "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,
   "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
 
-  // The reasons that have to do with a freeze.
+  // Reasons related to a freeze.
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
   "adopted": () => "at that time the agent started, and found the group already running in maintenance mode (frozen)",
   "not-adopted": ({ failure }) =>
@@ -112,7 +113,7 @@ const CLAUSES: Wording<Whys> = {
     "Either its watchdog has `nowayout` set and would reset the machine, or its operating system has no boot ID " +
     "to tell an agent restart from a reboot",
 
-  // The reasons for which a claim is withdrawn.
+  // Why a server withdraws its claim (its request for the votes to run a group).
   "outvoted": () => "another server has acquired the group in the meantime",
   "not-agreed": ({ withinMs }) => `a majority did not agree within ${measured(withinMs)}`,
   "not-wanted": () => "a stop of the group has been requested",
@@ -120,7 +121,7 @@ const CLAUSES: Wording<Whys> = {
     `a takeover must first be recorded on the local disk, but ${server} ${predicate(is)}. ` +
     `${better} can take over without that delay`,
 
-  // The reasons for which a server does not claim a group.
+  // Why a server does not claim a group.
   "manual-startup": () => "the group must be started manually (startup: manual)",
   "manual-failover": () => "automatic failover is disabled for the group (failover: manual)",
   "not-its-server": ({ server }) =>
@@ -186,7 +187,7 @@ const CLAUSES: Wording<Whys> = {
       ? "no other server is configured for the group"
       : `no other server can take over the group (${passedText(before)})`,
 
-  // The servers that placement names.
+  // Why placement chooses a server.
   "asked-for": ({ by, server }) =>
     typeof by !== "string" && by.kind === "recovery"
       ? `the group is failing over because monitor ${by.monitor} failed on ${by.server}`
@@ -200,7 +201,7 @@ const CLAUSES: Wording<Whys> = {
   "not-carried": () => "the group is not running on any server",
   "released": ({ server, epoch }) => `the group was last held by ${server}, which has released it (epoch ${epoch})`,
 
-  // The reasons for which votes are missing.
+  // Why votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
     inSentences([
       `the group needs ${needed} of ${total} quorum votes to start, but has ` +
@@ -267,7 +268,7 @@ const CLAUSES: Wording<Whys> = {
       : `${WITNESS} now votes for ${holder} to run the group (election epoch ${epoch})`,
   "witness-silent": () => `${WITNESS} could not be counted either`,
 
-  // The reasons for which another server is stopped.
+  // Reasons related to fencing another server.
   ...fenceClauses("the server to be fenced"),
   "confirm-by-hand": ({ me, server }) =>
     `${me} runs with --no-power and does not fence ${server}; once you are sure that ${server} is off, run: ` +
@@ -275,7 +276,7 @@ const CLAUSES: Wording<Whys> = {
   "instance-terminated": ({ instance }) => `${instance} is terminated`,
   "confirmed-by": ({ by }) => `${by} has confirmed that the server is off`,
 
-  // The reasons that prevent a final action, or decide it.
+  // Why a final action is prevented or chosen.
   "no-other-runs": () => "no other server is running",
   "no-other-could": ({ groups }) => `no other server could run ${list(groups)}`,
   "last-server": ({ why, cause }) =>
@@ -290,7 +291,7 @@ const CLAUSES: Wording<Whys> = {
     `so ${group} may be active both here and on another server. Baton retries the stop`,
   "no-other-target": () => "no other server could take over the group",
 
-  // The reasons for which a request is refused. They are whole sentences, for the person who asked.
+  // Why a request is refused. These are whole sentences, addressed to the operator.
   "no-group": ({ group, groups }) => `There is no group ${group}; the groups are ${groups.join(", ") || "none"}.`,
   "no-restart-target": ({ target, targets }) =>
     `There is no group or resource ${target}; use one of ${targets.join(", ")}.`,
@@ -361,7 +362,7 @@ const CLAUSES: Wording<Whys> = {
   "agent-stopping": () => "the agent is stopping",
 };
 
-/** The states of a copy, as the end of a sentence. */
+/** The states of a replica, as the end of a sentence. */
 const COPIES: Readonly<Record<CopyState, string>> = {
   "up-to-date": "has an up-to-date replica",
   "outdated": "has an outdated replica",
@@ -452,12 +453,12 @@ const ASKERS: Wording<Askers> = {
     `which both ran the group, in election terms ${list(carriers.map(({ epoch }) => String(epoch)))})`,
 };
 
-/** Returns the author of a wish for a group. */
+/** Describes who requested that a group run, stop or move: an operator or a part of the cluster. */
 export function asker(by: Asker): string {
   return typeof by === "string" ? by : worded(ASKERS, by);
 }
 
-/** Lists the carriers with their epochs. */
+/** Lists the active servers with their epochs. */
 export function carriersText(carriers: readonly Carrier[]): string {
   return carriers.map(({ server, epoch }) => `${server} (epoch ${epoch})`).join(" and ");
 }
@@ -477,7 +478,7 @@ export function stepText(step: Step): string {
     : `${STEPS[step.step]} ${step.number} of ${step.of}`;
 }
 
-/** Returns why a server that is there is not understood. */
+/** Returns why the packets of a running server can't be used. */
 export function unclearText(unclear: Unclear): string {
   return unclear.cause === "impossible" ? "its heartbeats contain impossible values" : unclear.message;
 }
@@ -501,12 +502,12 @@ function fenceClauses(target: string): Wording<Pick<Whys, "to-take-over" | "carr
   };
 }
 
-/** Describes a group that another one starts after; `on` is the server that it is on its way to. */
+/** Describes a group that another one must start after; `on` is the server where it is about to come online. */
 export function comingText(on: string | null): string {
   return on === null ? "is not online" : `is about to come online on ${on}`;
 }
 
-/** Says that nothing more can be asked, because versions have come to their end. */
+/** Returns the message for a request counter that has reached its maximum. */
 function ended(of: string, version: number): string {
   return `No further requests for ${of} can be accepted: the request counter has reached its maximum ` +
     `(${version}), so the saved state must be corrupt. Stop all agents, ` +
@@ -526,7 +527,7 @@ function votesText(votes: readonly string[], total: number): string {
   return `${votes.length} of ${total} votes${votes.length === 0 ? "" : ` (${voters(votes).join(", ")})`}`;
 }
 
-/** Returns the owners of votes: servers by their names, and a description for a vote that belongs to no server. */
+/** Returns the owners of votes: servers by their names, and a description for a witness or tie-breaker. */
 export function voters(votes: readonly string[]): string[] {
   return votes.map((vote) => vote.replace(/^\((.*)\)$/, "the $1"));
 }
@@ -553,7 +554,7 @@ function fenceWait(wait: FenceWait): string {
   }
 }
 
-/** Returns the text of a reason, or the words from outside as they are. */
+/** Returns the text of a reason, or an external message unchanged. */
 export function told(said: Why | string): string {
   return typeof said === "string" ? said : clause(said);
 }

@@ -1,31 +1,34 @@
 /**
- * Says why a record of the witness may be that of another cluster.
+ * The messages for a witness record that may belong to another cluster with the same name. A record's "mark" identifies
+ * the cluster that wrote it, by its key and its servers' addresses.
  *
  * @module
  */
 
-/** The witness, in sentences about writes to it. */
+/** The name of the witness in messages about writes to it. */
 export const WITNESS_STORE = "the witness (the quorum store in S3, DynamoDB or etcd)";
 
-/** Only an operator knows which of the two cases it is. */
+/** Covers both cases, another cluster and an earlier setup, because only an operator knows which applies. */
 export const FOREIGN_REMEDY =
   "give each cluster its own name, or its own `prefix` in the witness settings; if the record is left over from " +
   "an earlier setup, make sure that the old servers are off, and delete the record";
 
-/** The remedy while this server can't tell whose record it is. It may be that of the running cluster. */
+/**
+ * The remedy while this server can't tell whose record it is. It may belong to the running cluster that it is joining.
+ */
 export const UNKNOWN_MARK_REMEDY =
   "if this server joins a running cluster, nothing needs to be done; otherwise give this cluster its own name, or its " +
   "own `prefix` in the witness settings";
 
-/** A record, and whether its mark is that of this cluster: undefined if that is not known here, null without a mark. */
+/** A record, and whether its mark is this cluster's: undefined if that is not known here, null if it has no mark. */
 export interface MarkedRecord {
   record: { holder: string | null; released: boolean };
   isOwn: boolean | undefined | null;
 }
 
 /**
- * Returns why a record may not be this cluster's, without a full stop; undefined if it is. Of a record without a mark,
- * a holder that has released the group does not count, so a server that was removed in order causes no report.
+ * Returns why a record may not be this cluster's, without a full stop; undefined if it is. In a record without a mark,
+ * a holder that has released the group is ignored, so a server that was removed gracefully causes no report.
  */
 export function foreignHolder(
   { record: { holder, released }, isOwn }: MarkedRecord,
@@ -47,7 +50,7 @@ export function foreignHolder(
   })`;
 }
 
-/** Returns the same with the remedy. */
+/** Like {@linkcode foreignHolder}, followed by the remedy. */
 export function foreignText(...facts: Parameters<typeof foreignHolder>): string | undefined {
   const wrong = foreignHolder(...facts);
   return wrong && `${wrong}; ${facts[0].isOwn === undefined ? UNKNOWN_MARK_REMEDY : FOREIGN_REMEDY}`;

@@ -1,17 +1,17 @@
 /**
- * The building blocks of all sentences.
+ * Helpers for building the messages in this package.
  *
  * @module
  */
 import type { Said } from "../cluster/reasons/kinds.ts";
 import { numbered } from "../cluster/numbers.ts";
 
-/** A map of kinds to functions that make a text of their facts. */
+/** Maps each kind of reason to the function that formats its facts. */
 export type Wording<Kinds> = { readonly [Kind in keyof Kinds]: (facts: Kinds[Kind]) => string };
 
 /**
- * Returns the text of a reason. Another version of Baton may have kinds, or lack facts, that this one does not expect.
- * A status that says less is better than none.
+ * Returns the text of a reason. Never throws: a reason from another version of Baton may have an unknown kind or lack
+ * facts, and an incomplete status is better than none.
  */
 export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }): string {
   const word = Object.hasOwn(words, of.kind) ? words[of.kind] as (facts: unknown) => string : undefined;
@@ -23,14 +23,14 @@ export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }):
 }
 
 /**
- * Adds the full stop to `text`. A text that ends with a number in brackets, "Failed. (5 : no such id)", has one
- * already.
+ * Adds a full stop to `text` unless it has one, which may be followed by a code in brackets: "Failed. (5 : no such
+ * id)".
  */
 export function sentence(text: string): string {
   return /[.!?]$|[.!?] \(\d+ : [^]*\)$/.test(text) ? text : `${text}.`;
 }
 
-/** Returns `text` with a capital at its start. */
+/** Capitalizes the first letter. */
 export function capital(text: string): string {
   return text.slice(0, 1).toUpperCase() + text.slice(1);
 }
@@ -47,7 +47,7 @@ export function list(names: readonly string[]): string {
   return `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
 }
 
-/** Returns words from outside with their number: "(5 : the VPC does not exist)". */
+/** Formats an external error message with its numeric code: "(5 : the VPC does not exist)". */
 export function quoted({ code, message }: Said): string {
   return numbered(code, message);
 }

@@ -1,7 +1,7 @@
 import type { ClusterConfig } from "../config/config.ts";
 import { endpointText, zonesOf } from "../config/servers.ts";
 
-/** Returns where the servers of a file are. */
+/** Extracts the layout from a configuration. */
 export function layoutOf(config: ClusterConfig): Layout {
   const zones = [...zonesOf(config)];
   const port = config.https?.at.port;
@@ -21,7 +21,10 @@ export function layoutOf(config: ClusterConfig): Layout {
   return { servers, checks, statusPort: config.status.port };
 }
 
-/** The places of the servers, as `cluster.yaml` has them. */
+/**
+ * The static facts from `cluster.yaml` that the web console needs: where the servers are, and which monitor checks
+ * which resource.
+ */
 export interface Layout {
   /** `host`: its first address. `console`: the URL for other machines; null if there is none. */
   servers: { name: string; host: string; zone: string | null; console: string | null }[];

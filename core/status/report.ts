@@ -1,6 +1,6 @@
 /**
- * The status as data: what `baton status` shows, what `--json` prints, and what `baton health` judges by. Its form is
- * documented in docs/status.md. A field never changes its meaning; if it must, `schema` gets the next number.
+ * The status as data: what `baton status` shows, what `--json` prints, and what `baton health` evaluates.
+ * docs/status.md documents the format. A field never changes its meaning; if it must, `schema` is incremented.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { tellProblem } from "../sentences/problems/tell.ts";
 import type { LatestChange } from "../agent/reports.ts";
 import type { AgentView } from "../agent/agent.ts";
 
-/** The number of the form. */
+/** The version of the format. */
 const SCHEMA = 1;
 
 /** The status. Times are in ISO 8601, durations in milliseconds; null means that something is not known. */
@@ -31,7 +31,7 @@ export interface StatusReport {
   verdict: Verdict;
   since: string | null;
   groups: GroupReport[];
-  /** The latest change of all groups; null if the history has none. */
+  /** The most recent change of any group; null if the history has none. */
   latestChange: ChangeReport & { group: string } | null;
   problems: ProblemReport[];
   servers: {
@@ -60,27 +60,27 @@ export interface GroupReport {
   state: Place["state"];
   /** True if the group is online and no check shows that its service is failing. */
   serving: boolean;
-  /** True if it is paused, and may resume. Its `state` is `stopping` meanwhile. */
+  /** True if it is paused after a loss of quorum, and may resume. Its `state` is `stopping` meanwhile. */
   paused?: true;
   servers: string[];
-  /** The server that had the group when the asked server last knew it; null if the place is known. */
+  /** The last known active server; null unless the state is `unknown`. */
   lastKnown: string | null;
   since: string | null;
   /** The servers that could take the group over now. */
   reserve: string[];
-  /** How long the asked server may still serve the group. */
+  /** The remaining time of the responding server's lease for the group. */
   leaseMs: number | null;
   epoch: number;
-  /** The latest stop on the asked server, if an emergency would have cut it off. */
+  /** Set if the latest stop on the responding server took longer than self-fencing would allow (`getsMs`). */
   slowStop?: { tookMs: number; getsMs: number };
   latestChange: ChangeReport | null;
 }
 
-/** A change of a group, as `baton why` tells it. */
+/** A state change of a group, as `baton why` reports it. */
 export interface ChangeReport {
   from: string | null;
   to: string | null;
-  /** When clients were served again; or while they are not, when the group went down. */
+  /** When clients were served again or, if they still are not, when the group went down. */
   at: string;
   /** How long clients were without the group. */
   outageMs: number | null;
@@ -119,12 +119,12 @@ export interface MonitorReport {
   message: string;
   /** When that check ended; null if there is none. */
   checkedAt: string | null;
-  /** Failures in a row, and how many of them make an error. */
+  /** The number of consecutive failures, and (`of`) how many make an error. */
   failures: number;
   of: number;
 }
 
-/** Returns the status as data. `nowMs`: the wall clock time at which it was received. */
+/** Returns the status as data. `nowMs` is the wall-clock time at which it was received. */
 export function reportOf(status: AgentView & { version: string }, nowMs: number): StatusReport {
   const { cluster, server, version, view, lasting, checks, witness, tieBreakers } = status;
   const problems = problemsOf(status);
@@ -155,7 +155,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       drill: drill === null ? null : { by: drill },
       began: how && { how, laterMs, cutOffMs },
       outageMs,
-      // The list of problems has those that are still down.
+      // Resources that are still down are reported in the list of problems instead.
       without: [],
     };
     return { from, to, at: since(agoMs)!, outageMs, what: storyTitle(told, certain) };
@@ -217,7 +217,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
       name,
       group,
       status: suspended ? "suspended" : status,
-      // What a monitor has found before it stopped is no news.
+      // The last result of a monitor that has stopped is stale.
       code: status === "offline" ? null : code,
       message: status === "offline" ? "" : message || (checks[name]?.verdict?.message ?? ""),
       checkedAt: status === "offline" ? null : checks[name]?.time ?? null,
@@ -227,7 +227,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
   };
 }
 
-/** The history takes a few seconds to learn that a group is online on `active`. */
+/** Updates the recorded change, because the history takes a few seconds to learn that a group is online on `active`. */
 function upToDate(recorded: LatestChange, active: string | null, agoMs: number): LatestChange {
   if (recorded.to === active) return recorded;
   const earlier = recorded.to !== null && { from: recorded.to, drill: null, how: null };

@@ -1,6 +1,6 @@
 /**
- * All that the console shows at a glance, with its sentences. It is much smaller than the status, and changes together
- * with the page, so it is no part of the API.
+ * The data that the web console's overview shows, including its texts. It is much smaller than the status, and changes
+ * together with the console, so it is not part of the API.
  *
  * @module
  */
@@ -17,55 +17,58 @@ export interface Summary extends Omit<StatusReport, "groups" | "servers" | "moni
   servers: ServerSummary[];
   monitors: MonitorSummary[];
   problems: Omit<StatusReport["problems"][number], "facts">[];
-  /** The port of the endpoint for this machine. */
+  /** The port of the API on this machine. */
   statusPort: number;
 }
 
 export type GroupSummary = StatusReport["groups"][number] & {
-  /** The servers that may carry it. */
+  /** The servers that are configured to run it. */
   candidates: string[];
   targets: MoveTarget[];
   frozen: boolean;
-  /** True if enough votes remember the freeze, so that the agent may be stopped. */
+  /** True if enough votes have recorded the freeze, so that the agent may be stopped. */
   freezeConfirmed: boolean;
-  /** The text of what it waits for here; null if it waits for nothing. */
+  /** What the group is waiting for on this server; null if it is not waiting. */
   waiting: string | null;
 };
 
-/** A resource on the server that is asked. */
+/** A resource on the responding server. */
 export interface ResourceSummary extends Took {
   name: string;
   group: string;
   type: string;
   status: string;
-  /** The other server that has its group; null if there is none. */
+  /** The other server that runs its group; null if there is none. */
   elsewhere: string | null;
   /** The names of its monitors. */
   checks: string[];
 }
 
 export type ServerSummary = StatusReport["servers"][number] & Layout["servers"][number] & {
-  /** Null: it has not said so yet. */
+  /** Null if the server has not reported it yet. */
   version: string | null;
-  /** The beginning of the digest of the file that it runs; null if it has not said so. */
+  /** The short digest of the configuration that it runs; null if it has not reported that. */
   file: string | null;
 };
 
 export type MonitorSummary = StatusReport["monitors"][number] & {
   /** How long its latest checks took, in milliseconds, the oldest first. */
   recentMs: number[];
-  /** The copies of a mirror; null for other monitors. */
+  /** The state of a mirror disk's replicas; null for other monitors. */
   mirror: { here: Colour; there: Colour; samePercent: number; remainingKiB: number } | null;
 };
 
-/** The colours of the guide, by the numbers that the monitor of a mirror measures. */
+/**
+ * The states of a replica, named after EXPRESSCLUSTER's colours and indexed by the number that a mirror's monitor
+ * reports.
+ */
 const COLOURS = ["gray", "red", "yellow", "green"] as const;
 export type Colour = typeof COLOURS[number];
 
-/** The length of a digest for people. */
+/** The length of an abbreviated digest. */
 const DIGEST = 8;
 
-/** Returns the summary. `nowMs`: the time of the view, since 1970. */
+/** Returns the summary. `nowMs` is the wall-clock time of the view. */
 export function summaryOf(status: AgentView, version: string, layout: Layout, nowMs: number): Summary {
   const report = reportOf({ ...status, version }, nowMs);
   const { view, checks, file, preflight, modules } = status;

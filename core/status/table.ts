@@ -1,5 +1,5 @@
 /**
- * Tables for a terminal: columns of equal width, cut where they would be wider than the terminal.
+ * Renders tables for a terminal, with aligned columns that are truncated to fit its width.
  *
  * @module
  */
@@ -34,7 +34,7 @@ function cutTo(text: string, width: number): string {
   return text.length <= width ? text : `${text.slice(0, width - 1)}…`;
 }
 
-/** Takes from the widest column until all together are not wider than `room`. */
+/** Shrinks the widest column until the total fits in `available`. */
 function fit(widths: number[], room: number): void {
   if (room === Infinity) return;
   for (let excess = widths.reduce((a, b) => a + b, 0) - room; excess > 0; excess--) {

@@ -1,5 +1,6 @@
 /**
- * The status as text: the verdict first and last, and between them what an operator asks next.
+ * Renders `baton status` as text: the overall health at the top and the bottom, and between them the groups, problems,
+ * servers, votes and monitors.
  *
  * @module
  */
@@ -17,12 +18,12 @@ import { type Cell, table } from "./table.ts";
 /** In characters. */
 const WIDTH = 80;
 const DAY_MS = 86_400_000;
-/** A result that is older than this is shown with its age, because it may be older than a fault. In milliseconds. */
+/** A check result older than this is shown with its age, because it may predate a fault. */
 const FRESH_MS = 10_000;
 
 /**
- * Returns the lines of the status. With `details`, which are lines too, the tables have more columns and no limit for
- * their width.
+ * Returns the lines of the status. If there are `details` (further lines), the tables have more columns and unlimited
+ * width.
  */
 export function renderReport(report: StatusReport, style: Style, details: readonly string[] | null = null): string[] {
   const wide = details !== null;
@@ -79,7 +80,7 @@ const VERDICTS: Readonly<Record<Verdict, (style: Style) => (text: string) => str
 function groupRow(group: GroupReport, { at }: StatusReport, style: Style, wide: boolean): Cell[] {
   const { name, state: is, servers, lastKnown, since, reserve, epoch, leaseMs, latestChange } = group;
   const outageMs = latestChange?.outageMs ?? null;
-  // A server in a minority can't know the place. That is not "nowhere".
+  // A server without quorum can't know where the group runs. That is different from "none".
   const where = is === "unknown"
     ? { text: lastKnown === null ? "not known here" : `not known; last ${lastKnown}`, show: style.warn }
     : { text: servers.join(", ") || "none" };
@@ -100,21 +101,23 @@ function groupRow(group: GroupReport, { at }: StatusReport, style: Style, wide: 
   ];
 }
 
-/** Returns "14:02:03 (3 h)". The first lines of the status name the zone; an earlier day stands before the time. */
+/**
+ * Returns "14:02:03 (3 h)", or the date and time if that is a day or more ago. The status header names the time zone.
+ */
 function sinceText(since: string, nowMs: number): string {
   const clock = bareClock(since).slice(0, 8);
   const date = nowMs - Date.parse(since) < DAY_MS ? clock : `${localTime(since).slice(5, 10)} ${clock.slice(0, 5)}`;
   return `${date} (${lasted(since, nowMs)})`;
 }
 
-/** Returns how long something has been so. */
+/** Formats the time that has passed since `since`. */
 function lasted(since: string, nowMs: number): string {
   const forMs = nowMs - Date.parse(since);
   return forMs < 1_000 ? "now" : measured(forMs);
 }
 
 function latestChange({ latestChange, at }: StatusReport): string[] {
-  // The table says since when a group is online. Without an outage before that, there is nothing more to say.
+  // The table already shows since when a group is online. Without a preceding outage there is nothing to add.
   if (latestChange === null || latestChange.from === null) return [];
   const { at: changed, what } = latestChange;
   return ["", ...wrapped(`Latest change at ${sinceText(changed, Date.parse(at))}: ${what}`, "  ", "")];
@@ -126,11 +129,11 @@ function slowStopLines({ name, slowStop }: GroupReport): string[] {
   const text = `The latest stop of ${name} on this server took ${measured(tookMs)}. ` +
     `If the server lost quorum, self-fencing would give the group only ${measured(getsMs)} to stop. ` +
     "To allow more time, add this to the group in cluster.yaml:";
-  // The next stop may be slower.
+  // Suggest a margin, because the next stop may be slower.
   return ["", ...wrapped(text, "  ", ""), `  stopTime: ${Math.ceil(1.5 * tookMs / 1_000)}s`];
 }
 
-/** Heartbeats come several times a second, or every few seconds. */
+/** Formats the time since a server's last heartbeat. */
 function heardText(silentMs: number | null): string {
   if (silentMs === null) return "never";
   return silentMs < 1_000 ? "just now" : ago(silentMs);
@@ -142,7 +145,7 @@ const SEVERITIES: Readonly<Record<Severity, (style: Style) => (text: string) => 
   notice: ({ bold }) => bold,
 };
 
-/** Shows each problem with its reason and its next steps. A step that stands above already is not repeated. */
+/** Shows each problem with its cause and next steps. A step that was already shown is not repeated. */
 export function problemLines(
   problems: readonly Pick<ProblemReport, "severity" | "what" | "why" | "todo" | "since">[],
   style: Style,
@@ -160,7 +163,7 @@ export function problemLines(
   });
 }
 
-/** Shows the votes in sight, the leases of this server, and what else has a vote. */
+/** Shows the reachable votes, this server's leases, and the witness or tie-breakers. */
 function voteLines({ votes, groups, servers }: StatusReport, style: Style): string[] {
   const { visible, total, majority, others } = votes;
   const enough = visible.length >= majority;
@@ -192,7 +195,7 @@ function monitorRow(
   const found = code === null ? message : numbered(code, message);
   const ageMs = checkedAt === null ? 0 : Date.parse(at) - Date.parse(checkedAt);
   const value = found !== "" && ageMs > FRESH_MS ? `${ago(ageMs)}: ${found}` : found;
-  // Failures that are forgiven so far.
+  // Failures that have not reached the error threshold yet.
   const failing = failures > 0 && status !== "error" ? `failing ${failures} of ${of}` : "";
   return [
     { text: name },

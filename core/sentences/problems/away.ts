@@ -1,4 +1,6 @@
-/** The next steps for servers that are silent, or can't take a group. */
+/**
+ * The next steps for servers that are offline or can't take over a group, and the texts for maintenance in progress.
+ */
 import { measured } from "../../base/durations.ts";
 import type { Condition, Why } from "../../cluster/reasons/why.ts";
 import { within } from "../../cluster/reasons/within.ts";
@@ -8,7 +10,7 @@ import { clause, predicate } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import type { Words } from "./told.ts";
 
-/** Returns how to bring a server back that `me` does not hear. */
+/** Returns how to bring back a server that `me` can't reach. */
 export function bringBack({ server, left, silentMs, unclear, arriving }: Away, me: string): string {
   if (unclear) return `find out why the packets from ${server} can't be read: baton explain ${server}`;
   if (left) return `start the agent on ${server}, which has left the cluster gracefully`;
@@ -39,9 +41,9 @@ export function votesTodo(votes: MissingVotes): string[] {
   return steps.length > 0 ? steps : [`wait a moment; if the problem persists: baton explain ${me}`];
 }
 
-/** Returns what to do if servers without memory must hear others once before they vote. */
+/** Returns what to do if a server without saved state must contact the others once before it votes. */
 function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
-  // A server that is there is not off.
+  // Don't suggest confirming a server as off while its packets arrive.
   const unclear = away.filter((one) => one.unclear && unheard.includes(one.server));
   const silent = unheard.filter((server) => !unclear.some((one) => one.server === server));
   return [
@@ -56,17 +58,17 @@ function firstStartTodo({ me, unheard, orOff, away }: MissingVotes): string[] {
   ];
 }
 
-/** Returns what to do if a failover waits until a server is off for certain. */
+/** Returns what to do if a failover waits until a server is confirmed off. */
 export function confirmOff(server: string): string {
   return `make sure that ${server} is off, then run: baton confirm-stopped ${server} --yes`;
 }
 
-/** Returns how a drained server may take groups again. */
+/** Returns how to let a drained server run groups again. */
 export function endDrain(server: string): string {
   return `when ${server} should run groups again: baton undrain ${server}`;
 }
 
-/** Describes the votes that a server sees: "server1 sees 1 of 3 votes, and needs 2 to carry a group." */
+/** Describes the votes that a server can reach, and how many it needs for quorum. */
 export function votesText({ me, visible, total, majority, alone, voteless, away }: MissingVotes): string {
   const own = voteless === null ? "" : ` ${me} ${predicate(voteless)}.`;
   const cut = alone && away.length > 0
@@ -78,7 +80,7 @@ export function votesText({ me, visible, total, majority, alone, voteless, away 
     `${own}${cut}`;
 }
 
-/** Returns why a server could not take a group: "server2 has been silent for 12 s". */
+/** Returns why a server could not take over a group: "server2 has been unreachable for 12 s". */
 export function unreadyText({ server, is, found, failure }: Unready): string {
   const failed = failure === null ? "" : `, because ${failure.resource} failed ${quoted(failure)}`;
   return (found ?? `${server} ${is === null ? "is not ready" : predicate(is)}`) + failed;
@@ -97,16 +99,14 @@ export function makeReady(unready: Unready, group: string, me: string): string {
     `run baton explain ${group} there`;
 }
 
-/** Returns whether a server lacks its copy of mirrored data because the disk has failed. */
+/** Returns whether a server has no replica of a mirror disk because its disk has failed. */
 export function isDiskless(is: Condition): boolean {
   return is.kind === "copy" && is.state === "diskless";
 }
 
-// The words for what operators have asked for while they maintain something.
-
 type Kinds = "server-drained" | "monitor-suspended" | "maintenance-wait";
 
-/** The words. */
+/** The texts for drains, suspended monitors and external maintenance. */
 export const MAINTENANCE_WORDS: Words<Kinds> = {
   "server-drained": ({ by, reason, known, left }, { name }) => ({
     what: `${by} has drained ${name}${inBrackets(reason)}`,

@@ -1,4 +1,4 @@
-/** The words for problems of groups. */
+/** The description and next steps for each problem of a group. `core/problems/problem.ts` describes the facts. */
 import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
@@ -25,7 +25,7 @@ type Kinds =
   | "agent-restarting"
   | "group-stopped";
 
-/** The words. */
+/** The texts, by kind of problem. */
 export const GROUP_WORDS: Words<Kinds> = {
   "dual-active": ({ servers }, { name }) => ({
     what: `split brain: ${name} is online on ${list(servers)} at the same time`,
@@ -132,9 +132,7 @@ export const GROUP_WORDS: Words<Kinds> = {
   }),
 };
 
-// The words for frozen groups.
-
-/** Returns the words for the freeze of `group`. */
+/** Describes the freeze of `group`. */
 function frozenWords(facts: Frozen, group: string): Told {
   const { server, confirmed, ending, missing, reason, away, leftMs } = facts;
   const by = asker(facts.by);

@@ -1,4 +1,4 @@
-/** The words for problems that monitors have found, or have themselves. */
+/** The description and next steps for each problem of a monitor. `core/problems/problem.ts` describes the facts. */
 import { duration } from "../../base/durations.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";
 import { quoted } from "../words.ts";
@@ -17,7 +17,7 @@ function said(failure: Said | null): string {
   return failure === null || failure.message === "" ? "" : ` ${quoted(failure)}`;
 }
 
-/** The words. */
+/** The texts, by kind of problem. */
 export const MONITOR_WORDS: Words<Kinds> = {
   "monitor-error": ({ failure, failures, server, kept }, { name, group }) => {
     const there = server === undefined ? "" : ` on ${server}`;

@@ -1,4 +1,7 @@
-/** The words for each reason why a group that should run is down. */
+/**
+ * The description and next steps for each cause of a group being down. `Outage` in `core/problems/problem.ts` describes
+ * the causes.
+ */
 import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
@@ -7,7 +10,7 @@ import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, isDiskless, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Told } from "./told.ts";
 
-/** Returns the words for the outage of `group`. */
+/** Describes the outage of `group`. */
 export function outageWords(cause: Outage, group: string): Told {
   const what = `${group} is down`;
   const start = `baton start ${group}`;
@@ -93,7 +96,7 @@ export function outageWords(cause: Outage, group: string): Told {
         what,
         why: `No server can run it: ${cause.servers.map(unreadyText).join("; ")}.`,
         todo: [
-          // A copy that lacks something needs the other one, or what follows.
+          // A replica that lacks writes needs the other replica, or the discard steps below.
           ...cause.servers.filter(({ is }) => is === null || !lacksData(is) || isDiskless(is)).map((one) =>
             makeReady(one, group, "the other servers")
           ),
@@ -118,7 +121,7 @@ export function outageWords(cause: Outage, group: string): Told {
   }
 }
 
-/** Returns the words for a group whose servers have no memory, and wait until they have heard others. */
+/** Describes a group that waits because a server without saved state must first contact the other servers. */
 export function firstStartWords(votes: MissingVotes, group: string): Told {
   const { unheard } = votes;
   const missing = list(unheard);
@@ -131,7 +134,7 @@ export function firstStartWords(votes: MissingVotes, group: string): Told {
   };
 }
 
-/** Returns how to go on without what only one server has. */
+/** Returns the steps for discarding the writes that only one server has. */
 function discardTodo(choices: readonly Discard[], group: string): string[] {
   const [first, ...others] = choices;
   if (first === undefined) return [];

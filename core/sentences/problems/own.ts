@@ -1,4 +1,7 @@
-/** The words for problems of the viewing server, and of what all servers should have in common. */
+/**
+ * The description and next steps for problems of the local server, and for differences in what all servers should
+ * share: the configuration, the drop-in plugins and the cluster key. `core/problems/problem.ts` describes the facts.
+ */
 import type { FileWait } from "../../cluster/reasons/file.ts";
 import { fileWaitText } from "../file.ts";
 import { historyProblem } from "../reason.ts";
@@ -15,7 +18,7 @@ type Kinds =
   | "drop-in-outdated"
   | "history-waits";
 
-/** The words. */
+/** The texts, by kind of problem. */
 export const OWN_WORDS: Words<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
     what: `${name} can't use its state directory`,
@@ -81,7 +84,7 @@ export const OWN_WORDS: Words<Kinds> = {
   }),
 };
 
-/** Returns the words for a file that an operator has edited; none for other waits. */
+/** Returns more specific texts for waits that an operator's edit has caused; undefined for other waits. */
 function editWords(wait: FileWait, server: string): { what: string; todo: string[] } | undefined {
   switch (wait.kind) {
     case "changed-by-hand":
@@ -106,7 +109,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
   }
 }
 
-/** Returns the wait with a capital, unless it begins with a name or with words from outside. */
+/** Returns the wait's text, capitalized unless it begins with a server name or is an external error message. */
 function waitSentence(wait: FileWait, server: string): string {
   const text = fileWaitText(wait, server);
   return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capital(text);

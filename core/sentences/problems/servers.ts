@@ -1,4 +1,7 @@
-/** The words for problems of servers, votes and the fence. */
+/**
+ * The description and next steps for each problem of a server, a vote or the fence. `core/problems/problem.ts`
+ * describes the facts.
+ */
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { predicate, told } from "../why.ts";
@@ -35,7 +38,7 @@ type Kinds =
 
 const PREFERRED = "Groups prefer other servers until it is healthy again.";
 
-/** The words. */
+/** The texts, by kind of problem. */
 export const SERVER_WORDS: Words<Kinds> = {
   "no-majority": ({ votes }, { name }) => ({
     what: `${name} has no quorum, so it can't run any group`,
@@ -80,7 +83,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   "server-unclear": ({ message }, { name }) => ({
     what: `${name} is running, but its packets can't be read`,
     why: sentence(`Its vote does not count: ${message}`),
-    // No word of `confirm-stopped` here: the server is on.
+    // Don't suggest `confirm-stopped` here: the server is running.
     todo: [`fix the cause: baton explain ${name}`],
   }),
   "server-silent": ({ me, away }, { name }) => ({
@@ -205,9 +208,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
 };
 
-// The words for what EC2 reports of the instances of the other servers.
-
-/** The words. */
+/** The texts for what EC2 reports about the instances of the other servers. */
 export const INSTANCE_WORDS: Words<"instance-off" | "instance-impaired" | "instance-event" | "instances-unknown"> = {
   "instance-off": ({ id, state }, { name }) => ({
     what: `EC2 shows the instance of ${name} as ${state}`,

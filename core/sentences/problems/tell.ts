@@ -1,5 +1,5 @@
 /**
- * Says what a problem is, why it is one, and what to do.
+ * Adds readable texts to a problem (`core/problems`): what it is, why it matters, and what to do.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const WORDS: Words<keyof Problems> = {
  */
 export type ToldProblem = Problem & Told;
 
-/** Returns the problem with its words. */
+/** Returns the problem with its texts. */
 export function tellProblem(problem: Problem): ToldProblem {
   const { kind, facts, subject } = problem;
   const words = WORDS[kind as ProblemKind] as (facts: unknown, subject: Subject) => Told;

@@ -1,6 +1,6 @@
 import type { Problems, Subject } from "../../problems/problem.ts";
 
-/** A problem in words. */
+/** The readable texts of a problem. */
 export interface Told {
   /** The problem in one short line, without a final period. */
   what: string;
@@ -10,7 +10,7 @@ export interface Told {
   todo: string[];
 }
 
-/** The words for some kinds of problems. `subject`: the thing that has the problem. */
+/** A function for each of some kinds of problems, which builds the texts from the problem's facts and subject. */
 export type Words<Kind extends keyof Problems> = {
   readonly [One in Kind]: (facts: Problems[One], subject: Subject) => Told;
 };

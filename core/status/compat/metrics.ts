@@ -1,5 +1,6 @@
 /**
- * The metrics that the preview called otherwise. The page has them beside those of today.
+ * The metrics that had other names in the preview, the release before 0.1.0. They are served alongside the current
+ * ones.
  *
  * @module
  */
@@ -16,7 +17,9 @@ export function previewMetrics({ tieBreakers }: AgentView): [name: string, help:
   ]];
 }
 
-/** Returns a time among the measurements of a monitor as the preview gave it: in milliseconds, by the plugin's name. */
+/**
+ * Returns a monitor's time measurement as the preview reported it: in milliseconds, under the plugin's own name for it.
+ */
 export function previewMeasurement(monitor: string, name: string, value: number): Sample[] {
   return name.endsWith("Ms") ? [[{ monitor, name }, value]] : [];
 }

@@ -1,5 +1,6 @@
 /**
- * The status as the preview gave it, at `GET /status` and with `baton status --json`. Reasons were sentences then.
+ * The status in the format of the preview (the release before 0.1.0), for `GET /status` and `baton status --json`. In
+ * that format, reasons are plain text.
  *
  * @module
  */
@@ -17,7 +18,7 @@ interface PreviewGroup extends Omit<Group, "why" | "waiting" | "servers"> {
   servers: (Omit<Group["servers"][number], "why"> & { why: string | null })[];
 }
 
-/** The parts that have only gained fields since. */
+/** The parts that have only gained fields since the preview. */
 type Kept =
   | "cluster"
   | "server"
@@ -39,7 +40,7 @@ export interface PreviewStatus extends Pick<AgentView, Kept | "preflight"> {
   reasons: (Omit<AgentView["reasons"][number], "code"> & PreviewLine)[];
 }
 
-/** Returns the status of the preview. */
+/** Converts the status to the preview's format. */
 export function previewStatus(status: AgentView & { version: string }): PreviewStatus {
   const { version, cluster, server, configDigest, startedAt, view, fence, witness, paths, checks, modules } = status;
   const { tieBreakers, dropIns = [], file = null, preflight, reasons } = status;
@@ -74,7 +75,7 @@ function previewGroup(group: Group): PreviewGroup {
   };
 }
 
-/** The answer of `GET /healthz` in the preview. */
+/** The response of `GET /healthz` in the preview. */
 export interface PreviewHealth {
   server: string;
   healthy: boolean;
@@ -83,7 +84,7 @@ export interface PreviewHealth {
   leaving: boolean;
 }
 
-/** Returns that answer. */
+/** Builds the preview's health response. */
 export function previewHealth({ server, view: { votes, leaving } }: AgentView, healthy: boolean): PreviewHealth {
   return { server, healthy, votes: votes.visible.length, majority: votes.majority, leaving };
 }
