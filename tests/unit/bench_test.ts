@@ -11,7 +11,7 @@ Deno.test("bench: the slope and its error are those of least squares", () => {
   assert.deepEqual([slope, error.toFixed(6)], [0, (2 / Math.sqrt(3)).toFixed(6)]);
 });
 
-Deno.test("bench: a figure has its median and its ratio in the table, and its pictures are XML", () => {
+Deno.test("bench: the table shows each measurement's median and ratio, and the charts are valid XML", () => {
   assert.deepEqual([median([3, 1, 2]), median([4, 1, 2, 3])], [2, 2.5]);
   const figure: Figure = {
     what: "loss",

@@ -10,7 +10,7 @@ import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
 import FakeTimers from "@sinonjs/fake-timers";
 
-/** A test that lets more timers fire than this does not end. */
+/** A test that fires more timers than this counts as endless. */
 const MAX_TIMERS = 200_000;
 
 /** The clock of a test. `jump` lets time pass in which no timer can fire, as in a process that stalls. */
@@ -43,7 +43,7 @@ export function timerTest(name: string, test: (clock: FakeClock, t: Deno.TestCon
   });
 }
 
-/** Resolves when all promises that can go on have done so. */
+/** Resolves when all pending promise callbacks have run. */
 function settled(): Promise<void> {
   return new Promise((resolve) => setImmediate(resolve));
 }

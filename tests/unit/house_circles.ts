@@ -16,7 +16,7 @@ export function circles(sources: ReadonlyMap<string, string>, unitOf = (path: st
   const found: string[][] = [];
   const order = new Map<string, number>();
   const stack: string[] = [];
-  /** Returns the earliest file of the stack that `path` leads back to. */
+  /** Returns the earliest file on the stack that is reachable from `path`. */
   const visit = (path: string): number => {
     const own = order.size;
     order.set(path, own);

@@ -1,6 +1,5 @@
 /**
- * Exports that nobody takes. What is exported looks as if it were needed elsewhere, so a dead one is kept, tested and
- * read about for years.
+ * Finds unused exports. An export looks as if it were needed elsewhere, so a dead one would be maintained for years.
  *
  * @module
  */
@@ -15,12 +14,12 @@ const DYNAMIC = /\bimport\(\s*["'](\.[^"'\n]+)["']/g;
 /** Stands for every export of a file: a file that imports all of it may use any of them. */
 const WHOLE = "*";
 
-/** The exports of each file that others use: its path to who takes which name. */
+/** Maps a file's path to its exported names, and each name to the files that import it. */
 type Taken = Map<string, Map<string, string[]>>;
 
 /**
- * Exports without a user, as `path: name`, from the sources of the repository by path. Tests count as users only of
- * what their own folder exports, unless the file itself uses it too: what only a test calls is dead in the program.
+ * Returns the unused exports of `sources` (path -> text), as `path: name`. A test counts as a user only of exports from
+ * the tests, or of exports that their own file uses too: code that only a test calls is dead in the program.
  */
 export function deadExports(sources: ReadonlyMap<string, string>): string[] {
   const taken: Taken = new Map();
@@ -47,7 +46,7 @@ function usedElsewhere(path: string, name: string, taken: Taken): boolean {
   return users.some((user) => path.startsWith("tests/") || !isTest(user));
 }
 
-/** The simulator is a program of its own, though it lies with the tests. */
+/** The simulator counts as a program of its own, although it is in `tests`. */
 function isTest(path: string): boolean {
   return path.startsWith("tests/") && !path.startsWith("tests/sim/");
 }
@@ -66,7 +65,7 @@ function noteImports(path: string, source: string, taken: Taken): void {
   for (const [, specifier = ""] of source.matchAll(DYNAMIC)) note(specifier, [WHOLE]);
 }
 
-/** `a` of `type a as b`. */
+/** Returns the `a` of `type a as b`. */
 function importedName(item: string): string {
   return item.trim().replace(/^type\s+/, "").split(/\s+as\s+/)[0] ?? "";
 }

@@ -1,25 +1,29 @@
 /**
- * The house rules of docs/architecture.md: what a room may import, and what no file may hold.
+ * The architecture rules of docs/architecture.md: what each package may import, and which code patterns are forbidden
+ * where. `tests/unit/house_test.ts` applies them to every source file.
  *
  * @module
  */
 import { posix } from "node:path";
 import { bareCode, type Import, importsOf, lineAt } from "./house_source.ts";
 
-/** The imports that a room may have from another. */
+/** The imports that a package may have from another: anything, only types, or only the listed files. */
 type Access = "all" | "types" | readonly string[];
 
 const STORY = "core/features/history/story";
 const MODEL = "core/features/whatif/model";
 
-/** The rooms around the features. */
+/** The packages that features may import. */
 const CORE = [
   ...["base", "compat", "cluster", "operations", "problems", "sentences", "simulation", "os", "aws", "plugin"],
   ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features", "win32"],
 ].map((name) => `core/${name}`);
 const all = (rooms: readonly string[]) => Object.fromEntries(rooms.map((room) => [room, "all" as const]));
 
-/** The features that build on others. Any other one can be deleted with its folder and its line. */
+/**
+ * The features that depend on other features. A feature that none depends on can be deleted with its directory and its
+ * registry line.
+ */
 const NEEDS: Readonly<Record<string, readonly string[]>> = {
   apply: ["preflight"],
   cloudformation: ["preflight"],
@@ -32,14 +36,14 @@ const NEEDS: Readonly<Record<string, readonly string[]>> = {
   setup: ["apply", "preflight"],
   whatif: ["history"],
 };
-/** The only way from the program to the features. */
+/** The only files through which the program may import features. */
 const REGISTRY = ["core/features/registry.ts", "core/features/feature.ts"];
 
-/** The modules of `core/base` that pure rooms may use: modules without imports that are pure themselves. */
+/** The modules of `core/base` that pure packages may use. They have no imports and are pure themselves. */
 const DURATIONS = "core/base/durations.ts";
 const PURE_BASE = [DURATIONS, "core/base/defined.ts"];
 
-/** Rooms that a room may import from besides itself. What is not here is forbidden. */
+/** The packages that each package may import. Everything else is forbidden. */
 const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/cluster": {},
   "core/problems": { "core/cluster": "all" },
@@ -55,7 +59,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   [MODEL]: { "core/base": PURE_BASE, ...all(["core/cluster", "core/sentences", "core/simulation"]) },
   "core/win32": {},
   "core/base": { "core/win32": "all" },
-  // Only the edges use it, so that no word of an earlier release gets into the engine.
+  // Only the outer layers use it, so that the names of earlier releases stay out of the engine.
   "core/compat": { "core/base": "all", "core/cluster": "all" },
   "core/os": {
     // The dead man's switch runs the stop plan.
@@ -129,7 +133,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
     "core/sentences": "all",
     "core/plugin": ["core/plugin/options.ts"],
   },
-  // It runs in a browser. Any other code would have to be built into it again after each change.
+  // It runs in a browser. If it imported other code, its bundle would have to be rebuilt after each change there.
   "core/console": {
     "core/base": PURE_BASE,
     "core/operations": "all",
@@ -144,7 +148,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   "core/app": { ...all(CORE), "core/features": REGISTRY, plugins: "all" },
   "core/features": Object.fromEntries(CORE.map((room) => [room, "types"])),
   plugins: { "core/base": "all", "core/plugin": "all", "core/aws": "all", "core/os": "types" },
-  // What stands in for AWS in our tests shares nothing with what it tests.
+  // The mock of AWS shares no code with the product that it tests.
   sandbox: {},
   examples: {},
   bench: {
@@ -166,12 +170,14 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
   },
 };
 
-/** The folders of the repository that the rules are about. */
+/** The top-level directories to which the rules apply. */
 export const FOLDERS: readonly string[] = [
   ...new Set([...Object.keys(ARROWS).map((room) => room.split("/")[0] ?? ""), "tests"]),
 ];
 
-/** The rooms that use each package, so that a second use is a decision. Tests may use all. */
+/**
+ * The packages that may use each third-party dependency, so that a new use is a deliberate decision. Tests may use all.
+ */
 const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@aws-sdk/client-dynamodb": ["core/aws"],
   "@aws-sdk/client-ec2": ["core/aws"],
@@ -198,7 +204,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "playwright-core": [],
 };
 
-/** Rooms that are pure: the engine, and the world in which it is simulated. */
+/** The packages that may use no clock, I/O or randomness, such as the engine and its simulator. */
 const PURE_ROOMS = [
   "core/cluster",
   "core/problems",
@@ -209,20 +215,20 @@ const PURE_ROOMS = [
   MODEL,
 ];
 
-/** Code that makes an engine depend on where and when it runs. */
+/** Matches code that would make an engine depend on where and when it runs. */
 const IMPURE =
   /\b(?:Deno|performance|crypto|process|globalThis)\s*\.|\bDate\b|\bMath\s*\.\s*random\b|\b(?:fetch|setTimeout|setInterval|queueMicrotask)\s*\(/g;
 
-/** Where all that changes is in one state that can be copied, and the one class that holds that state. */
+/** The package whose mutable state must all be in one copyable tree, and the one class that holds that tree. */
 const STATE_ROOM = "core/cluster";
 const STATE_HOLDER = "core/cluster/engine.ts";
-/** The body of a class that others use, as the formatter leaves it. */
+/** Matches the body of an exported class, as the formatter lays it out. */
 const CLASS = /^export class [^\n]*\{\n(?:(?!\}).*\n)*\}/gm;
-/** A field that can be set again, or is made where the class is: a map that is read-only can still be filled. */
+/** Matches a field that is mutable, or is initialized in the class: a read-only map can still be filled. */
 const OWN_FIELD =
   /^ {2}(?:(?:private|protected|public|override) )*(?:(?!readonly )#?\w+[?!]?(?::[^=(;]+)?(?: = [^;]+)?;|readonly #?\w+(?::[^=(;]+)? = )|\b(?:private|protected|public) (?!readonly )\w+:/gm;
 
-/** Programs that turn a machine off, and the only files that may name them; all others ask `Os.power`. */
+/** Matches programs that power off a machine. Only `POWER_FILES` may name them; all other code calls `Os.power`. */
 const POWER_WORDS =
   /\bpoweroff\b|\bshutdown\.exe\b|\bsysrq-trigger\b|\bWin32Shutdown\b|\bNtShutdownSystem\b|["'`](?:halt|reboot|shutdown)["'`],\s*["'`][-/]/g;
 const POWER_FILES = [
@@ -231,30 +237,36 @@ const POWER_FILES = [
   "core/os/windows/power.ts",
   "core/win32/ntdll.ts",
 ];
-/** The files that may ask it, so that what is suppressed, counted and observed has one place. */
+/** The files that may call `Os.power`, so that power actions are suppressed, counted and observed in one place. */
 const POWER_CALLERS = ["core/agent/power/machine_end.ts"];
-/** A real machine is chosen in one place: on a simulated one nothing gets past its folder. */
+/** Only one file may instantiate a real OS, so that nothing on a simulated machine escapes its directory. */
 const REAL_MACHINES = /\bnew\s+(?:LinuxOs|WindowsOs)\s*\(/g;
 const MACHINE_CHOICE = "core/os/mod.ts";
 
 /**
- * Code that asks over HTTP and obeys the proxies of the environment, and the files that ask without them. A proxy would
- * read the operator's token, and answer for what is on the other side of a partition.
+ * Matches HTTP clients that obey the proxy variables of the environment. A proxy would see the operator's token, and
+ * could answer for a target on the other side of a partition. `DIRECT_FILES` wrap them to bypass proxies.
  */
 const PROXIED = /(?:\bglobalThis\.|(?<![.#\w]))fetch\s*\(|\bnew\s+(?:WebSocket|EventSource)\s*\(/g;
 const HTTP_REQUEST =
   /\bimport\s*\{[^}]*\b(?:request|get)\b[^}]*\}\s*from\s*["']node:https?["']|\bimport\s+(?:\*\s+as\s+)?\w+\s+from\s*["']node:https?["']|\bimport\s*\(\s*["']node:https?["']/g;
-/** Webhooks are on the internet, and decide nothing. */
+/** Webhooks may use a proxy: they are on the internet, and no decision depends on them. */
 const WEBHOOKS = "core/features/notify/senders/webhook.ts";
 const DIRECT_FILES = ["core/base/direct_request.ts", "sandbox/demo/ask_directly.ts"];
 
-/** Where a callback that throws must be told with its name: all that runs in the process that renews leases. */
+/**
+ * The packages that run in the process that renews leases. Their callbacks must be named (`core/base/callbacks.ts`), so
+ * that an error in one is reported with its origin.
+ */
 const GUARDED_ROOMS = [
   ...["base", "agent", "os", "aws", "drop_ins", "http", "plugin"].map((name) => `core/${name}`),
   "plugins",
 ];
 const IN_AGENT = ["apply", "drill", "history", "mirror", "notify", "preflight"];
-/** The module that gives them names, and the modules in the processes of drop-ins, which end with an uncaught error. */
+/**
+ * The exceptions: the module that names callbacks, and the modules in drop-in processes, which exit on an uncaught
+ * error.
+ */
 const UNGUARDED_FILES = [
   "base/callbacks",
   "drop_ins/requests",
@@ -264,51 +276,57 @@ const UNGUARDED_FILES = [
   "plugin/conformance/prompt",
 ]
   .map((name) => `core/${name}.ts`);
-/** Functions that run a callback that nobody waits for, but no methods with such a name. */
+/** Matches functions that schedule an unnamed callback, but not methods with the same names. */
 const BARE_CALLBACKS = /(?<![.\w]|async )(?:setTimeout|setInterval|queueMicrotask)\s*\(|\.addEventListener\s*\(/g;
 
-/** Code that has no place in `tests/unit`: processes, sockets, and the clusters that have them. */
+/** Matches code that is too slow for `tests/unit`: processes, sockets, and real clusters. */
 const UNQUICK =
   /\bDeno\s*\.\s*(?:Command|listen\w*|serve|connect\w*)\b|\b(?:createServer|createSocket|startSandbox|freePorts|(?<!\.)exec)\s*\(|\bAgent\s*\.\s*start\s*\(/g;
 const UNQUICK_HELPERS = ["tests/unit/agent/helpers.ts"];
 /**
- * Code that sets a variable of the process, and the file that does it for tests that have the process for themselves.
+ * Matches code that sets an environment variable. Only `VARIABLES` may, for tests that have their process to
+ * themselves.
  */
 const SETS_VARIABLES = /\bDeno\s*\.\s*env\s*\.\s*(?:set|delete)\s*\(/g;
 const VARIABLES = "tests/environment/variables.ts";
-/** The tests that may use that file: nothing else runs in their process meanwhile. */
+/** The tests that may use `VARIABLES`, because nothing else runs in their process meanwhile. */
 const ALONE =
   /^tests\/(?:environment|e2e|independent|protocols)\/|^tests\/integration\/(?:aws\/helpers|preflight\/bench)\.ts$/;
 
-/** A duration that a text builds by itself, and the rooms that may, because they can't import the module for it. */
+/**
+ * Matches a duration that is formatted by hand. Only packages that can't import `core/base/durations.ts` may do that.
+ */
 const OWN_DURATIONS = /\$\{[^}`]*(?:\/ 1_?000\b[^}]*\} s|(?:Ms|_MS)\b[^}]*\} ms)\b/g;
 const WITHOUT_DURATIONS = ["core/cluster", "core/simulation", "sandbox", "packaging", "examples", "bench", "tests"];
 
-/** Where every report to an operator is a reason with a kind, and what would take a sentence instead. */
+/**
+ * The packages that must report to operators through structured reasons, and a pattern for callbacks that take a
+ * message instead.
+ */
 const REASON_ROOMS = ["core/cluster", "core/agent", "core/drop_ins"];
 const SENTENCE_PORT =
   /\b(?:complain|note|onTrouble|record|refused|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
 
 /**
- * A fact that is a sentence. Words from outside may be one (`message`), and so may the words beside the result of a
- * check or the symptom of a failure.
+ * Matches a reason's fact that is a prose message. That is allowed only for external text (`message`), and next to the
+ * result of a check or the symptom of a failure.
  */
 const SENTENCE_FACT =
   /\b(?:(?:why|waits|changes)\??: (?:"[^"\n]* [^"\n]*"|`)|(?:waits|changes)\??: string\b|(?<!\b(?:status|symptom|reached): [^\s,]+,\s*|\bkind: "(?:unreached|error)", )message: (?:"[^"\n]* [^"\n]*"|`))/g;
 
 const CONSOLE_ROOMS = ["core/cli", "packaging", "tests", "bench"];
 
-/** The beginning of a docstring that has no noun. */
+/** Matches a doc comment that begins with "What" instead of a noun. */
 const VAGUE_DOCSTRING = /(?<=\/\*\*(?:\s*\n\s*\*)? )What\b/g;
 
-// Written apart, so that this file does not break its own rules.
+// The words are split so that this file does not break its own rules.
 const NOBODY_NAMED = new RegExp(`\\b${"who" + "ever"}\\b`, "gi");
 const UNFINISHED = new RegExp(`\\b(?:${["TO" + "DO", "FIX" + "ME", "X" + "XX"].join("|")})\\b`, "g");
 
-/** The folder of a feature, and its name. */
+/** Matches the directory of a feature, and captures its name. */
 const FEATURE = /^core\/features\/(\w+)(?=\/)/;
 
-/** The room a file lies in: `core/agent`, `plugins`, ... */
+/** Returns the package of a file, such as `core/agent` or `plugins`. */
 export function roomOf(path: string): string {
   const inner = [STORY, MODEL].find((room) => path.startsWith(`${room}/`)) ?? FEATURE.exec(path)?.[0];
   if (inner !== undefined) return inner;
@@ -321,7 +339,7 @@ export function violations(path: string, source: string): string[] {
   const room = roomOf(path);
   const code = bareCode(source);
   const found: string[] = [];
-  // The files of a feature that know nothing of the command line may run in an agent.
+  // A feature's files that do not import the command line may run in an agent.
   const feature = FEATURE.exec(path)?.[1];
   const inAgent = IN_AGENT.includes(feature ?? "") && !PURE_ROOMS.includes(room) && !/"\.\.\/\.\.\/cli\//.test(source);
   for (const each of importsOf(source)) {
@@ -405,13 +423,13 @@ function arrowProblem(path: string, room: string, target: string, typeOnly: bool
     return `${target} is for tests that have their process for themselves`;
   }
   if (room === "tests" || room === "main.ts") return undefined;
-  // The version stands in one place only.
+  // The version is defined in one place only.
   if (target === "deno.json") return room === "core/cli" ? undefined : `${room} may not import ${target}`;
   const targetRoom = roomOf(target);
   if (targetRoom === room) return undefined;
   const [feature, other] = [FEATURE.exec(path)?.[1], FEATURE.exec(target)?.[1]];
   if (path === "core/features/mod.ts" && target.endsWith("/feature.ts")) return undefined;
-  // These take files of the examples as text, and the demo is that of the sandbox.
+  // These import example files as text, and the demo belongs to the sandbox.
   if (targetRoom === "examples" && (feature === "setup" || path === "sandbox/demo/cluster.ts")) return undefined;
   if (feature === "demo" && targetRoom === "sandbox") return undefined;
   if (feature !== undefined && !PURE_ROOMS.includes(room)) {
@@ -438,7 +456,10 @@ function floatingThens(code: string): number[] {
   return offsets;
 }
 
-/** The statement up to `end`, without what is in its brackets; undefined inside a bracket: the value is handed on. */
+/**
+ * Returns the statement up to `end`, without the contents of its brackets. Returns undefined inside a bracket, where
+ * the value is passed on.
+ */
 function statementBefore(code: string, end: number): string | undefined {
   let statement = "";
   let depth = 0;

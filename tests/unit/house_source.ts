@@ -1,5 +1,6 @@
 /**
- * TypeScript as the house rules look at it: its imports, and its code without comments and the text of strings.
+ * A lightweight TypeScript scanner for the architecture rules. It finds a file's imports, and blanks out its comments
+ * and strings.
  *
  * @module
  */
@@ -7,7 +8,7 @@
 /** An import or re-export, static or dynamic. */
 export interface Import {
   specifier: string;
-  /** True when it is gone at run time. */
+  /** True if the import is erased at run time. */
   typeOnly: boolean;
   line: number;
 }
@@ -30,7 +31,7 @@ function readImports(source: string): Import[] {
   const found: Import[] = [];
   for (const match of code.matchAll(STATIC)) {
     const clause = match[1] ?? "";
-    // `export const x = "..."` has a string behind it as well.
+    // Skip `export const x = "..."`, which is also followed by a string.
     if (/=/.test(clause) || (/^[ \t]*export/.test(match[0]) && !/\bfrom\s*["']/.test(match[0]))) continue;
     found.push({ specifier: match[2] ?? "", typeOnly: isTypeOnly(clause), line: lineAt(code, match.index) });
   }
@@ -73,7 +74,7 @@ const BEFORE_REGEX = /(?:^|[=(,:[!&|?{};>]|\breturn)\s*$/;
 const LOOK_BACK = 12;
 
 function blank(source: string, strings: boolean): string {
-  // In pieces, because reading the end of a growing string copies all of it.
+  // Collect pieces, because reading the end of a growing string copies all of it.
   const out: string[] = [];
   let index = 0;
   // Depth of braces inside each open `${`; a `}` at depth 0 leads back into the template.

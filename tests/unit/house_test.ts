@@ -40,7 +40,7 @@ function allTexts(): Promise<ReadonlyMap<string, string>> {
   );
 }
 
-Deno.test("house: every file keeps the rules", async () => {
+Deno.test("architecture: every file follows the rules", async () => {
   const texts = await allTexts();
   for (const known of ["main.ts", "core/cluster/timing.ts", "bench/drop_ins.ts", "tests/unit/house_test.ts"]) {
     assert.ok(texts.has(known), known);
@@ -50,7 +50,7 @@ Deno.test("house: every file keeps the rules", async () => {
   assert.deepEqual(broken, [], broken.join("\n"));
 });
 
-Deno.test("house: every dependency has its reason, one exact version, and somebody who uses it", async () => {
+Deno.test("architecture: every dependency has a documented reason, one exact version, and a user", async () => {
   const { imports } = JSON.parse(await Deno.readTextFile(join(ROOT, "deno.json"))) as {
     imports: Record<string, string>;
   };
@@ -71,7 +71,7 @@ Deno.test("house: every dependency has its reason, one exact version, and somebo
   assert.deepEqual(idle, [], "nobody imports it");
 });
 
-Deno.test("house: docs/architecture.md has a row for every room, and names files that exist", async () => {
+Deno.test("architecture: docs/architecture.md has a row for every package, and names only files that exist", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
   const paths = [...(await allTexts()).keys()];
   const rooms = new Set(paths.filter((path) => path !== "main.ts").map(packageOf));
@@ -82,23 +82,23 @@ Deno.test("house: docs/architecture.md has a row for every room, and names files
   assert.deepEqual(named.filter((name) => !paths.some((path) => path === name || path.endsWith(`/${name}`))), []);
 });
 
-Deno.test("house: what is exported is used by somebody, and not by tests alone", async () => {
+Deno.test("architecture: every export is used, and not only by tests", async () => {
   const dead = deadExports(await allTexts());
   assert.deepEqual(dead, [], dead.join("\n"));
 });
 
-Deno.test("house: no two files import each other, not even for types", async () => {
+Deno.test("architecture: no two files import each other, not even for types", async () => {
   assert.deepEqual(circles(await allTexts()), []);
 });
 
-Deno.test("house: no two packages import each other, and no two features", async () => {
+Deno.test("architecture: no two packages import each other, and no two features", async () => {
   const sources = new Map([...await allTexts()].filter(([path]) => !/^(?:tests|bench)\//.test(path)));
   assert.deepEqual(circles(sources, packageOf), []);
   const features = [...sources].filter(([path]) => /^core\/features\/\w+\//.test(path));
   assert.deepEqual(circles(new Map(features), (path) => path.split("/")[2]!), []);
 });
 
-Deno.test("house: each package imports only from the layers that docs/architecture.md draws below it", async () => {
+Deno.test("architecture: each package imports only from the layers that docs/architecture.md draws below it", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
   const rows = /layers below it:\n\n```text\n(.*?)\n```/s.exec(page)[1].split("\n");
   const depth = new Map(
@@ -119,7 +119,7 @@ Deno.test("house: each package imports only from the layers that docs/architectu
   assert.deepEqual([...wrong], []);
 });
 
-Deno.test("house: a cycle between packages is found although no files form one", () => {
+Deno.test("architecture: a cycle between packages is found although no files form one", () => {
   const sources = new Map(Object.entries({
     "core/os/a.ts": `import { b } from "../base/b.ts";`,
     "core/base/b.ts": "",
@@ -130,7 +130,7 @@ Deno.test("house: a cycle between packages is found although no files form one",
   assert.deepEqual(circles(sources, packageOf), [["core/base", "core/os"]]);
 });
 
-Deno.test("house: a circle is found, also by a detour and for types", () => {
+Deno.test("architecture: an import cycle is found, even if it is indirect or only for types", () => {
   const sources = new Map(Object.entries({
     "core/os/a.ts": `import { b } from "./b.ts";`,
     "core/os/b.ts": `import type { C } from "../aws/c.ts";`,
@@ -141,7 +141,7 @@ Deno.test("house: a circle is found, also by a detour and for types", () => {
   assert.deepEqual(circles(sources), [["core/aws/c.ts", "core/os/a.ts", "core/os/b.ts"]]);
 });
 
-Deno.test("house: a dead export is told from one that is used at home, elsewhere or as a whole", () => {
+Deno.test("architecture: a dead export is distinguished from one that is used in its own file, elsewhere, or through a namespace import", () => {
   const sources = new Map(Object.entries({
     "core/os/a.ts": "export const used = 1;\nexport function home() {}\nhome();\nexport type Dead = 1;\n// Dead",
     "core/os/b.ts": `import { used as x } from "./a.ts";\nexport const tested = x;\nexport class Whole {}`,
@@ -237,7 +237,7 @@ const BROKEN: readonly (readonly [path: string, source: string, rule: RegExp])[]
   ["tests/integration/os/a_test.ts", `import { withEnv } from "../../environment/variables.ts";`, /for themselves/],
 ];
 
-Deno.test("house: each rule finds what breaks it", () => {
+Deno.test("architecture: each rule detects a violation", () => {
   for (const [path, source, rule] of BROKEN) {
     const found = violations(path, source);
     assert.equal(found.length, 1, `${path}: ${source.slice(0, 80)} -> ${found.join("; ")}`);
@@ -245,7 +245,7 @@ Deno.test("house: each rule finds what breaks it", () => {
   }
 });
 
-Deno.test("house: what is allowed is not found", () => {
+Deno.test("architecture: allowed code is not flagged", () => {
   const fine: readonly (readonly [path: string, source: string])[] = [
     [
       "core/cluster/a.ts",
@@ -277,7 +277,7 @@ Deno.test("house: what is allowed is not found", () => {
   for (const [path, source] of fine) assert.deepEqual(violations(path, source), []);
 });
 
-Deno.test("house: imports are read in all their forms", () => {
+Deno.test("architecture: imports are parsed in all their forms", () => {
   const source = [
     `import a from "a";`,
     `import {`,
@@ -298,7 +298,7 @@ Deno.test("house: imports are read in all their forms", () => {
   ]);
 });
 
-Deno.test("house: strings and comments are blanked, code in templates stays", () => {
+Deno.test("architecture: strings and comments are blanked, and code in templates stays", () => {
   assert.equal(bareCode('a("x\\"y", `b ${c({ d: `e` })} f`); // g'), 'a("    ", `  ${c({ d: ` ` })}  `);     ');
   assert.equal(bareCode("const r = /[/'\"]/g; b"), "const r =        g; b");
 });

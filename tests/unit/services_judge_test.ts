@@ -1,4 +1,4 @@
-/** The judge of the lab of real services misses no target, and asks for no more. */
+/** Tests that the evaluation in the lab of real services enforces every target, and nothing beyond them. */
 import assert from "node:assert/strict";
 import { type Findings, judge, type Result } from "../services/judge.ts";
 import { bothAnsweredMs, healthFinding, type HealthSample, outages, unnoticedMs } from "../services/measures.ts";
@@ -88,7 +88,7 @@ Deno.test("services lab: every outage counts, also one that has not ended", () =
   }]);
 });
 
-Deno.test("services lab: a frozen service is no overlap, but a single answer after the takeover is", () => {
+Deno.test("services lab: a paused service is no overlap, but a single answer after the takeover is", () => {
   const successor = [10_000, 10_200, 10_400];
   assert.equal(bothAnsweredMs([[0, 200], successor], 0), 0);
   assert.equal(bothAnsweredMs([[0, 200, 20_000], successor], 0), 0);

@@ -33,7 +33,7 @@ function violated(steps, changes = {}, prediction = PAUSES) {
   return violationsOf(record).map(({ rule }) => rule).join(" ");
 }
 
-Deno.test("oracle: one act of an old process after a new one began is an overlap, and a pause is none", () => {
+Deno.test("oracle: one action of an old process after a new one began is an overlap, and a pause is none", () => {
   const after = (old) => violated("partition n1 +0", { runs: [old, run("n2", 10, 30)] });
   assert.equal(after(run("n1", -5, 10)), "");
   assert.equal(after({ ...run("n1", -5, 8), actsMs: [-5_000, 8_000, 25_000] }), "overlap");

@@ -1,6 +1,5 @@
 /**
- * How long something took, and how much of that was the machine's doing: tests also run where others want the
- * processors.
+ * Measures elapsed time, with or without the time spent waiting for a CPU, because tests also run on busy machines.
  *
  * @module
  */
@@ -8,24 +7,23 @@ import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 
 /** Nanoseconds in a millisecond. */
 const NS = 1_000_000;
-/** The threads of this process, each with its file. */
+/** The directory with one entry for each thread of this process. */
 const THREADS = "/proc/self/task";
 
-/** A clock that runs from its making on. */
+/** A stopwatch that starts when it is created. */
 export class Stopwatch {
   readonly #startedMs = performance.now();
   readonly #waitedBefore = waits();
 
-  /** All that has passed, in milliseconds: at least that long it took. */
+  /** The total elapsed time, in milliseconds. */
   get passedMs(): number {
     return performance.now() - this.#startedMs;
   }
 
   /**
-   * The time that has passed, less the time for which this thread was ready and waited for a processor, and less that
-   * of the other thread that waited longest, in milliseconds. Files and the memory are the work of other threads, for
-   * which this one then waits. On a machine with nothing else to do, it would have taken no longer than that. If the
-   * kernel does not say (it does on Linux), nothing is taken off.
+   * The elapsed time in milliseconds, minus this thread's wait for a CPU, and minus the longest such wait of any other
+   * thread. Other threads do file I/O and garbage collection, for which this one waits. On an idle machine the work
+   * would have taken no longer than this. Nothing is deducted if the kernel does not report wait times (Linux does).
    */
   get ownMs(): number {
     const { passedMs } = this;
@@ -34,19 +32,19 @@ export class Stopwatch {
     for (const [thread, ms] of waits()) {
       const lateMs = ms - (this.#waitedBefore.get(thread) ?? 0);
       if (thread === own) ownLateMs = lateMs;
-      // Not all together: tests of other files are among them.
+      // Take the maximum, not the sum, because some threads run the tests of other files.
       else othersLateMs = Math.max(othersLateMs, lateMs);
     }
     return Math.max(0, passedMs - ownLateMs - othersLateMs);
   }
 }
 
-/** The thread that asks, by the name of its folder. */
+/** Returns the id of the calling thread, which is the name of its directory. */
 function ownThread(): string | undefined {
   try {
     return readlinkSync("/proc/thread-self").split("/").at(-1);
   } catch {
-    // No Linux.
+    // Not Linux.
     return undefined;
   }
 }
@@ -58,16 +56,16 @@ function waits(): Map<string, number> {
   try {
     threads = readdirSync(THREADS);
   } catch {
-    // No Linux.
+    // Not Linux.
     return waited;
   }
   for (const thread of threads) {
     try {
-      // Time on a processor, time waiting for one, and how often it had one.
+      // The fields are the time on a CPU, the time waiting for one, and the number of time slices.
       const ns = Number(readFileSync(`${THREADS}/${thread}/schedstat`, "latin1").split(" ")[1]);
       if (Number.isFinite(ns)) waited.set(thread, ns / NS);
     } catch {
-      // It has ended.
+      // The thread has exited.
     }
   }
   return waited;

@@ -1,3 +1,4 @@
+/** Tests how Baton tells a busy service from a broken one, by the activity of its processes. */
 import assert from "node:assert/strict";
 import { ActivityWatch, type Sample } from "../../../core/agent/monitors/activity.ts";
 
@@ -29,7 +30,7 @@ Deno.test("activity: a crash recovery is progress, and logging or an earlier bur
   assert.equal(await after(1_000, 0), "absent");
 });
 
-Deno.test("activity: the look runs beside a check that is about to time out, and a quick check costs none", async () => {
+Deno.test("activity: a process scan runs during a check that is about to time out, and not during a quick check", async () => {
   let [nowMs, samples] = [0, 0];
   const begun = Promise.withResolvers<void>();
   const watch = new ActivityWatch(() => {

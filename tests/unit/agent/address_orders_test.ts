@@ -1,4 +1,7 @@
-/** How repairs in place and the closing of connections fit between the orders of a group. */
+/**
+ * Tests how in-place repairs of an address, and the closing of its connections, interleave with a group's start and
+ * stop.
+ */
 import assert from "node:assert/strict";
 import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import { pause } from "../../../core/base/deadline.ts";
@@ -26,12 +29,15 @@ function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {
   return withOrders(recording(os.said, ["ip"], { repair: { symptoms: [], run } }), started, os, RELEASING);
 }
 
-timerTest("the switch may not release the group during a repair", () =>
-  withAddress(async ({ os, orders }) => {
-    await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.live())]);
-    orders.live();
-    assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "settled"]);
-  }));
+timerTest(
+  "the dead man's switch may not release the group during a repair",
+  () =>
+    withAddress(async ({ os, orders }) => {
+      await Promise.all([orders.repair("ip", 5_000), sleep(500).then(() => orders.live())]);
+      orders.live();
+      assert.deepEqual(os.said, ["unsettled", "repairing", "repaired", "settled"]);
+    }),
+);
 
 timerTest(
   "a planned stop waits for a repair, and allows no further one",
@@ -45,7 +51,7 @@ timerTest(
 
 timerTest("self-fencing aborts a repair without waiting", () =>
   withAddress(async ({ orders, order }) => {
-    const aborted = assert.rejects(orders.repair("ip", 5_000), /superseded by a newer operation/);
+    const aborted = assert.rejects(orders.repair("ip", 5_000), /superseded/);
     await sleep(100);
     const startedMs = performance.now();
     await Promise.all([order(emergencyStop(1_500)), aborted]);

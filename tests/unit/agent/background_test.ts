@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Background } from "../../../core/agent/background.ts";
 
-Deno.test("work in the background that fails is told, and nothing of it rejects", async () => {
+Deno.test("a failure of background work is reported, and causes no rejection", async () => {
   const told: unknown[] = [];
   const background = new Background((thrown) => told.push(thrown));
   const failure = new Error("no");
@@ -10,7 +10,7 @@ Deno.test("work in the background that fails is told, and nothing of it rejects"
   assert.deepEqual(told, [failure]);
 });
 
-Deno.test("settled waits for all that is in flight, for what fails too, and for nothing that is over", async () => {
+Deno.test("settled waits for all work in flight, including work that fails, and not for finished work", async () => {
   const background = new Background(() => {});
   const [good, bad] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   let settled = false;

@@ -1,7 +1,11 @@
+/** Tests how the agent reacts to an uncaught error in its own code. */
 import assert from "node:assert/strict";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { Breakdown, type BreakdownPorts } from "../../../core/agent/breakdown.ts";
 import { eventually } from "./helpers.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function broken(leave: () => void = () => {}, leaveMs = 60_000) {
   const said: string[] = [];
@@ -17,28 +21,25 @@ function broken(leave: () => void = () => {}, leaveMs = 60_000) {
   return { said, did, breakdown: new Breakdown(ports, leaveMs) };
 }
 
-Deno.test("breakdown: what was thrown is said with its place, and the agent leaves in order", () => {
+Deno.test("breakdown: an uncaught error is logged with its location, and the agent shuts down gracefully", async (t) => {
   const { said, did, breakdown } = broken();
   breakdown.report(new TypeError("x is undefined"));
-  assert.match(
-    said[0]!,
-    /^broken: Internal error in the agent: x is undefined \(at breakdown_test\.ts:\d+:\d+\); the agent is shutting down gracefully\.$/,
-  );
+  await wording(t, said[0]!.replace(/\.ts:\d+:\d+\)/g, ".ts:LINE:COLUMN)"));
   assert.deepEqual(did, ["leave"]);
   assert.match(breakdown.reason!, /x is undefined/);
   breakdown.close();
 });
 
-Deno.test("breakdown: of a callback its name is said, and the place where it threw", () => {
+Deno.test("breakdown: an error in a callback is logged with the callback's name and the original location", async (t) => {
   const { said, breakdown } = broken();
   breakdown.report(new Error("in a deadline: bad", { cause: new Error("bad") }));
   breakdown.report("a word");
   assert.match(said[0]!, /in a deadline: bad \(at breakdown_test\.ts:\d+:\d+\)/);
-  assert.match(said[1]!, /Internal error in the agent: a word; the agent is exiting immediately\.$/);
+  await wording(t, said[1]!);
   breakdown.close();
 });
 
-Deno.test("breakdown: when it happens again, or the agent can't leave, it ends at once", async () => {
+Deno.test("breakdown: after a second error, or if the shutdown fails, the agent exits immediately", async (t) => {
   const again = broken();
   again.breakdown.report(new Error("one"));
   again.breakdown.report(new Error("two"));
@@ -51,10 +52,10 @@ Deno.test("breakdown: when it happens again, or the agent can't leave, it ends a
   });
   stuck.breakdown.report(new Error("one"));
   stuck.breakdown.close();
-  assert.match(stuck.did[1]!, /^abandon: .*one.*the agent then failed to shut down gracefully: no step is possible/);
+  await wording(t, stuck.did[1]!.replace(/\.ts:\d+:\d+\)/g, ".ts:LINE:COLUMN)"));
 
   const slow = broken(() => {}, 20);
   slow.breakdown.report(new Error("one"));
   await eventually("its end", () => slow.did.length === 2);
-  assert.match(slow.did[1]!, /the agent then did not shut down gracefully within 20 ms$/);
+  assert.match(slow.did[1]!, /^abandon: .*one.* 20 ms$/);
 });

@@ -7,7 +7,7 @@ function recordOf(number: number) {
   return { server: "server2", incarnation: "life", number, atMs: 1, wallMs: 1, event: { type: "alive" } };
 }
 
-Deno.test("history: records of others are checked in slices, so that timers have their turn", async () => {
+Deno.test("history: records from other servers are validated in slices, so that timers can run", async () => {
   const checking = new Checking();
   const many = Array.from({ length: 950 }, (_, number) => recordOf(number));
   let turns = 0;
@@ -18,7 +18,7 @@ Deno.test("history: records of others are checked in slices, so that timers have
   assert.ok(turns >= 10, `${turns} turns`);
 });
 
-Deno.test("history: the check ends with the agent", async () => {
+Deno.test("history: the validation stops when the agent does", async () => {
   const signal = AbortSignal.abort();
   assert.deepEqual(await new Checking().check([recordOf(1)], signal), []);
 });

@@ -1,8 +1,9 @@
+/** Tests the agent's clock, which compares the monotonic time with the uptime to detect that the machine has slept. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { SystemClock } from "../../../core/agent/clock.ts";
 
-/** Clocks of a machine that is moved by hand; the uptime comes in steps of `stepMs`. */
+/** Returns the manually advanced clocks of a fake machine. The uptime has a resolution of `stepMs`. */
 function machine(stepMs: number, noiseMs: number) {
   let monotonicMs = 5_000;
   let uptimeMs = 777_777;
@@ -20,14 +21,14 @@ function machine(stepMs: number, noiseMs: number) {
   };
 }
 
-Deno.test("the time is the monotonic one", () => {
+Deno.test("the clock follows the monotonic time", () => {
   const { clock, runs } = machine(10, 100);
   const beforeMs = clock.nowMs();
   runs(123);
   assert.equal(clock.nowMs() - beforeMs, 123);
 });
 
-Deno.test("a suspension is seen once, with its length", () => {
+Deno.test("a sleep of the machine is detected once, with its length", () => {
   const { clock, runs, sleeps } = machine(10, 100);
   runs(1_000);
   assert.equal(clock.suspendedMs(), 0);
@@ -38,13 +39,13 @@ Deno.test("a suspension is seen once, with its length", () => {
   assert.equal(clock.suspendedMs(), 0);
 });
 
-Deno.test("a suspension that is shorter than the pause of the fast timing is seen too", () => {
+Deno.test("a sleep shorter than the tolerated stall of the fast timing is detected too", () => {
   const { clock, sleeps } = machine(10, 100);
   sleeps(300);
   assert.ok(clock.suspendedMs() > 250);
 });
 
-Deno.test("rounding is never taken for a suspension, however long it runs", () => {
+Deno.test("rounding is never mistaken for a sleep, however long the clock runs", () => {
   for (const [stepMs, noiseMs] of [[10, 100], [1_000, 2_500]] as const) {
     fc.assert(fc.property(fc.array(fc.integer({ min: 1, max: 3_000 }), { maxLength: 200 }), (pieces) => {
       const { clock, runs } = machine(stepMs, noiseMs);
@@ -56,7 +57,7 @@ Deno.test("rounding is never taken for a suspension, however long it runs", () =
   }
 });
 
-Deno.test("two clocks that drift apart slowly are no suspension", () => {
+Deno.test("a slow drift between the two clocks is not mistaken for a sleep", () => {
   const { clock, runs, sleeps } = machine(10, 100);
   for (let seconds = 0; seconds < 100_000; seconds++) {
     runs(1_000);
@@ -65,7 +66,7 @@ Deno.test("two clocks that drift apart slowly are no suspension", () => {
   }
 });
 
-Deno.test("a process that is held up between its two readings does not take that for a suspension", () => {
+Deno.test("a stall between the readings of the two clocks is not mistaken for a sleep", () => {
   let monotonicMs = 0;
   let uptimeMs = 0;
   let heldUpMs = 0;
@@ -82,7 +83,7 @@ Deno.test("a process that is held up between its two readings does not take that
   assert.equal(clock.suspendedMs(), 0);
   heldUpMs = 0;
   assert.equal(clock.suspendedMs(), 0);
-  // And one that happened meanwhile is not forgotten.
+  // A real sleep in the meantime is still detected.
   uptimeMs += 400;
   heldUpMs = 5_000;
   assert.equal(clock.suspendedMs(), 0);
@@ -90,7 +91,7 @@ Deno.test("a process that is held up between its two readings does not take that
   assert.equal(clock.suspendedMs(), 400);
 });
 
-Deno.test("an uptime that can't be read is no suspension, also when it comes back", () => {
+Deno.test("an unreadable uptime is not mistaken for a sleep, nor is its return", () => {
   let monotonicMs = 0;
   let lost = false;
   const clock = new SystemClock(() => monotonicMs, { nowMs: () => lost ? NaN : 1_000 + monotonicMs, noiseMs: 100 });
@@ -117,7 +118,7 @@ Deno.test("a step of the wall clock changes nothing", () => {
   }
 });
 
-Deno.test("a monotonic clock that goes back: the time goes on from where it was, and the loss counts as a suspension", () => {
+Deno.test("if the monotonic clock jumps back, the time continues from where it was, and the jump counts as a sleep", () => {
   let monotonicMs = 5_000;
   let uptimeMs = 9_000;
   const clock = new SystemClock(() => monotonicMs, { nowMs: () => uptimeMs, noiseMs: 100 });
@@ -127,7 +128,7 @@ Deno.test("a monotonic clock that goes back: the time goes on from where it was,
   };
   runs(100);
   assert.equal(clock.nowMs(), 5_100);
-  // Both clocks go back, as after the move of a virtual machine: nothing but this tells.
+  // Both clocks jump back, as after the migration of a virtual machine. The jump is the only evidence.
   runs(-2_000);
   assert.equal(clock.nowMs(), 5_100);
   runs(30);
@@ -139,7 +140,7 @@ Deno.test("a monotonic clock that goes back: the time goes on from where it was,
   assert.equal(clock.suspendedMs(), 0);
 });
 
-Deno.test("a monotonic clock that jumps ahead only makes leases end", () => {
+Deno.test("a monotonic clock that jumps ahead only makes leases expire", () => {
   let monotonicMs = 5_000;
   const clock = new SystemClock(() => monotonicMs, { nowMs: () => 9_000, noiseMs: 100 });
   monotonicMs += 60_000;

@@ -1,3 +1,4 @@
+/** Tests the cluster mark, a hash in each witness record that distinguishes two clusters with the same name. */
 import assert from "node:assert/strict";
 import { ClusterMark } from "../../../core/agent/votes/cluster_mark.ts";
 import { inFolder } from "./helpers.ts";
@@ -7,7 +8,7 @@ function open(stateDir, { key = 1, host = "10.0.0.1", remembers = true } = {}) {
   return ClusterMark.open(() => ({ servers, stateDir }), () => [new Uint8Array(32).fill(key)], remembers);
 }
 
-Deno.test("cluster mark: a cluster knows its records after another key and other addresses, and when it is rebuilt", () =>
+Deno.test("cluster mark: a cluster recognizes its witness records after a change of key and addresses, and after a rebuild", () =>
   inFolder(async (folder) => {
     const first = await open(folder);
     const mark = first.forWriting();
@@ -17,7 +18,7 @@ Deno.test("cluster mark: a cluster knows its records after another key and other
     assert.equal(first.isOwn("0123456789abcdef"), false);
   }));
 
-Deno.test("cluster mark: a copy of the machine with another key or other addresses does not inherit it", () =>
+Deno.test("cluster mark: a clone of the machine with another key or other addresses does not inherit it", () =>
   inFolder(async (folder) => {
     const first = await open(folder);
     const mark = first.forWriting();

@@ -1,3 +1,6 @@
+/**
+ * Tests how the answers of several tie-breakers combine into one vote, with `tieBreaker: any` and `tieBreaker: all`.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { CombinedAnswer, type TieBreakerAnswer, type Together } from "../../../core/agent/votes/tie_breakers.ts";
@@ -10,31 +13,31 @@ const answer = (name: string, startedMs: number, reached = true, tookMs = 1): Ti
   message: reached ? "answers" : "is silent",
 });
 
-/** The messages after each of the answers. */
+/** Returns the combined result of the tie-breakers after each of the answers. */
 function after(mode: "any" | "all", answers: TieBreakerAnswer[], tieBreakers = ["a", "b"]): (Together | undefined)[] {
   const combined = new CombinedAnswer(tieBreakers, mode);
   return answers.map((one) => combined.add(one));
 }
 
-Deno.test("all: nothing is said until each was asked, then it counts from the oldest question", () => {
+Deno.test("all: there is no result until every tie-breaker has answered, and it dates from the oldest probe", () => {
   const [first, second, third] = after("all", [answer("a", 100), answer("b", 103), answer("a", 120)]);
   assert.equal(first, undefined);
   assert.deepEqual(second, { startedMs: 100, reached: true, message: "a: answers; b: answers" });
   assert.equal(third?.startedMs, 103);
 });
 
-Deno.test("all: one silent tie-breaker is silence at once, also while another has yet to be asked", () => {
+Deno.test("all: one unreachable tie-breaker fails the result at once, even before the others are probed", () => {
   const [first, second] = after("all", [answer("a", 100, false), answer("b", 103)]);
   assert.deepEqual(first, { startedMs: 100, reached: false, message: "a: is silent" });
   assert.deepEqual([second?.reached, second?.message], [false, "a: is silent"]);
 });
 
-Deno.test("all: several silent ones are all named", () => {
+Deno.test("all: every unreachable tie-breaker is named", () => {
   const said = after("all", [answer("a", 1, false), answer("b", 2, false)]);
   assert.equal(said.at(-1)?.message, "a: is silent; b: is silent");
 });
 
-Deno.test("all: after a silence only questions that began after it count", () => {
+Deno.test("all: after a failure, only probes that began later count", () => {
   const told = after("all", [
     answer("a", 100),
     answer("b", 105, false, 20),
@@ -46,7 +49,7 @@ Deno.test("all: after a silence only questions that began after it count", () =>
   assert.equal(told.at(-1)?.startedMs, 130);
 });
 
-Deno.test("any: an answer counts from its own question, and silence is that of all", () => {
+Deno.test("any: a result dates from its own probe, and fails only if all tie-breakers are unreachable", () => {
   const told = after("any", [answer("a", 1, false), answer("b", 2), answer("a", 3, false), answer("b", 4, false)]);
   assert.deepEqual(told, [
     undefined,
@@ -65,7 +68,7 @@ const history = fc.array(
   { maxLength: 40 },
 );
 
-Deno.test("all: at the time from which an answer counts, and ever since, no tie-breaker was silent", () => {
+Deno.test("all: no tie-breaker has been unreachable since the time from which a result dates", () => {
   const tieBreakers = ["a", "b", "c"];
   let reachedCount = 0;
   fc.assert(

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Commands } from "../../../core/agent/commands.ts";
 import type { Command } from "../../../core/cluster/events.ts";
 
-/** Commands whose receivers only write down what reaches them, and when. */
+/** Returns a command executor whose fake receivers record what they get, and when. */
 function bench() {
   const seen: string[] = [];
   const power = Promise.withResolvers<void>();
@@ -54,7 +54,7 @@ const CASES: readonly (readonly [command: Command, atOnce: string[], later: stri
 ];
 
 for (const [command, atOnce, later] of CASES) {
-  Deno.test(`${command.do}: what belongs to the step happens in it, what takes effect outside waits`, () => {
+  Deno.test(`${command.do}: its internal part runs within the engine's step, and its external effect is deferred`, () => {
     const { commands, seen } = bench();
     const act = commands.accept(command);
     assert.deepEqual(seen, atOnce);
@@ -63,7 +63,7 @@ for (const [command, atOnce, later] of CASES) {
   });
 }
 
-Deno.test("the end of the machine is one that can be waited for, once it has been started", async () => {
+Deno.test("a power action can be awaited once it has started", async () => {
   const { commands, power } = bench();
   await commands.power;
   const act = commands.accept({

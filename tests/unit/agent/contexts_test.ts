@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { createBench } from "../../conformance/bench.ts";
 
-Deno.test("contexts: what belongs to a group knows how long its lease lasts, what belongs to none has none", async () => {
+Deno.test("contexts: only a context that belongs to a group knows the remaining time of a lease", async () => {
   await using bench = await createBench();
   const left = new Map([["g", 700]]);
   const silent = { debug() {}, info() {}, warn() {} };

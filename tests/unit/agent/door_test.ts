@@ -1,3 +1,4 @@
+/** Tests the filter that drops forged and replayed packets on the interconnect. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type Guest, HEAD_BYTES, PacketFilter, UNNUMBERED } from "../../../core/agent/interconnect/packet_filter.ts";
@@ -10,21 +11,21 @@ const NAMES = ["server1", "server2", "server3"];
 const door = (me: string, key = KEY, cluster = "c") =>
   new PacketFilter(cluster, me, NAMES.filter((name) => name !== me), new KeyRing([key]));
 
-/** Looks at a packet; it must be let in. */
+/** Passes a packet to the filter, and asserts that it is accepted. */
 function letIn(at: PacketFilter, packet: Uint8Array, path = 0, nowMs = 0): Guest {
   const guest = at.look(packet, path, nowMs);
   assert.equal(typeof guest, "object", String(guest));
   return guest as Guest;
 }
 
-/** Lets `from` prove itself at `at`. */
+/** Makes `at` accept `from` as the proven current incarnation of its server. */
 function acquaint(at: PacketFilter, from: PacketFilter, me: string): void {
   const guest = letIn(at, from.wrap(me, BODY));
   at.prove(guest);
   at.admit(guest);
 }
 
-Deno.test("door: what was wrapped is let in with its sender and its bytes, from any place in a larger buffer", () => {
+Deno.test("packet filter: a wrapped packet is accepted with its sender and body, at any offset in a larger buffer", () => {
   const packet = door("server2").wrap("server1", BODY);
   const larger = new Uint8Array(packet.length + 20);
   larger.set(packet, 7);
@@ -32,7 +33,7 @@ Deno.test("door: what was wrapped is let in with its sender and its bytes, from 
   assert.deepEqual([from, Uint8Array.from(body)], ["server2", BODY]);
 });
 
-Deno.test("door: any other bytes, a changed head, another key, cluster or receiver are turned away", () => {
+Deno.test("packet filter: random bytes, a changed header, and a wrong key, cluster or receiver are rejected", () => {
   const at = door("server1");
   const packet = door("server2").wrap("server1", BODY);
   for (let bit = 0; bit < HEAD_BYTES * 8; bit++) {
@@ -50,7 +51,7 @@ Deno.test("door: any other bytes, a changed head, another key, cluster or receiv
   for (const other of others) assert.equal(at.look(other, 0, 0), "key");
 });
 
-Deno.test("door: a packet is let in once, over each path a copy of it; in whatever order they come", () => {
+Deno.test("packet filter: a packet is accepted once per network path, in any order of arrival", () => {
   const at = door("server1");
   const from = door("server2");
   acquaint(at, from, "server1");
@@ -69,7 +70,7 @@ Deno.test("door: a packet is let in once, over each path a copy of it; in whatev
   }
 });
 
-Deno.test("door: a packet that was not what its head said does not stand in the way of the one that is", () => {
+Deno.test("packet filter: a forged packet does not block the real one with the same header", () => {
   const at = door("server1");
   const from = door("server2");
   acquaint(at, from, "server1");
@@ -77,7 +78,7 @@ Deno.test("door: a packet that was not what its head said does not stand in the 
   for (let times = 0; times < 3; times++) letIn(at, packet);
 });
 
-Deno.test("door: what was recorded in the present life is turned away, however old it is", () => {
+Deno.test("packet filter: a replay from the current incarnation is rejected, however old it is", () => {
   const at = door("server1");
   const from = door("server2");
   acquaint(at, from, "server1");
@@ -86,13 +87,13 @@ Deno.test("door: what was recorded in the present life is turned away, however o
   assert.deepEqual(new Set(recorded.map((packet) => at.look(packet, 0, 0))), new Set(["repeated"]));
 });
 
-Deno.test("door: recorded packets of earlier lives come in as slowly as from a server, and block neither the present life nor a new one", () => {
+Deno.test("packet filter: replays from earlier incarnations are rate-limited, and block neither the current incarnation nor a new one", () => {
   const at = door("server1");
   const present = door("server2");
   acquaint(at, present, "server1");
   const old = [door("server2"), door("server2")];
   let came = 0;
-  // 20,000 a second for ten seconds, while the present life speaks each 200 ms.
+  // 20,000 replays a second for ten seconds, while the current incarnation sends every 200 ms.
   for (let nowMs = 0; nowMs < 10_000; nowMs += 10) {
     for (let packet = 0; packet < 200; packet++) {
       if (typeof at.look(old[packet % 2]!.wrap("server1", BODY), 0, nowMs) === "object") came++;
@@ -100,7 +101,7 @@ Deno.test("door: recorded packets of earlier lives come in as slowly as from a s
     if (nowMs % 200 === 0) at.admit(letIn(at, present.wrap("server1", BODY), 0, nowMs));
   }
   assert.ok(came > 300 && came <= 2 * (25 * 10 + 50), `${came} packets of earlier lives`);
-  // The server starts again, and the flood goes on.
+  // The server restarts, and the flood continues.
   const next = door("server2");
   const guest = letIn(at, next.wrap("server1", BODY), 0, 10_000);
   assert.equal(guest.proven, false);
@@ -110,7 +111,7 @@ Deno.test("door: recorded packets of earlier lives come in as slowly as from a s
   assert.equal(letIn(at, present.wrap("server1", BODY), 0, 10_000).proven, false);
 });
 
-Deno.test("door: a holder of the key that is no server of the file is let in slowly, and has no name", () => {
+Deno.test("packet filter: a sender with the key that is no configured server is rate-limited, and has no name", () => {
   const at = door("server1");
   const other = new PacketFilter("c", "server9", ["server1"], new KeyRing([KEY]));
   const looked = Array.from({ length: 1_000 }, () => at.look(other.wrap("server1", BODY), 0, 0));
@@ -120,7 +121,7 @@ Deno.test("door: a holder of the key that is no server of the file is let in slo
   assert.equal(at.admit(guests[0] as Guest), false);
 });
 
-Deno.test("door: a packet without a number gets in however old it is, but only from the present life and at a rate", () => {
+Deno.test("packet filter: an unnumbered packet is accepted at any age, but only from the current incarnation and at a limited rate", () => {
   const [at, from] = [door("server1"), door("server2")];
   const release = from.wrap("server1", BODY, UNNUMBERED);
   assert.equal(at.look(release, 0, 0), "repeated");

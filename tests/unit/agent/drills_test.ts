@@ -1,4 +1,4 @@
-/** Drills of the agents of a simulated cluster: who does what, and who writes it down. */
+/** Tests failover drills in a simulated cluster: which agent acts, and which agents log the drill. */
 import assert from "node:assert/strict";
 import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
 import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
@@ -11,6 +11,9 @@ import { clusterOf } from "../../sim/kinds.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { fromText } from "../config/from_text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const FILE = `cluster: c
 key: baton.key
@@ -18,7 +21,10 @@ servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.
 groups: { failover1: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }
 `;
 
-/** The drills of three servers. `done` has what became of them. The agent of `noPower` runs with `--no-power`. */
+/**
+ * Returns the drill handlers of three servers. `done` lists their actions and the kinds of their journal events, and
+ * `journal` the messages. The agent on `noPower` runs with `--no-power`.
+ */
 async function cluster({ noPower = "" } = {}) {
   const config = await fromText(FILE, pluginLoader({ builtIns, dropInDirs: [] }));
   const world = new World(clusterOf("three", 1), 1);
@@ -26,6 +32,7 @@ async function cluster({ noPower = "" } = {}) {
   world.startAll();
   world.run(12_000);
   const done: string[] = [];
+  const journal: string[] = [];
   const work: Promise<void>[] = [];
   const all = new Map<string, Drills>();
   const clock = { nowMs: 0 };
@@ -34,7 +41,7 @@ async function cluster({ noPower = "" } = {}) {
   const ask: Ask = async (server, question, asked, signal) => {
     if (silent.has(server)) throw new Error("nobody answers");
     const handler = all.get(server)!.handlers.find(({ name }) => name === question.name)!;
-    // As it comes over the wire, which takes a moment.
+    // Simulate the network: a short delay and a JSON round trip.
     await Promise.resolve();
     const answer = Promise.resolve(handler.answer(JSON.parse(JSON.stringify(asked)), { server, signal }));
     return question.answered.parse(
@@ -59,7 +66,10 @@ async function cluster({ noPower = "" } = {}) {
           return undefined;
         },
         ask,
-        record: (reasons: readonly Reason[]) => reasons.map(sentenceOf).forEach(note),
+        record: (reasons: readonly Reason[]) => {
+          for (const reason of reasons) note(reason.kind);
+          journal.push(...reasons.map((reason) => `${name}: ${sentenceOf(reason)}`));
+        },
         isolation: {
           begin(forMs) {
             isolations.push(forMs);
@@ -83,85 +93,85 @@ async function cluster({ noPower = "" } = {}) {
     await Promise.all(work.splice(0));
     return "hindrance" in begun ? hindranceText(begun.hindrance) : begun;
   };
-  /** Hands the part of a drill to a server, as another one does. */
+  /** Sends a server its part of a drill, as the coordinating server would. */
   const hand = async (server: string, part: unknown) => {
     await all.get(server)!.handlers[0]!.answer(part, { server: other!, signal: new AbortController().signal });
     await Promise.all(work.splice(0));
   };
-  return { begin, hand, done, clock, silent, isolations, config, carrier: carrier!, other: other!, third: third! };
+  return {
+    begin,
+    hand,
+    done,
+    journal,
+    clock,
+    silent,
+    isolations,
+    config,
+    carrier: carrier!,
+    other: other!,
+    third: third!,
+  };
 }
 
 /** After this time every drill is over, in milliseconds. */
 const OVER_MS = 600_000;
 
-Deno.test("drills: a move is asked of the engine, and a dry run of nobody", async () => {
-  const { begin, done, carrier, other } = await cluster();
+Deno.test("drills: a move is requested from the engine, and a dry run does nothing", async (t) => {
+  const { begin, done, journal, carrier, other } = await cluster();
   const begun = { carrier, to: other, isolationMs: null, shortened: false };
   assert.deepEqual(await begin(other, { dryRun: true }), begun);
   assert.deepEqual(done, []);
   assert.deepEqual(await begin(other, {}), begun);
-  assert.deepEqual(done, [
-    `${other}: ann started a failover drill of failover1: the group is moved away from ${carrier}.`,
-    `${other}: move`,
-  ]);
+  assert.deepEqual(done, [`${other}: drill`, `${other}: move`]);
+  await wording(t, journal);
 });
 
-Deno.test("drills: whichever server is asked, all write it down before the carrier's agent is killed", async () => {
-  const { begin, done, clock, carrier, other, third } = await cluster();
+Deno.test("drills: whichever server is asked, all log the drill before the active server's agent is killed", async (t) => {
+  const { begin, done, journal, clock, carrier, other, third } = await cluster();
   for (const on of [other, carrier]) {
     clock.nowMs += OVER_MS;
     await begin(on, { how: "agent" });
-    const line = `ann started a failover drill of failover1: the agent on ${carrier} is killed.`;
-    assert.deepEqual(
-      done.slice(0, -1).toSorted(),
-      [carrier, other, third].map((name) => `${name}: ${line}`).toSorted(),
-    );
+    assert.deepEqual(done.slice(0, -1).toSorted(), [carrier, other, third].map((name) => `${name}: drill`).toSorted());
+    await wording(t, journal.splice(0).toSorted());
     assert.equal(done.at(-1), `${carrier}: killed`);
     done.length = 0;
   }
 });
 
-Deno.test("drills: an isolation lasts until a failover is over, or until clients have waited long enough", async () => {
-  const { begin, done, clock, config, carrier, other } = await cluster();
+Deno.test("drills: an isolation lasts until a failover is over, or until the outage limit is reached", async (t) => {
+  const { begin, done, journal, clock, config, carrier, other } = await cluster();
   const begun = await begin(other, { how: "isolation" });
   assert.ok(typeof begun === "object" && !begun.shortened && begun.isolationMs! > config.timing.detectionMs);
-  assert.deepEqual(done.slice(-2), [
-    `${carrier}: isolated`,
-    `${carrier}: ${carrier} is no longer isolated from the cluster.`,
-  ]);
+  assert.deepEqual(done.slice(-2), [`${carrier}: isolated`, `${carrier}: isolation-ended`]);
+  await wording(t, journal.at(-1)!);
   clock.nowMs += OVER_MS;
   const short = await begin(other, { how: "isolation", maxMs: 1_000 });
   assert.ok(typeof short === "object" && short.shortened && short.isolationMs === config.timing.leaseMs + 1_000);
 });
 
-Deno.test("drills: a machine ends only with consent, and only by the fence", async () => {
-  const { begin, done, config, carrier, other } = await cluster();
-  assert.match(String(await begin(other, { how: "power", consentPower: true })), /cluster\.yaml has no `fence` key/);
+Deno.test("drills: a machine is powered off only with consent, and only by the fence", async (t) => {
+  const { begin, done, journal, config, carrier, other } = await cluster();
+  assert.match(String(await begin(other, { how: "power", consentPower: true })), /no `fence`/);
   config.watchdog = { device: "/dev/watchdog" } as typeof config.watchdog;
-  assert.match(
-    String(await begin(other, { how: "agent" })),
-    /its watchdog would expire; .* add --consent-power/,
-  );
+  assert.match(String(await begin(other, { how: "agent" })), /watchdog.*--consent-power/);
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
   for (const how of ["agent", "isolation", "power"] as const) {
     assert.match(
       String(await begin(other, { how })),
-      /the other servers would fence it once it is unreachable; .* add --consent-power/,
+      /would fence.*--consent-power/,
       how,
     );
   }
   assert.deepEqual(done, []);
   await begin(carrier, { how: "power", consentPower: true });
-  assert.deepEqual(done.slice(-2), [
-    `${other}: stops ${carrier}`,
-    `${other}: ${carrier} is confirmed to be off: it is off.`,
-  ]);
+  assert.deepEqual(done.slice(-2), [`${other}: stops ${carrier}`, `${other}: fence-confirmed`]);
+  await wording(t, journal.at(-1)!);
 });
 
 Deno.test("drills: one at a time, whichever servers are asked", async () => {
   const { begin, done, clock, silent, carrier, other, third } = await cluster();
   const killed = () => done.filter((what) => what.endsWith(": killed")).length;
-  const busy = /drill refused: ann has already started a drill of failover1, which will finish within \d/;
+  const busy = /ann .*already .*failover1.* \d/;
   await begin(other, { how: "agent" });
   for (const on of [carrier, other, third]) assert.match(String(await begin(on, { how: "agent" })), busy, on);
   assert.equal(killed(), 1);
@@ -177,13 +187,13 @@ Deno.test("drills: one at a time, whichever servers are asked", async () => {
   await Promise.all([other, third].map((on) => assert.rejects(begin(on, { how: "agent" }), busy)));
   assert.equal(killed(), 1);
 
-  // One that is silent can't refuse.
+  // An unreachable server can't refuse.
   silent.add(third);
   await begin(other, { how: "agent" });
   assert.equal(killed(), 2);
 });
 
-Deno.test("drills: nobody isolates a server for longer than a failover takes", async () => {
+Deno.test("drills: no request isolates a server for longer than a failover takes", async () => {
   const { begin, hand, clock, isolations, carrier, other } = await cluster();
   await begin(other, { how: "isolation" });
   clock.nowMs += OVER_MS;
@@ -192,14 +202,14 @@ Deno.test("drills: nobody isolates a server for longer than a failover takes", a
   assert.equal(isolations.length, 2);
   assert.equal(isolations[1], isolations[0]);
   clock.nowMs += OVER_MS;
-  await assert.rejects(hand(carrier, { ...part, group: "shop" }), /there is no group shop; the groups are failover1/);
+  await assert.rejects(hand(carrier, { ...part, group: "shop" }), /no group shop.*failover1/);
 });
 
 Deno.test("drills: a power drill is refused if the server that would fence runs with --no-power", async () => {
   const { begin, hand, done, config, carrier, other, third } = await cluster({ noPower: "server2" });
   assert.equal(other, "server2");
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
-  const refusal = /server2 would have to fence server1, but its agent runs with --no-power/;
+  const refusal = /server2 .*fence server1.*--no-power/;
   for (const on of [carrier, third]) {
     for (const dryRun of [true, false]) {
       assert.match(JSON.stringify(await begin(on, { how: "power", consentPower: true, dryRun })), refusal);

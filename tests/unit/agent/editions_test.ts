@@ -1,3 +1,4 @@
+/** Tests when a heartbeat contains the sender's full state, and when only a digest of it. */
 import assert from "node:assert/strict";
 import { Editions } from "../../../core/agent/interconnect/news.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
@@ -16,7 +17,7 @@ function sender() {
   return { send, acknowledge: (ago = 0) => editions.heard("server2", (sequence - ago) * INTERVAL_MS) };
 }
 
-Deno.test("editions: news goes whole until a heartbeat with it is acknowledged", () => {
+Deno.test("heartbeat state: it is sent in full until a heartbeat that contains it is acknowledged", () => {
   const { send, acknowledge } = sender();
   assert.deepEqual([send(), send()], [false, false]);
   acknowledge();
@@ -29,14 +30,14 @@ Deno.test("editions: news goes whole until a heartbeat with it is acknowledged",
   assert.equal(send(changed), true);
 });
 
-Deno.test("editions: a server that stops acknowledging gets the news again, because it may have restarted", () => {
+Deno.test("heartbeat state: a server that stops acknowledging gets it again, because it may have restarted", () => {
   const { send, acknowledge } = sender();
   send();
   acknowledge();
   assert.deepEqual([send(), send(), send(), send()], [true, true, false, false]);
 });
 
-Deno.test("editions: news that fits one frame always goes whole, and longer news from time to time", () => {
+Deno.test("heartbeat state: it is always sent in full if it fits one frame, and otherwise periodically", () => {
   for (const [groups, wanted] of [[manyGroups(2), 100], [MANY, 5]] as const) {
     const { send, acknowledge } = sender();
     const digests = Array.from({ length: 100 }, () => [send(groups), acknowledge()][0]);

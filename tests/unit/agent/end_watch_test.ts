@@ -1,8 +1,9 @@
+/** Tests how the history dates the exit of a peer's agent, by watching a connection to it. */
 import assert from "node:assert/strict";
 import { watchEnd } from "../../../core/features/history/agent_history.ts";
 import { timerTest } from "../fake_clock.ts";
 
-Deno.test("end watch: a server that can be reached again is watched soon, and its end is told once", async () => {
+Deno.test("exit watch: a server that is reachable again is soon watched, and its exit is reported once", async () => {
   const stopped = new AbortController();
   const results = ["unreached", "unreached", "unreached", "closed"] as const;
   const calls: number[] = [];
@@ -19,12 +20,12 @@ Deno.test("end watch: a server that can be reached again is watched soon, and it
   };
   await watchEnd(hold, closed, stopped.signal);
   assert.equal(ends, 1);
-  // Three pauses; a busy machine makes each of them longer.
+  // Three retry delays. A busy machine makes each of them longer.
   const waitedMs = calls.at(-1)! - calls[0]!;
   assert.ok(waitedMs > 1_000 && waitedMs < 6_000, `${waitedMs} ms`);
 });
 
-timerTest("end watch: no connection is attempted while the server's heartbeats are not heard", async () => {
+timerTest("exit watch: no connection is attempted while the server is unreachable", async () => {
   const [stopped, startedMs] = [new AbortController(), performance.now()];
   const attempts = [];
   const hold = () => {

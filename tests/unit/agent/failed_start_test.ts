@@ -17,7 +17,7 @@ for (
     ["a unit that systemd has restarted often", UNIT, { ...FAILS, symptom: "service-restarts" }, {}, false],
   ]
 ) {
-  Deno.test(`failed start: ${what} ${hasDied ? "has died" : "keeps its grace"}`, async () => {
+  Deno.test(`failed start: ${what} ${hasDied ? "has died" : "keeps its grace period"}`, async () => {
     const contexts = contextsOn(new FakeOs());
     const check = { ...monitor(() => Promise.resolve(FAILS)), checks: { group: "g", resource: "db" } };
     const death = await findDeath(check, {

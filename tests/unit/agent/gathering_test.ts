@@ -1,9 +1,13 @@
+/** Tests how the startup cleanups of several groups wait for each other to share one scan for leftover processes. */
 import assert from "node:assert/strict";
 import { Gathering } from "../../../core/agent/groups/gathering.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
-/** Runs sweeps whose stop commands take these times. Returns when each could look; null if it never does. */
+/**
+ * Runs startup cleanups whose stop commands take these times. Returns when each may scan for leftover processes, or
+ * null if it never scans.
+ */
 function looks(stopsMs, skipping = []) {
   const [gathering, startedMs] = [new Gathering(), performance.now()];
   return Promise.all(stopsMs.map((ms, index) =>
@@ -16,15 +20,15 @@ function looks(stopsMs, skipping = []) {
   ));
 }
 
-timerTest("gathering: a single sweep never waits, and several look together", async () => {
+timerTest("gathering: a single startup cleanup never waits, and several share one process scan", async () => {
   assert.deepEqual(await looks([5]), [5]);
   assert.deepEqual(await looks([5, 10, 20]), [20, 20, 20]);
 });
 
-timerTest("gathering: a slow stop command holds the others up only briefly", async () => {
+timerTest("gathering: a slow stop command delays the others only briefly", async () => {
   assert.deepEqual(await looks([5, 10, 30_000]), [65, 65, 30_000]);
 });
 
-timerTest("gathering: nobody waits for a sweep that has ended without a look", async () => {
+timerTest("gathering: no cleanup waits for one that has ended without a scan", async () => {
   assert.deepEqual(await looks([5, 10], [1]), [10, null]);
 });

@@ -1,14 +1,18 @@
+/** Tests how a running agent applies a new configuration without a restart. */
 import assert from "node:assert/strict";
 import { reconfigure, type ReconfigureParts } from "../../../core/features/apply/reconfigure.ts";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { read, yaml } from "../config/fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const MONITORS = "monitors: { m: { type: aws-az, zone: z, recovery: { target: LocalServer } } }";
 const group = (name: string, app: string) =>
   `${name}: { resources: { app-${name}: { type: script, start: [${app}], stop: [b] } } }`;
 const OLD = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "a")} }` }));
 
-/** An agent goes on with `next`; what it did, in order. */
+/** Makes a running agent reload with `next`. Returns its actions in order. */
 async function goesOn(
   next: ClusterConfig,
   more: Partial<ReconfigureParts> = {},
@@ -49,14 +53,14 @@ async function goesOn(
   return { did, ...(now ? { now } : {}) };
 }
 
-Deno.test("go on: a new group can be ordered up before the engine knows it, and is swept after", async () => {
+Deno.test("reload: a new group can take start commands before the engine knows it, and is cleaned up afterwards", async () => {
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "a")}, ${group("h", "a")} }` }));
   const { did, now } = await goesOn({ ...next, digest: "next" });
   assert.deepEqual(did, ["changed", "group h added", "file", "group h startUp"]);
   assert.equal(now?.digest, "next");
 });
 
-Deno.test("go on: a monitor can run before the engine wants it to, and only one that checks otherwise starts anew", async () => {
+Deno.test("reload: a monitor is runnable before the engine starts it, and restarts only if its check has changed", async () => {
   const monitors = (more: string) => `monitors: { m: { type: aws-az, zone: z, recovery: { target: LocalServer${more}`;
   const groups = `groups: { ${group("g", "a")} }`;
   const rule = await read(yaml({ monitors: monitors(", finalAction: reboot } } }"), groups }));
@@ -69,7 +73,7 @@ Deno.test("go on: a monitor can run before the engine wants it to, and only one 
   assert.deepEqual((await goesOn(gone)).did, ["changed", "file", "monitor m removed"]);
 });
 
-Deno.test("go on: other tie-breakers count from the moment at which the engine knows, and not at all when they are not reached", async () => {
+Deno.test("reload: new tie-breakers count once the engine knows them, and are refused if they are unreachable", async () => {
   const quorum = "quorum: { p: { type: ping, targets: [10.0.0.9] } }";
   const before = await read(yaml({ quorum }));
   const next = await read(yaml({ quorum: quorum.replace("10.0.0.9", "10.0.0.8") }));
@@ -92,15 +96,13 @@ Deno.test("go on: other tie-breakers count from the moment at which the engine k
   assert.deepEqual(did, ["changed", "handled", "taken"]);
 });
 
-Deno.test("go on: a group that came up while the file was read keeps its options, and nothing has changed", async () => {
+Deno.test("reload: a group that started while the configuration was loading keeps its options, and nothing changes", async (t) => {
   const next = await read(yaml({ monitors: MONITORS, groups: `groups: { ${group("g", "other")} }` }));
   assert.deepEqual((await goesOn(next)).did, ["changed", "group g changed", "file"]);
-  assert.deepEqual((await goesOn(next, { down: () => [] })).did, [
-    "the change requires group g to be stopped on server1, but the group has just started there",
-  ]);
+  await wording(t, (await goesOn(next, { down: () => [] })).did);
 });
 
-Deno.test("go on: tie-breakers that were tried for a file that is not taken are let go again", async () => {
+Deno.test("reload: tie-breakers that were tested for a refused configuration are released", async () => {
   const file = (app: string, tieBreaker: string) =>
     read(yaml({
       groups: `groups: { ${group("g", app)} }`,
@@ -115,14 +117,11 @@ Deno.test("go on: tie-breakers that were tried for a file that is not taken are 
     server: "server1",
     signal: new AbortController().signal,
   } as unknown as ReconfigureParts;
-  await assert.rejects(
-    reconfigure(await file("a", "10.0.0.9"), next, parts),
-    /the change requires group g to be stopped on server1, but the group has just started there/,
-  );
+  await assert.rejects(reconfigure(await file("a", "10.0.0.9"), next, parts), /group g .*stopped on server1/);
   assert.deepEqual(did, ["dropped"]);
 });
 
-Deno.test("go on: a group of other resources begins anew, and one that runs gets a switch that knows a new server", async () => {
+Deno.test("reload: a group with changed resources is recreated, and a running group's dead man's switch learns of a new server", async () => {
   const groups = `groups: { ${group("g", "a").replace("app-g", "other")} }`;
   const rebuilt = await goesOn(await read(yaml({ monitors: MONITORS, groups })));
   assert.deepEqual(rebuilt.did, ["changed", "group g removed", "group g added", "file", "group g startUp"]);

@@ -1,4 +1,4 @@
-/** The orders of one group on a fake machine, for their tests. */
+/** A test fixture that executes the engine's commands for one group (start, stop, self-fence) on a fake machine. */
 import assert from "node:assert/strict";
 import type { CloudCalls } from "../../../core/agent/contexts.ts";
 import { type GroupOrder, GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
@@ -11,13 +11,16 @@ interface Bench {
   orders: GroupOrders;
   cloudCalls: CloudCalls;
   answers: Event[];
-  /** The resources that were about to change what clients may notice. */
+  /** The resources that announced a change that clients may notice. */
   changes: string[];
-  /** Gives an order as the agent does. */
+  /** Executes a command as the agent does. */
   order(order: GroupOrder): Promise<void>;
 }
 
-/** Orders of these resources, ended afterwards, with every switch disarmed. */
+/**
+ * Runs `work` with a group of these resources. Afterwards, shuts the group's executor down and disarms every dead man's
+ * switch.
+ */
 export async function withOrders(
   resources: ResourceConfig[],
   work: (bench: Bench) => Promise<void>,
@@ -73,7 +76,7 @@ export const emergencyStop = (budgetMs: number, epoch = 1): GroupOrder => ({
   budgetMs,
 });
 
-/** Resources that write down what is done with them; all of them have something for the switch. */
+/** Returns resources that record their activations and deactivations. Each has a command for the dead man's switch. */
 export function recording(
   said: string[],
   names: string[],
@@ -90,7 +93,7 @@ export function recording(
   );
 }
 
-/** Runs until it is told to end, and then for as long as it likes. */
+/** Returns an operation that ignores abort signals and runs for `ms`. */
 export const stubborn = (ms: number, then: () => void = () => {}) => () => {
   const work = sleep(ms).then(then).finally(() => running.delete(work));
   running.add(work);

@@ -6,7 +6,7 @@ import { recording, withOrders } from "./group_orders_bench.ts";
 import { contextsOn, FakeOs, group, inFolder, resource } from "./helpers.ts";
 import script from "../../../plugins/script/resource.ts";
 
-Deno.test("a sweep takes down everything, addresses first, and tells what is left", async () => {
+Deno.test("startup cleanup stops everything, addresses first, and reports what is left", async () => {
   const said: string[] = [];
   const resources = recording(said, ["ip", "disk", "app"]);
   await withOrders(resources, async ({ orders }) => {
@@ -21,7 +21,7 @@ Deno.test("a sweep takes down everything, addresses first, and tells what is lef
   });
 });
 
-Deno.test("what can't be prepared is told and keeps nothing from being prepared", async () => {
+Deno.test("a resource that can't be prepared is reported, and does not block the others", async () => {
   const said: string[] = [];
   const resources = [
     resource("a", { prepare: () => Promise.reject(new Fault(5, "no region", { remedy: "set one" })) }),
@@ -37,7 +37,7 @@ Deno.test("what can't be prepared is told and keeps nothing from being prepared"
   });
 });
 
-Deno.test("a server that is none of the group's has nothing to remove and nothing to prepare", async () => {
+Deno.test("a server that is not configured for the group has nothing to clean up or prepare", async () => {
   const said: string[] = [];
   const resources = recording(said, ["a"], {
     prepare: () => Promise.resolve(void said.push("prepared")),
@@ -59,7 +59,7 @@ Deno.test("a server that is none of the group's has nothing to remove and nothin
   }
 });
 
-Deno.test("a stop command that fails counts only if the group may be up, or something of it is seen", async () => {
+Deno.test("a failed stop command counts only if the group may be running, or a part of it is found", async () => {
   const { signal } = new AbortController();
   const told: string[] = [];
   const fails = { deactivate: () => Promise.reject(new Error("no pid file")) };
@@ -86,7 +86,7 @@ Deno.test("a stop command that fails counts only if the group may be up, or some
   });
 });
 
-Deno.test("a stop program on the group's own disk is no fault of a server that does not have the group", async () => {
+Deno.test("a missing stop program on the group's own disk is no failure on a server that does not run the group", async () => {
   const { signal } = new AbortController();
   const missing = new Fault(FAULT_CODES.internal, "/data/stop does not exist", { symptom: "program-missing" });
   for (const type of ["script", "exec", "ocf:heartbeat:pgsql"]) {
@@ -97,7 +97,7 @@ Deno.test("a stop program on the group's own disk is no fault of a server that d
   }
 });
 
-Deno.test("an agent knows whether the machine has booted since the one before it", () =>
+Deno.test("an agent knows whether the machine has booted since the previous agent ran", () =>
   inFolder(async (dir) => {
     const answers = [];
     for (const boot of ["a", "a", "b", undefined, "b"]) answers.push(await hasBooted(dir, boot));

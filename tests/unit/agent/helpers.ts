@@ -1,5 +1,6 @@
 /**
- * The common parts of the agent's tests: folders, free ports, plugins and a machine that only remember what was asked.
+ * Shared helpers for the agent's tests: temporary directories, free ports, and fake plugins and a fake OS that record
+ * their calls.
  */
 import type { GroupConfig, MonitorConfig, QuorumConfig, ResourceConfig } from "../../../core/config/config.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
@@ -9,7 +10,7 @@ import type { MonitorPlugin, PluginLog, ResourcePlugin, TieBreakerPlugin } from 
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { removeFolder } from "../../../sandbox/demo/remove_folder.ts";
 
-/** A new folder, which is removed at the end. */
+/** Runs `work` in a temporary directory, and removes the directory afterwards. */
 export async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
   const dir = await Deno.makeTempDir();
   try {
@@ -20,8 +21,8 @@ export async function inFolder(work: (dir: string) => Promise<void>): Promise<vo
 }
 
 /**
- * Asks again every few milliseconds until the answer is true; fails after `ms`, which is no claim about how long it
- * takes: this machine may have much else to do.
+ * Polls `ask` every few milliseconds until it returns true. Fails after `ms`, which is generous because the machine may
+ * be busy.
  */
 export async function eventually(what: string, ask: () => boolean | Promise<boolean>, ms = 240_000): Promise<void> {
   const untilMs = performance.now() + ms;
@@ -44,19 +45,19 @@ export function freePorts(count: number): number[] {
 
 export const quiet: PluginLog = { debug: () => {}, info: () => {}, warn: () => {} };
 
-/** A machine that only has dead man's switches, and writes down what becomes of them. */
+/** A fake OS that implements only dead man's switches and process tracking, and records their use. */
 export class FakeOs {
   readonly said: string[] = [];
   readonly plans: SwitchPlan[] = [];
-  /** Marks whose processes were killed. */
+  /** The process marks for which `killMarked` was called. */
   readonly killed: string[] = [];
   /** The processes that can't be killed. */
   undead: string[] = [];
-  /** For how long switches were told that the agent lives, in milliseconds. */
+  /** The duration of each keepalive that the agent sent to a switch, in milliseconds. */
   readonly alive: number[] = [];
   hurried = 0;
   armed = 0;
-  /** The processes of a group that still run, at one look after the other; the last one lasts. */
+  /** The leftover processes of a group in successive scans. The last entry repeats. */
   leftovers: string[][] = [];
   /** How long a switch takes to be armed and disarmed, in milliseconds. */
   armMs = 0;
@@ -71,7 +72,7 @@ export class FakeOs {
     return Promise.resolve((this.leftovers.length > 1 ? this.leftovers.shift() : this.leftovers[0]) ?? []);
   }
 
-  /** Lets the latest switch fire. */
+  /** Fires the latest switch. */
   fire = () => {};
 
   async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
@@ -114,7 +115,7 @@ export function idleSwitch(disarm = () => Promise.resolve()): Promise<DeadMansSw
   });
 }
 
-/** Contexts of server1 on a fake machine. Close them. */
+/** Returns the plugin contexts of server1 on a fake machine. The caller must close them. */
 export function contextsOn(os: FakeOs, changing?: Contexts["changing"]): Contexts {
   return new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1_000 }, () => quiet, () => Infinity, changing);
 }
@@ -196,7 +197,7 @@ export function tieBreaker(
   };
 }
 
-/** A heartbeat that says as little as a heartbeat can. */
+/** Returns a minimal heartbeat. */
 export function heartbeatOf(from: string, sequence = 1, more: Partial<Heartbeat> = {}): Heartbeat {
   return {
     from,
@@ -216,7 +217,7 @@ export function heartbeatOf(from: string, sequence = 1, more: Partial<Heartbeat>
   };
 }
 
-/** Returns the news of `count` groups, `g0` and on. Their lines are too different to fit one frame. */
+/** Returns the heartbeat state of `count` groups, named from `g0`. They differ enough not to fit one frame. */
 export function manyGroups(count: number): Heartbeat["groups"] {
   return Object.fromEntries(Array.from({ length: count }, (_, n) => [`g${n}`, {
     voteRecord: {

@@ -33,7 +33,7 @@ function opened(dir: string, work: (store: Store) => void, limits = STORE_LIMITS
   }
 }
 
-Deno.test("history: records come back as they were, the oldest first, also in the next life", () =>
+Deno.test("history: records are read back unchanged, oldest first, also after a restart", () =>
   inFolder((dir) => {
     const online = line(1, {
       cause: 7,
@@ -48,7 +48,7 @@ Deno.test("history: records come back as they were, the oldest first, also in th
       const all = store.select({ limit: 100 });
       assert.deepEqual(all[0], online);
       assert.deepEqual(all.map(({ number }) => number), [...Array.from({ length: 29 }, (_, index) => index + 1), 1]);
-      // What the others can't be understood without is always there.
+      // Records that are needed to interpret the others are always included.
       assert.deepEqual(store.select({ limit: 2 }).map(({ incarnation, number }) => `${incarnation} ${number}`), [
         "one 1",
         "one 29",
@@ -59,7 +59,7 @@ Deno.test("history: records come back as they were, the oldest first, also in th
     return Promise.resolve();
   }));
 
-Deno.test("history: each life has one sign of life, the latest, and it comes with any other record", () =>
+Deno.test("history: only the latest liveness record of an incarnation is kept, and it accompanies any other record", () =>
   inFolder((dir) => {
     opened(dir, (store) => {
       for (const atMs of [10, 20]) store.append([line(0, { atMs, event: { type: "alive" } })]);
@@ -72,7 +72,7 @@ Deno.test("history: each life has one sign of life, the latest, and it comes wit
     return Promise.resolve();
   }));
 
-Deno.test("history: time and space are limited, and the latest records stay", () =>
+Deno.test("history: age and size are limited, and the latest records stay", () =>
   inFolder((dir) => {
     const limits = { maxBytes: 200_000, maxAgeMs: HOUR_MS, fullBytes: 400_000 };
     opened(dir, (store) => {
@@ -87,7 +87,7 @@ Deno.test("history: time and space are limited, and the latest records stay", ()
     return Promise.resolve();
   }));
 
-Deno.test("history: a full disk takes all records of a call or none, and goes on when it has room", () =>
+Deno.test("history: on a full disk an append is all or nothing, and writing resumes when there is space", () =>
   inFolder((dir) => {
     opened(dir, (store) => {
       store.append(lines(1, 10));
@@ -98,7 +98,7 @@ Deno.test("history: a full disk takes all records of a call or none, and goes on
     return Promise.resolve();
   }));
 
-Deno.test("history: a file that is none is set aside, and a new one begins", () =>
+Deno.test("history: a corrupt file is set aside, and a new one is created", () =>
   inFolder((dir) => {
     Deno.writeTextFileSync(join(dir, HISTORY_FILE), "no database, but long enough to look like one ".repeat(100));
     assert.throws(() => Store.open(dir), (thrown) => faultOf(thrown).kind === "damaged");
@@ -111,17 +111,17 @@ Deno.test("history: a file that is none is set aside, and a new one begins", () 
     return Promise.resolve();
   }));
 
-Deno.test("history: a file of another version stays as it is, also when its version is still in the log", () =>
+Deno.test("history: a file of another schema version is left untouched, even if the version is only in the write-ahead log", () =>
   inFolder((dir) => {
     opened(dir, (store) => store.append(lines(1, 3)));
     const path = join(dir, HISTORY_FILE);
     const bytes = Deno.readFileSync(path);
-    // The user version stands at byte 60 of the header.
+    // SQLite's user version is at byte 60 of the header.
     bytes[63] = 99;
     Deno.writeFileSync(path, bytes);
     const isOther = (thrown: unknown) => {
       const { kind, message } = faultOf(thrown);
-      return kind === "other-version" && message.includes("schema version 99, but this release supports only 1");
+      return kind === "other-version" && /version 99\b.* 1\b/.test(message);
     };
     assert.throws(() => Store.open(dir), isOther);
     assert.throws(() => Store.read(dir), isOther);

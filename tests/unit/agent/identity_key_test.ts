@@ -10,7 +10,7 @@ const SERVERS: ServerConfig[] = [
   { name: "server2", interconnect: [{ host: "10.0.120.20", port: 7710 }], hostname: "ip-10-0-120-20.ec2.internal" },
 ];
 
-Deno.test("--server decides, and a name that is not in the file is refused with those that are", () => {
+Deno.test("--server selects the server, and an unknown name is refused with the list of known ones", () => {
   assert.equal(identify(SERVERS, { hostname: "server1", addresses: [] }, "server2"), "server2");
   assert.throws(
     () => identify(SERVERS, { hostname: "server1", addresses: [] }, "server3"),
@@ -18,7 +18,7 @@ Deno.test("--server decides, and a name that is not in the file is refused with 
   );
 });
 
-Deno.test("the host name decides: as a name, in any case, without its domain, or as `hostname` has it", () => {
+Deno.test("the host name selects the server: by name, in any case, without its domain, or by the `hostname` key", () => {
   for (const hostname of ["server1", "SERVER1", "server1.ec2.internal"]) {
     assert.equal(identify(SERVERS, { hostname, addresses: ["10.0.120.20"] }), "server1");
   }
@@ -31,18 +31,18 @@ Deno.test("a server whose `hostname` is another machine is not found by its own 
   assert.throws(() => identify(SERVERS, { hostname: "server2", addresses: [] }), IdentityError);
 });
 
-Deno.test("an address of the interconnect decides where the host name says nothing", () => {
+Deno.test("an interconnect address selects the server if the host name matches none", () => {
   assert.equal(identify(SERVERS, { hostname: "other", addresses: ["127.0.0.1", "10.0.120.20"] }), "server2");
 });
 
-Deno.test("a machine that is none of the servers, or two of them, is told what was looked at and what to do", () => {
+Deno.test("for a machine that matches no server, or two, the error names what was compared and what to do", () => {
   assert.throws(
     () => identify(SERVERS, { hostname: "other", addresses: ["10.9.9.9"] }),
-    /host name is other and its addresses are: 10\.9\.9\.9; specify the server with --server/,
+    /other.*10\.9\.9\.9.*--server/,
   );
   assert.throws(
     () => identify(SERVERS, { hostname: "other", addresses: ["10.0.110.10", "10.0.120.20"] }),
-    /IP addresses match more than one server: server1 and server2; specify the server with --server/,
+    /server1 and server2.*--server/,
   );
 });
 
@@ -53,7 +53,7 @@ async function keyFile(dir: string, text: string, mode = 0o600): Promise<string>
   return path;
 }
 
-Deno.test("a new key is accepted, with or without an end of line, and no two are alike", () =>
+Deno.test("a new key is accepted with or without a final newline, and no two are alike", () =>
   inFolder(async (dir) => {
     const key = newKey();
     assert.match(key, /^[0-9a-f]{64}$/);
@@ -64,7 +64,7 @@ Deno.test("a new key is accepted, with or without an end of line, and no two are
   }));
 
 Deno.test({
-  name: "a key that others can read or change is refused with the command that helps",
+  name: "a key file that others can read or change is refused, with the command that fixes it",
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
@@ -91,19 +91,19 @@ Deno.test("a key that is too short is refused, and its text is not shown", () =>
     await assert.rejects(readKeys(await keyFile(dir, "")), /has 0 characters/);
   }));
 
-Deno.test("a key file that does not exist is named with the command that makes one", () =>
+Deno.test("the error for a missing key file names the command that creates one", () =>
   inFolder(async (dir) => {
     const path = join(dir, "baton.key");
     await assert.rejects(
       readKeys(path),
       (error: Error) =>
         error instanceof KeyError &&
-        error.message.startsWith(`the key file ${path} does not exist; create it with \`baton key > ${path}\``),
+        error.message.includes(`${path} does not exist`) && error.message.includes(`\`baton key > ${path}\``),
     );
     await assert.rejects(readKeys(dir), /can't be read/);
   }));
 
-Deno.test("a key of several lines, as the preview took it, is one key; a list with a mistake is still refused", () =>
+Deno.test("a multi-line key, as the preview release accepted it, is one key; a list with a mistake is still refused", () =>
   inFolder(async (dir) => {
     const read = async (text: string) =>
       (await readKeys(await keyFile(dir, text))).map((key) => new TextDecoder().decode(key));

@@ -1,4 +1,4 @@
-/** The activations that still run. */
+/** Tests the tracking of activations that are still running. */
 import assert from "node:assert/strict";
 import { InFlight } from "../../../core/agent/groups/in_flight.ts";
 

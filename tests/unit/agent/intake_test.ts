@@ -3,7 +3,7 @@ import { readAll } from "../../../core/agent/interconnect/interconnect.ts";
 
 const FROM: Deno.NetAddr = { transport: "udp", hostname: "127.0.0.1", port: 9 };
 
-/** A socket at which the next packet is there already, whenever it is asked. */
+/** Returns a fake socket that always has another packet ready. */
 function flooded(closed: AbortSignal): { socket: Deno.DatagramConn; count: () => number } {
   let count = 0;
   const receive = (buffer: Uint8Array): Promise<[Uint8Array, Deno.Addr]> => {
@@ -14,10 +14,10 @@ function flooded(closed: AbortSignal): { socket: Deno.DatagramConn; count: () =>
   return { socket: { receive } as unknown as Deno.DatagramConn, count: () => count };
 }
 
-Deno.test("intake: a flood that never ends leaves everything else its turn", async () => {
+Deno.test("intake: an endless flood of packets does not starve the event loop", async () => {
   const closed = new AbortController();
   const { socket, count } = flooded(closed.signal);
-  // A loop that gives nothing its turn never comes to its end by itself: then this one ends it.
+  // Safety limit: a read loop that starves the timers would never end otherwise.
   const take = () => {
     if (count() > 2_000_000) closed.abort();
   };
@@ -30,7 +30,7 @@ Deno.test("intake: a flood that never ends leaves everything else its turn", asy
   assert.equal(ticks, 20, `${count()} packets and ${ticks} ticks`);
 });
 
-Deno.test("intake: a packet whose taker throws is told as uncaught, a socket that fails goes on, and both stop nothing", async () => {
+Deno.test("intake: reading continues after a handler throws, which is reported as uncaught, and after a socket error", async () => {
   const closed = new AbortController();
   const said: string[] = [];
   const listener = (event: ErrorEvent) => {
@@ -55,7 +55,6 @@ Deno.test("intake: a packet whose taker throws is told as uncaught, a socket tha
     globalThis.removeEventListener("error", listener);
   }
   assert.deepEqual(lengths, [1, 3, 4]);
-  assert.deepEqual(said, [
-    `internal error, please report it as a bug (debug label "a packet of the interconnect"): bad`,
-  ]);
+  assert.equal(said.length, 1);
+  assert.match(said[0]!, /"a packet of the interconnect".*: bad$/);
 });

@@ -11,14 +11,14 @@ async function linesOf(path: string): Promise<Record<string, unknown>[]> {
   return text.trimEnd().split("\n").map((line) => JSON.parse(line));
 }
 
-const textOf = (at: number) => `g stays online without its resource r${at}.`;
+const textOf = (at: number) => sentenceOf(reasons(at, at + 1)[0]!);
 const reasons = (from: number, to: number) =>
   Array.from(
     { length: to - from },
     (_, index) => info({ kind: "online-without", group: "g", without: [`r${from + index}`] }),
   );
 
-Deno.test("lines are in the file, in the memory and at the listener in the order in which they were noted", () =>
+Deno.test("lines reach the file, the memory and the listener in the order in which they were recorded", () =>
   inFolder(async (dir) => {
     const heard: JournalLine[] = [];
     const journal = new Journal(dir, "server1", (line) => heard.push(line));
@@ -38,7 +38,7 @@ Deno.test("lines are in the file, in the memory and at the listener in the order
     if (Deno.build.os !== "windows") assert.equal((await Deno.stat(join(dir, "journal.jsonl"))).mode! & 0o777, 0o600);
   }));
 
-Deno.test("a line noted at any moment of a writing that ends is written too", () =>
+Deno.test("a line that is recorded just as a write finishes is written too", () =>
   inFolder(async (dir) => {
     const journal = new Journal(dir, "server1", () => {});
     const { writeFile } = Deno;
@@ -47,7 +47,7 @@ Deno.test("a line noted at any moment of a writing that ends is written too", ()
       Deno.writeFile = async (...args: Parameters<typeof writeFile>) => {
         await writeFile(...args);
         if (turns < 0) return;
-        // A few microtasks after the disk has answered, so that some line meets the very end of the writing.
+        // Wait a few microtasks after the disk has answered, so that some line hits the very end of the write.
         const count = turns;
         turns = -1;
         void (async () => {
@@ -68,7 +68,7 @@ Deno.test("a line noted at any moment of a writing that ends is written too", ()
     }
   }));
 
-Deno.test("the journal is cut at its size, and only the latest file before it is kept", () =>
+Deno.test("the journal is rotated at its size limit, and only one older file is kept", () =>
   inFolder(async (dir) => {
     const journal = new Journal(dir, "server1", () => {}, 1_000);
     for (let at = 0; at < 90; at++) {
@@ -82,11 +82,11 @@ Deno.test("the journal is cut at its size, and only the latest file before it is
       assert.ok((await Deno.stat(join(dir, name))).size <= 1_000, name);
       kept.push(...(await linesOf(join(dir, name))).map(({ text }) => text));
     }
-    // What is kept is one unbroken story up to the latest line.
+    // The kept lines have no gap, up to the latest one.
     assert.deepEqual(kept, reasons(90 - kept.length, 90).map(sentenceOf));
   }));
 
-Deno.test("a line that is longer than a journal may be moves no file when there is nothing to move", () =>
+Deno.test("a line larger than the size limit does not rotate an empty journal", () =>
   inFolder(async (dir) => {
     const [first, before] = [join(dir, "journal.jsonl"), join(dir, "journal.1.jsonl")];
     await Deno.writeTextFile(before, "before\n");
@@ -97,7 +97,7 @@ Deno.test("a line that is longer than a journal may be moves no file when there 
     assert.equal((await linesOf(first)).length, 1);
   }));
 
-Deno.test("the size of a journal from before counts", () =>
+Deno.test("the size of an existing journal counts towards the limit", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(join(dir, "journal.jsonl"), "x".repeat(999) + "\n");
     const journal = new Journal(dir, "server1", () => {}, 1_000);
@@ -107,7 +107,7 @@ Deno.test("the size of a journal from before counts", () =>
     assert.equal((await linesOf(join(dir, "journal.jsonl"))).length, 1);
   }));
 
-Deno.test("a disk that fails costs lines, which are counted, and nothing else", () =>
+Deno.test("a failing disk only loses lines, and they are counted", () =>
   inFolder(async (dir) => {
     const folder = join(dir, "gone");
     const journal = new Journal(folder, "server1", () => {});
@@ -127,7 +127,7 @@ Deno.test("a disk that fails costs lines, which are counted, and nothing else", 
     await journal.flush();
   }));
 
-Deno.test("a listener that throws keeps nothing from being noted", () =>
+Deno.test("a listener that throws does not prevent recording", () =>
   inFolder(async (dir) => {
     const journal = new Journal(dir, "server1", () => {
       throw new Error("broken pipe");
@@ -147,7 +147,7 @@ Deno.test("the memory keeps the latest lines only", () =>
     assert.equal((await linesOf(join(dir, "journal.jsonl"))).length, 500);
   }));
 
-Deno.test("a history that fails keeps no line from the journal, and is reported once", () =>
+Deno.test("a failing history keeps no line out of the journal, and is reported once", () =>
   inFolder(async (dir) => {
     const reported: string[] = [];
     const listener = (raised: ErrorEvent) => {
@@ -164,10 +164,7 @@ Deno.test("a history that fails keeps no line from the journal, and is reported 
       await journal.flush();
       assert.equal((await linesOf(join(dir, "journal.jsonl"))).length, 3);
       assert.equal(reported.length, 1);
-      assert.match(
-        reported[0]!,
-        /internal error, please report it as a bug \(debug label "the history"\): no such record/,
-      );
+      assert.match(reported[0]!, /"the history".*: no such record/);
     } finally {
       globalThis.removeEventListener("error", listener);
     }

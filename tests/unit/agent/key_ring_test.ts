@@ -13,7 +13,7 @@ const [OLD, NEW, THIRD] = ["old", "new", "third"].map((word) => new TextEncoder(
 const idsOf = (...keys: Uint8Array[]) => new KeyRing(keys).ids;
 const said = (from: string, ...keys: Uint8Array[]) => heartbeatOf(from, 1, { keys: idsOf(...keys) });
 
-Deno.test("each server is sent what it accepts, the first such key of ours; who was never heard the first one", () => {
+Deno.test("a server gets the first of our keys that it accepts, and a server that was never seen gets our first key", () => {
   const ring = new KeyRing([NEW, OLD]);
   assert.deepEqual(ring.for("server2"), NEW);
   ring.receive(said("server2", OLD));
@@ -26,7 +26,7 @@ Deno.test("each server is sent what it accepts, the first such key of ours; who 
   assert.deepEqual(ring.for("server2"), NEW, "it accepts none of ours");
 });
 
-Deno.test("a key that is out of the file stays while a server that lives has no other one of ours, and no longer", () => {
+Deno.test("a key that was removed from the key file is kept only while a reachable server shares no other key", () => {
   let nowMs = 0;
   const ring = new KeyRing([NEW, OLD], undefined, () => nowMs);
   ring.receive(said("server2", OLD));
@@ -52,24 +52,24 @@ Deno.test("a key that is out of the file stays while a server that lives has no 
   assert.deepEqual(other.ids, idsOf(NEW), "a server that is dead keeps no key");
 });
 
-Deno.test("a key that is read again stays the very same one: others keep what they derive from it", () => {
+Deno.test("a reloaded key keeps its object identity, because callers cache what they derive from it", () => {
   const ring = new KeyRing([NEW, OLD]);
   const [first, second] = ring.accepted;
   ring.replace([Uint8Array.from(OLD), Uint8Array.from(NEW)]);
   assert.ok(ring.accepted[0] === second && ring.accepted[1] === first);
 });
 
-Deno.test("the names of keys are alike for the same key only, and do not hold it", () => {
+Deno.test("key ids are equal only for the same key, and do not contain it", () => {
   const ids = idsOf(OLD, NEW);
   assert.deepEqual(idsOf(OLD), ids.slice(0, 1));
   assert.equal(new Set(ids).size, 2);
   for (const id of ids) assert.match(id, /^[0-9a-f]{16}$/);
 });
 
-Deno.test("what is written into the file is taken up; what can't be used is told once, and changes nothing", () =>
+Deno.test("a changed key file is loaded; an unusable one is reported once, and changes nothing", () =>
   inFolder(async (dir) => {
     const path = join(dir, "baton.key");
-    // In one step: a file that is written in place is empty for a moment, and that is told too.
+    // Replace the file atomically. A file that is written in place is briefly empty, which would be reported too.
     const write = async (text: string) => {
       await Deno.writeTextFile(`${path}.new`, text, { mode: 0o600 });
       await Deno.rename(`${path}.new`, path);

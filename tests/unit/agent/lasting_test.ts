@@ -7,7 +7,7 @@ import { Stage } from "../../scenarios/stage.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
-Deno.test("lasting: problems, the verdict and the places of groups say how long they have been so", () => {
+Deno.test("status ages: problems, the verdict and the locations of groups show how long they have lasted", () => {
   let world: World | undefined;
   const stage = new Stage((last) => world = last);
   const perform = (...commands: string[]) => commands.forEach((command) => stage.perform(command));
@@ -37,7 +37,7 @@ Deno.test("lasting: problems, the verdict and the places of groups say how long 
   assert.equal(after.verdict.forMs, forMs, "down was critical, and no reserve is a warning");
 });
 
-timerTest("lasting: a starved agent skips the periodic check for problems, and resumes it afterwards", async () => {
+timerTest("status ages: a starved agent skips the periodic check for problems, and resumes it afterwards", async () => {
   let world;
   const stage = new Stage((last) => world = last);
   for (const command of ["cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s"]) {

@@ -1,4 +1,4 @@
-/** The latest changes in the status, compared with the stories of `baton why`. */
+/** Compares the latest changes in the status with the outage reports of `baton why`. */
 import assert from "node:assert/strict";
 import { LatestChanges } from "../../../core/features/history/latest_changes.ts";
 import { isLasting } from "../../../core/features/history/story/record.ts";
@@ -10,7 +10,7 @@ import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
 const FILE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s"];
 const SERVERS = ["server1", "server2", "server3"];
 
-/** The latest changes as the agent of `server` knows them. `asked`: the servers that it has asked. */
+/** Returns the latest changes as the agent on `server` knows them. `asked` lists the servers that it has queried. */
 function changesAt(cluster: Recorded, server: string) {
   const asked: string[] = [];
   const clockMs = () => cluster.world!.machine(server).clockMs;
@@ -43,7 +43,7 @@ function changesAt(cluster: Recorded, server: string) {
   return { look, told, asked };
 }
 
-Deno.test("latest changes: each server tells the outage that baton why tells, and counts it once", async () => {
+Deno.test("latest changes: each server reports the same outage as baton why, and counts it once", async () => {
   const cluster = new Recorded();
   cluster.play(...FILE);
   const all = SERVERS.slice(1).map((server) => changesAt(cluster, server));
@@ -76,7 +76,7 @@ Deno.test("latest changes: each server tells the outage that baton why tells, an
   assert.deepEqual([next.latest?.to, next.outages], ["server2", 0], "the next agent knows it, and has counted nothing");
 });
 
-Deno.test("latest changes: nothing is looked at again before something happens", async () => {
+Deno.test("latest changes: the history is not read again until something happens", async () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "move failover1 server2", "run 3s");
   const { look, asked } = changesAt(cluster, "server3");
@@ -109,7 +109,7 @@ Deno.test("latest changes: a frozen group whose agent is away has not gone down"
   assert.deepEqual([back.latest?.to, back.latest?.from, back.outages], ["server1", null, 0]);
 });
 
-Deno.test("latest changes: a settled group is read again only after news from another server", async () => {
+Deno.test("latest changes: a settled group is read again only after an update from another server", async () => {
   let [nowMs, reads] = [0, 0];
   const changes = new LatestChanges({
     server: "server1",

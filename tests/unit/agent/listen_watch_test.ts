@@ -52,7 +52,7 @@ Deno.test("listening: only checks of a loopback port count", () => {
   assert.equal(port("tcp", { host: VIP, port: 80 }), undefined);
 });
 
-timerTest("listening: a finding is reported the second time, and ends with a fix or a restart", async () => {
+timerTest("listening: a finding is reported on its second occurrence, and ends with a fix or a restart", async () => {
   const options = new Map([["a", { host: "127.0.0.1", port: 80 }]]);
   const vip = { options, plugin: { stopTraits: () => ({ occupies: { kind: "address", name: VIP } }) } };
   const monitors = [{ name: "up", type: "tcp", plugin: tcpMonitor, options, recovery: { target: { group: "g" } } }];

@@ -1,4 +1,4 @@
-/** No impossible number gets in, whatever message, record or file it stands in: each place of each is tried. */
+/** Tests that out-of-range numbers are rejected in every field of every message, record and stored file. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
@@ -19,21 +19,21 @@ import { heartbeatOf, inFolder } from "./helpers.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 
-/** None of them is a number that any place may hold. */
+/** Numbers that no field may hold. */
 const IMPOSSIBLE = [-2, -Infinity, Infinity, NaN, 2 ** 53 - 1, 2 ** 53, 1e15, 1e300, Number.MAX_VALUE, MAX_COUNT + 1];
-/** Nor these, where it is counted. */
+/** Numbers that no counter may hold either. */
 const NO_COUNT = [0.5, 1.5];
 
 type Path = readonly (string | number)[];
 
-/** Where numbers stand in `value`. */
+/** Yields the path of every number in `value`. */
 function* numbersIn(value: unknown, path: Path = []): Generator<Path> {
   if (typeof value === "number") yield path;
   if (typeof value !== "object" || value === null) return;
   for (const [key, inner] of Object.entries(value)) yield* numbersIn(inner, [...path, key]);
 }
 
-/** `value` with another number there. */
+/** Returns a copy of `value` with `number` at the given path. */
 function withNumber<T>(value: T, [key, ...rest]: Path, number: number): T {
   if (key === undefined) return number as T;
   const copy = structuredClone(value) as Record<string | number, unknown>;
@@ -41,7 +41,9 @@ function withNumber<T>(value: T, [key, ...rest]: Path, number: number): T {
   return copy as T;
 }
 
-/** Every place of `value`, with each impossible number, is refused by `refuses`; whole numbers where it counts. */
+/**
+ * Asserts that `refuses` rejects each impossible number in each numeric field of `value`, and fractions in counters.
+ */
 function assertRefused<T>(value: T, refuses: (bad: T) => boolean, least: number): void {
   const paths = [...numbersIn(value)];
   assert.ok(paths.length >= least, `only ${paths.length} numbers were found`);
@@ -97,7 +99,7 @@ const HEARTBEAT: Heartbeat = heartbeatOf("server1", 7, {
   file: { generation: 2, digest: "d", running: "d" },
 });
 
-Deno.test("no number of a heartbeat that can't be gets in, written by Baton's own packet writer", () => {
+Deno.test("an impossible number in a heartbeat is rejected, even from Baton's own packet writer", () => {
   assertRefused(
     HEARTBEAT,
     (heartbeat) => typeof unpack(KEY, "c", "server2", pack(KEY, "c", "server2", heartbeat)) === "string",
@@ -105,7 +107,7 @@ Deno.test("no number of a heartbeat that can't be gets in, written by Baton's ow
   );
 });
 
-Deno.test("a number in a reason is only shown, and is cut to the bounds", () => {
+Deno.test("a number in a reason is only displayed, so it is clamped instead", () => {
   const { g } = HEARTBEAT.groups;
   const told = (forMs: number) => {
     const why = { kind: "cools-down" as const, forMs };
@@ -117,7 +119,7 @@ Deno.test("a number in a reason is only shown, and is cut to the bounds", () => 
   assert.deepEqual(told(1e300), { kind: "cools-down", forMs: MAX_COUNT });
 });
 
-Deno.test("no number of a sign of life that can't be gets in, written by Baton's own packet writer", () => {
+Deno.test("an impossible number in a beacon is rejected, even from Baton's own packet writer", () => {
   const moment = { incarnation: "x", sentMs: 1.5 };
   const head = { cluster: "c", from: "server1", to: "server2" };
   const refuses = (sign: BeaconPacket) => unpackSign(KEY, "c", "server2", packSign(KEY, sign)) === undefined;
@@ -125,7 +127,7 @@ Deno.test("no number of a sign of life that can't be gets in, written by Baton's
   assertRefused({ ...head, kind: "name", echo: moment, at: "10.0.0.9:7710" }, refuses, 1);
 });
 
-Deno.test("the largest numbers that get in leave headroom: the next ones are still numbers that count", () => {
+Deno.test("the largest accepted numbers leave headroom, so that incrementing them is still exact", () => {
   const largest = (heartbeat: Heartbeat) =>
     [...numbersIn(heartbeat)].reduce((all, path) => {
       const name = String(path.at(-1));
@@ -136,7 +138,7 @@ Deno.test("the largest numbers that get in leave headroom: the next ones are sti
   assert.ok(Number.isSafeInteger(MAX_COUNT * 16));
 });
 
-Deno.test("no number of a witness record that can't be gets in", () => {
+Deno.test("an impossible number in a witness record is rejected", () => {
   const record: WitnessRecord = {
     epoch: 1,
     holder: "server1",
@@ -149,19 +151,19 @@ Deno.test("no number of a witness record that can't be gets in", () => {
     data,
   };
   assertRefused(record, (bad) => "problem" in readRecord(recordText(bad)), 6);
-  // JSON has a way of writing what is no number.
+  // JSON can express infinity through an overflowing exponent.
   assert.ok("problem" in readRecord(recordText(record).replace('"epoch":1', '"epoch":1e999')));
 });
 
-Deno.test("no number of a question about the file gets in", () => {
+Deno.test("an impossible number in an RPC about the configuration is rejected", () => {
   const applied = { generation: 1, digest: "d", order: ["server1"], mayMove: false, by: "alice" };
-  // As it comes out of JSON, which turns what is no number into null.
+  // A JSON round trip, which turns NaN and infinity into null.
   const wire = (value: unknown) => JSON.parse(JSON.stringify(value));
   assertRefused({ applied, text: "x" }, (bad) => !prepareFile.asked.safeParse(wire(bad)).success, 1);
   assertRefused(applied, (bad) => !commitFile.asked.safeParse(wire(bad)).success, 1);
 });
 
-Deno.test("no number of a history's record that can't be gets in, from another server or from a file", () => {
+Deno.test("an impossible number in a history record is rejected, from another server or from a file", () => {
   const record = { server: "server1", incarnation: "x", number: 3, atMs: 1.5, wallMs: 2.5, cause: 1 };
   const events: HistoryRecord["event"][] = [
     { type: "order", order: { do: "activate", group: "g", epoch: 4, attempt: 1 } },
@@ -174,7 +176,7 @@ Deno.test("no number of a history's record that can't be gets in, from another s
   for (const event of events) assertRefused({ ...record, event }, (bad) => recordsIn([bad]).length === 0, 5);
 });
 
-Deno.test("no number that one preflight tells another gets in", () => {
+Deno.test("an impossible number in a preflight report from another server is rejected", () => {
   const finding = { status: "ok", code: 8, subject: "s", message: "m", remedy: "", group: null } as const;
   const answer = preflightAnswer({
     version: "1",
@@ -188,7 +190,7 @@ Deno.test("no number that one preflight tells another gets in", () => {
   assert.ok(taken(answer));
   for (const path of paths) {
     for (const bad of IMPOSSIBLE) {
-      // -2 is a number that a drop-in may give; null is no code.
+      // A drop-in may return the code -2, and null means no code.
       if (path.at(-1) === "code" && (bad === -2 || !Number.isFinite(bad))) continue;
       if (path.at(-1) === "silentMs" && !Number.isFinite(bad)) continue;
       assert.ok(!taken(withNumber(answer, path, bad)), `${path.join(".")} = ${bad} gets in`);
@@ -219,11 +221,11 @@ const STATE: DurableState = {
   theirDetectionMs: { server2: 3_000 },
 };
 
-Deno.test("no number of the state on disk that can't be gets in", () => {
+Deno.test("an impossible number in the stored state is rejected", () => {
   assertRefused(STATE, (bad) => !durableSchema.safeParse(JSON.parse(JSON.stringify(bad))).success, 16);
 });
 
-/** The recalled state if `state` lies on the disk under `number`, with a checksum that is right. */
+/** Stores `state` under `number` with a valid checksum, and returns what the agent loads. */
 async function recalled(state: DurableState, number = 1) {
   let found!: Awaited<ReturnType<StateFile["recall"]>>;
   await inFolder(async (dir) => {
@@ -239,7 +241,7 @@ async function recalled(state: DurableState, number = 1) {
   return found;
 }
 
-Deno.test("a wish on disk that can't be is forgotten alone; the memory of who carries what stays", async () => {
+Deno.test("an invalid operator request in the stored state is dropped alone, and the vote records stay", async () => {
   for (const bad of [2 ** 53 - 1, -5, 0.5]) {
     for (const where of [["intents", "g", "version"], ["served", "g"]] satisfies Path[]) {
       const { state, remembers, complaints } = await recalled(withNumber(STATE, where, bad));
@@ -257,7 +259,7 @@ Deno.test("a wish on disk that can't be is forgotten alone; the memory of who ca
   }
 });
 
-Deno.test("anything else on disk that can't be is no memory, and keeps no server from starting", async () => {
+Deno.test("any other invalid number discards the stored state, but does not keep the server from starting", async () => {
   for (const path of numbersIn(STATE)) {
     if (path[0] === "intents" || path[0] === "served" || path[0] === "standing") continue;
     const { state, remembers, complaints } = await recalled(withNumber(STATE, path, 2 ** 53 - 1));

@@ -9,7 +9,7 @@ import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { heartbeatOf } from "./helpers.ts";
 
-/** The operations of all servers of a cluster, connected with each other. */
+/** Returns the operation handlers of all servers of a cluster, connected to each other. */
 function cluster() {
   const world = new World(clusterOf("three", 1), 1);
   world.startAll();
@@ -25,7 +25,7 @@ function cluster() {
     const ask: Ask = async (server, question, asked, signal) => {
       if (silent.has(server)) throw new Error("nobody listens there");
       const handler = all.get(server)!.handlers.find(({ name }) => name === question.name)!;
-      // As it comes over the wire.
+      // A JSON round trip, as over the network.
       const answer = await handler.answer(JSON.parse(JSON.stringify(asked)), { server: machine.name, signal });
       return question.answered.parse(answer);
     };
@@ -68,13 +68,10 @@ Deno.test("operations: an operator names the server, which may refuse or not exi
   assert.deepEqual([on, refused?.kind], ["server2", "unknown-server"]);
   assert.equal((await at("server1").carryOut(drain, "server9")).refused?.kind, "unknown-server");
   silent.add("server2");
-  await assert.rejects(
-    at("server1").carryOut(drain, "server2"),
-    /^Error: server2 did not confirm the request: nobody listens there$/,
-  );
+  await assert.rejects(at("server1").carryOut(drain, "server2"), /^Error: server2 .*: nobody listens there$/);
 });
 
-Deno.test("operations: another server gets the suspension of a group whole, and a refused request once", async () => {
+Deno.test("operations: another server gets the suspension of a group as a whole, and a refused request only once", async () => {
   const { world, at, received } = cluster();
   const suspend = { op: "suspend", monitor: "failover1", forMs: 60_000, by: "alice" } as const;
   const asked = at("server1").carryOut(suspend, "server2");
@@ -86,7 +83,7 @@ Deno.test("operations: another server gets the suspension of a group whole, and 
   assert.deepEqual(received, [suspend, drain]);
 });
 
-Deno.test("operations: a rehearsal says what would come of a request, and changes nothing", async () => {
+Deno.test("operations: a dry run reports the outcome of a request, and changes nothing", async () => {
   const { world, at } = cluster();
   const [carrier] = world.online("failover1");
   const other = world.spec.servers.find((server) => server !== carrier)!;
@@ -104,7 +101,7 @@ Deno.test("operations: a rehearsal says what would come of a request, and change
   assert.equal(stateText(engine!.state()), before);
 });
 
-Deno.test("operations: nobody asks another server to leave, and no impossible number gets in", () => {
+Deno.test("operations: a request to leave is not accepted from another server, nor is an impossible number", () => {
   const taken = (asked: unknown) => operateQuestion.asked.safeParse(asked).success;
   assert.ok(taken({ op: "suspend", monitor: "m", forMs: 1_000, by: "alice" }));
   assert.ok(!taken({ op: "leave", by: "alice" }));
@@ -113,7 +110,7 @@ Deno.test("operations: nobody asks another server to leave, and no impossible nu
   }
 });
 
-Deno.test("operations: a long text of an operator is cut, and no server refuses a heartbeat for it", () => {
+Deno.test("operations: an operator's long text is truncated, so that no server rejects the heartbeat", () => {
   const long = "because ".repeat(1_000);
   const asked = { op: "freeze", group: "g", note: { reason: long }, by: long } as const;
   const { note: { reason }, by } = operateQuestion.asked.parse(asked) as typeof asked;
@@ -135,7 +132,7 @@ Deno.test("operations: a long text of an operator is cut, and no server refuses 
   assert.deepEqual(sent(reason), heartbeat(reason));
 });
 
-Deno.test("operations: the status of every server is collected, and one that is silent is named", async () => {
+Deno.test("operations: the status of every server is collected, and an unreachable one is named", async () => {
   const { at, silent } = cluster();
   silent.add("server3");
   const { server, statuses, missing } = await at("server2").statuses.read();

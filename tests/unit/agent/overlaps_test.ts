@@ -1,4 +1,4 @@
-/** The work that runs beside the orders of a group. */
+/** Tests the work that runs concurrently with a group's start and stop to shorten a failover. */
 import assert from "node:assert/strict";
 import { pause, until } from "../../../core/base/deadline.ts";
 import { down, emergencyStop, up, withOrders } from "./group_orders_bench.ts";
@@ -9,7 +9,7 @@ const told = (answers) =>
   answers.map(({ type, resource, unfinished, failure }) => [type, resource, unfinished ?? failure?.message]);
 const forEver = (said, name) => (signal) => pause(240_000, signal).finally(() => said.push(`${name} aborted`));
 
-Deno.test("preactivation: it runs once beside the start, and its result serves one start", async () => {
+Deno.test("preactivation: it runs once, concurrently with the start, and its result is used by one start only", async () => {
   const said = [];
   const resources = [
     resource("app", { activate: () => eventually("it has begun", () => said.length > 0) }, LONG),
@@ -28,7 +28,7 @@ Deno.test("preactivation: it runs once beside the start, and its result serves o
   });
 });
 
-Deno.test("preactivation: one that fails, or that a stop has followed, leaves all to the start", async () => {
+Deno.test("preactivation: if it fails, or a stop follows it, the start does all the work itself", async () => {
   const [said, results] = [[], [() => Promise.reject(new Error("no interface")), () => Promise.resolve(true)]];
   const resources = [
     resource("app", {}, LONG),

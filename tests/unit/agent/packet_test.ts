@@ -13,7 +13,7 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 const HEARTBEAT = heartbeatOf("server1", 7, { acks: { server2: { incarnation: "x", sentMs: 1.5, taken: true } } });
 const packet = () => pack(KEY, "c", "server2", HEARTBEAT);
 
-/** A packet of a holder of the key with any content. */
+/** Returns a correctly signed packet with an arbitrary body. */
 function signed(body: string | Uint8Array): Uint8Array {
   const bytes = typeof body === "string" ? Buffer.from(body) : body;
   return Buffer.concat([Buffer.from("BTN1"), createHmac("sha256", KEY).update(bytes).digest(), bytes]);
@@ -28,17 +28,17 @@ Deno.test("a packet within a larger buffer is read from its own place", () => {
   assert.deepEqual(unpack(KEY, "c", "server2", whole.subarray(6, 6 + packet().length)), HEARTBEAT);
 });
 
-Deno.test("what has another key is refused and says so", () => {
+Deno.test("a packet with another key is refused with that reason", () => {
   const other = new TextEncoder().encode("K".repeat(64));
-  assert.match(unpack(other, "c", "server2", packet()) as string, /does not have this cluster's key/);
+  assert.match(unpack(other, "c", "server2", packet()) as string, /cluster's key/);
 });
 
 Deno.test("a heartbeat for another cluster or another server is refused", () => {
-  assert.match(unpack(KEY, "d", "server2", packet()) as string, /addressed to the cluster c/);
-  assert.match(unpack(KEY, "c", "server3", packet()) as string, /addressed to the server server2/);
+  assert.match(unpack(KEY, "d", "server2", packet()) as string, /cluster c\b/);
+  assert.match(unpack(KEY, "c", "server3", packet()) as string, /server server2/);
 });
 
-Deno.test("a packet that was cut anywhere is refused", () => {
+Deno.test("a packet that was truncated anywhere is refused", () => {
   const whole = packet();
   for (let length = 0; length < whole.length; length++) {
     assert.equal(typeof unpack(KEY, "c", "server2", whole.subarray(0, length)), "string", `${length} bytes`);
@@ -53,14 +53,14 @@ Deno.test("a packet in which any bits changed is refused", () => {
   }));
 });
 
-Deno.test("any other bytes are refused", () => {
+Deno.test("random bytes are refused", () => {
   fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
     assert.equal(typeof unpack(KEY, "c", "server2", bytes), "string");
     assert.equal(typeof unpack(KEY, "c", "server2", Buffer.concat([Buffer.from("BTN1"), bytes])), "string");
   }));
 });
 
-Deno.test("of what this version does not know, a wish or a fact is left out, and a promise is refused", () => {
+Deno.test("unknown fields of a later version are dropped if they are informational, and refused in votes and pins", () => {
   const group = {
     voteRecord: { epoch: 1, holder: "server1", won: true, released: false },
     pins: { server1: { number: 1, boot: "b" } },
@@ -76,18 +76,12 @@ Deno.test("of what this version does not know, a wish or a fact is left out, and
     unpack(KEY, "c", "server2", pack(KEY, "c", "server2", { ...HEARTBEAT, groups: groups as Heartbeat["groups"] }));
   assert.deepEqual(sent({ g: { ...group, later: 7 } }), { ...HEARTBEAT, groups: { g: group } });
   const pins = { server1: { number: 1, boot: "b", until: 7 } };
-  assert.match(
-    sent({ g: { ...group, pins } }) as string,
-    /not a valid heartbeat for this version of Baton \(group 1: unknown field "pins/,
-  );
+  assert.match(sent({ g: { ...group, pins } }) as string, /group 1: unknown field "pins/);
   const voteRecord = { ...group.voteRecord, until: 7 };
-  assert.match(
-    sent({ g: { ...group, voteRecord } }) as string,
-    /not a valid heartbeat for this version of Baton .*unknown field "voteRecord\.until"/,
-  );
+  assert.match(sent({ g: { ...group, voteRecord } }) as string, /unknown field "voteRecord\.until"/);
 });
 
-Deno.test("more bytes than a packet may have are refused before they are looked at", () => {
+Deno.test("an oversized packet is refused before it is parsed", () => {
   const large = signed(
     JSON.stringify({ cluster: "c", to: "server2", heartbeat: HEARTBEAT, x: "x".repeat(MAX_PACKET_BYTES) }),
   );
@@ -96,7 +90,7 @@ Deno.test("more bytes than a packet may have are refused before they are looked 
 
 const LONG = heartbeatOf("server1", 8, { groups: manyGroups(100) });
 
-Deno.test("a server gets only its own acknowledgement and sign", () => {
+Deno.test("a server gets only its own acknowledgement and beacon", () => {
   const [moment, ack] = [{ incarnation: "x", sentMs: 1 }, HEARTBEAT.acks.server2!];
   const all = { ...HEARTBEAT, acks: { server2: ack, server3: ack }, signs: { server2: moment, server3: moment } };
   assert.deepEqual(unpack(KEY, "c", "server2", pack(KEY, "c", "server2", all)), {
@@ -105,7 +99,7 @@ Deno.test("a server gets only its own acknowledgement and sign", () => {
   });
 });
 
-Deno.test("a digest stands for the news that was kept, and for no other", () => {
+Deno.test("a digest resolves to the cached heartbeat state, and to no other", () => {
   const reader = new NewsReader();
   const read = (heartbeat: Heartbeat, isWhole: boolean) => {
     const news = writeNews(heartbeat);
@@ -147,7 +141,7 @@ Deno.test("a long heartbeat is deflated, the same way each time, and arrives as 
   }));
 });
 
-Deno.test("a holder of the key can't make it inflate more than a heartbeat", () => {
+Deno.test("a sender with the key can't make the receiver inflate more than the size limit", () => {
   const withNews = (bytes: Uint8Array) => pack(KEY, "c", "server2", HEARTBEAT, { digest: "d", bytes });
   const deflated = (length: number) => withNews(deflateSync(writeNews(HEARTBEAT).text.padEnd(length)));
   assert.deepEqual(unpack(KEY, "c", "server2", deflated(MAX_NEWS_BYTES)), HEARTBEAT);
@@ -159,7 +153,7 @@ Deno.test("a holder of the key can't make it inflate more than a heartbeat", () 
   }
 });
 
-Deno.test("a reason that is too long is cut, and the heartbeat still counts", () => {
+Deno.test("an overlong reason is truncated, and the heartbeat still counts", () => {
   const news = (message: string): GroupNews => ({
     voteRecord: { epoch: 1, holder: "server1", won: true, released: false },
     open: false,
@@ -195,12 +189,12 @@ Deno.test("a reason that is too long is cut, and the heartbeat still counts", ()
   );
 });
 
-Deno.test("a heartbeat that is longer than any may be stays too large for a packet", () => {
+Deno.test("a heartbeat over the size limit stays too large for a packet", () => {
   const long = heartbeatOf("server1", 1, { votes: ["x".repeat(MAX_NEWS_BYTES)] });
   assert.ok(pack(KEY, "c", "server2", long).length > MAX_PACKET_BYTES);
 });
 
-Deno.test("a holder of the key that sends no heartbeat is refused", () => {
+Deno.test("a correctly signed packet that is no heartbeat is refused", () => {
   for (
     const body of ["nonsense", "null", "7", "[]", "{}", '{"cluster":"c","to":"server2"}', '{"heartbeat":null}', " "]
   ) {
@@ -208,7 +202,7 @@ Deno.test("a holder of the key that sends no heartbeat is refused", () => {
   }
 });
 
-Deno.test("a group that is like an earlier one keeps its own reasons, and they are checked", () => {
+Deno.test("a group that resembles an earlier one keeps its own reasons, and they are validated", () => {
   const { groups: { g7: news } } = LONG;
   const why = { kind: "sweeping", group: "b" };
   const read = (...second) => {

@@ -4,8 +4,8 @@ import { COPIES, Repeats } from "../../../core/agent/interconnect/interconnect.t
 const PACKET = new Uint8Array(1);
 
 /**
- * Sends a heartbeat each 100 ms for a second; `answer` says what the other has acknowledged by then. Returns the
- * copies.
+ * Sends a heartbeat every 100 ms for a second, and returns the number of retransmissions. `answer` returns what the
+ * peer has acknowledged at a given time.
  */
 function copies(answer: (nowMs: number) => number | undefined): number {
   const repeats = new Repeats(100);
@@ -19,12 +19,12 @@ function copies(answer: (nowMs: number) => number | undefined): number {
   return count;
 }
 
-Deno.test("repeats: who acknowledges within an interval gets no copies, who does not gets them until it does", () => {
+Deno.test("repeats: a heartbeat is retransmitted only if it is not acknowledged within an interval, and until it is", () => {
   assert.equal(copies((nowMs) => nowMs - 100), 0);
   assert.equal(copies((nowMs) => nowMs < 500 ? nowMs - 300 : nowMs - 100), 5 * (COPIES - 1));
 });
 
-Deno.test("repeats: who was never heard gets no copies, and who has fallen silent none for ever", () => {
+Deno.test("repeats: a peer that was never seen gets no retransmissions, and one that went silent only for a while", () => {
   assert.equal(copies(() => undefined), 0);
   const repeats = new Repeats(100);
   repeats.heard("server2", 0, 0);

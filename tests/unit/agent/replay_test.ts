@@ -52,7 +52,7 @@ function talk(one: Engine, two: Engine, fromMs: number, toMs: number): Uint8Arra
   return record;
 }
 
-/** Sends recorded packets to server1 again, one each 100 ms; returns how it then sees server2. */
+/** Replays recorded packets to server1, one every 100 ms. Returns its view of server2 afterwards. */
 function replay(one: Engine, record: readonly Uint8Array[], fromMs: number, forMs: number) {
   for (let nowMs = fromMs, at = 0; nowMs < fromMs + forMs; nowMs += 100, at++) {
     const heartbeat = unpack(KEY, "c", "server1", record[at % record.length]!);
@@ -62,7 +62,7 @@ function replay(one: Engine, record: readonly Uint8Array[], fromMs: number, forM
   return one.view().servers[1]!;
 }
 
-Deno.test("recorded packets that are sent again keep no dead server alive", () => {
+Deno.test("replayed packets do not keep a dead server online", () => {
   const one = engineOf("server1", "a", 0);
   const record = talk(one, engineOf("server2", "b", 0), 0, 3_000);
   assert.equal(one.view().servers[1]!.status, "online");
@@ -70,7 +70,7 @@ Deno.test("recorded packets that are sent again keep no dead server alive", () =
   assert.equal(replay(one, record, 3_000, 6_000).status, "offline");
 });
 
-Deno.test("packets recorded from an earlier life of a server do not stand for its present one", () => {
+Deno.test("packets from an earlier incarnation of a server do not count for its current one", () => {
   const one = engineOf("server1", "a", 0);
   const old = talk(one, engineOf("server2", "b", 0), 0, 3_000);
   const fresh = engineOf("server2", "c", 3_000);
@@ -79,7 +79,7 @@ Deno.test("packets recorded from an earlier life of a server do not stand for it
   assert.equal(replay(one, old, 6_000, 6_000).status, "offline");
 });
 
-Deno.test("recorded packets do not bring a dead server to life for one that has just started", () => {
+Deno.test("replayed packets do not make a dead server appear online to one that has just started", () => {
   const record = talk(engineOf("server1", "a", 0), engineOf("server2", "b", 0), 0, 3_000);
   const again = engineOf("server1", "d", 10_000);
   const seen = replay(again, record, 10_000, 6_000);

@@ -17,7 +17,7 @@ Deno.test("a seal is the first half of the HMAC-SHA-256 that the runtime compute
   );
 });
 
-Deno.test("a seal of another message, of another key, or cut does not fit, and a longer message is refused", () => {
+Deno.test("a seal does not verify for another message or key, or when truncated, and an overlong message is refused", () => {
   const seal = new Seal(new Uint8Array(32).fill(7));
   const message = new Uint8Array(44).fill(1);
   for (let bit = 0; bit < SEAL_BYTES * 8; bit++) {

@@ -1,12 +1,12 @@
-/** Disks whose syncs take a while, and are counted when they have ended. */
+/** A test fixture that delays file syncs, and counts them as they complete. */
 
-/** Syncs that have ended. */
+/** The number of completed syncs. */
 export interface Syncs {
   data: number;
   folder: number;
 }
 
-/** Each sync ends a moment after the disk has it; `work` sees how many have. One test at a time. */
+/** Runs `work` while each sync completes a moment late. It patches a global, so only one test may use it at a time. */
 export async function withSlowSyncs(work: (ended: Syncs) => Promise<void>): Promise<void> {
   const { syncData, sync } = Deno.FsFile.prototype;
   const ended: Syncs = { data: 0, folder: 0 };

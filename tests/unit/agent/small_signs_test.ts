@@ -1,4 +1,7 @@
-/** When a sign of life goes with a heartbeat: it costs a packet, and is of use only where large ones get lost. */
+/**
+ * Tests when a beacon, a small extra packet, accompanies a heartbeat. It is useful only on paths that drop large
+ * packets.
+ */
 import assert from "node:assert/strict";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 import { Beacons } from "../../../core/agent/interconnect/beacons.ts";
@@ -24,7 +27,7 @@ function signs() {
   return { one, posted, send };
 }
 
-Deno.test("signs: heartbeats of up to 500 bytes need none, larger ones do when three have had no acknowledgement", () => {
+Deno.test("beacons: heartbeats of up to 500 bytes need none, larger ones do after three without an acknowledgement", () => {
   const small = signs();
   small.send(10, 500);
   assert.deepEqual(small.posted, []);
@@ -35,7 +38,7 @@ Deno.test("signs: heartbeats of up to 500 bytes need none, larger ones do when t
   assert.deepEqual(large.posted, ["server2", "server2"]);
 });
 
-Deno.test("signs: only that this life of the server was taken in ends them", () => {
+Deno.test("beacons: they stop only when the peer has accepted a heartbeat of this incarnation", () => {
   const { one, posted, send } = signs();
   send(4, 1_000);
   assert.equal(posted.length, 1);

@@ -1,4 +1,4 @@
-/** The probes of a standby, with resources that run when the test says so. */
+/** Tests how a standby probes for resources that run although their group is not active there. */
 import assert from "node:assert/strict";
 import { StandbyProbe } from "../../../core/agent/standby_probe.ts";
 import { timerTest } from "../fake_clock.ts";
@@ -73,7 +73,7 @@ for (const [type, is] of Object.entries(FOUND)) {
   });
 }
 
-timerTest("standby probe: only what is certain counts", async () => {
+timerTest("standby probe: only a certain result counts", async () => {
   const doubts = [["service", "unknown"], ["service", "throws"], ["exec", "normal"], ["script", "normal"]] as const;
   for (const [type, says] of [...doubts, ["aws-ebs", "normal"] as const]) {
     await using one = standby(type);
@@ -83,7 +83,7 @@ timerTest("standby probe: only what is certain counts", async () => {
   }
 });
 
-timerTest("standby probe: nothing is looked at unless the group has been offline and is not frozen here", async () => {
+timerTest("standby probe: nothing is probed unless the group has been offline and is not frozen here", async () => {
   await using one = standby("service");
   Object.assign(one.machine, { says: "normal", frozen: true, tookMs: 900 });
   await sleep(60_000);
@@ -94,7 +94,7 @@ timerTest("standby probe: nothing is looked at unless the group has been offline
   }
   assert.equal(one.machine.looks, 0);
 
-  // The group starts and stops again within the look that would confirm it.
+  // The group starts and stops again during the probe that would confirm the finding.
   one.group.phase = "offline";
   while (one.machine.looks < 2) await sleep(10);
   one.group.phase = "activating";

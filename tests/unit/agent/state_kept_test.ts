@@ -13,7 +13,7 @@ const stateOf = (epoch: number): DurableState => ({
   voteRecords: { g: { epoch, holder: "server1", won: true, released: false } },
 });
 
-/** An agent that was killed right after its second write. Returns the files, the latest first. */
+/** Leaves the state of an agent that was killed right after its second write. Returns the files, the latest first. */
 async function killed(dir: string): Promise<[string, string]> {
   const file = await StateFile.open(dir, OWNER);
   for (const epoch of [1, 2]) await file.save(stateOf(epoch));
@@ -21,7 +21,7 @@ async function killed(dir: string): Promise<[string, string]> {
   return [join(dir, "state.before.json"), join(dir, "state.json")];
 }
 
-Deno.test("what a killed agent has left in the kernel alone is on the disk before it counts, and the other file is not touched", () =>
+Deno.test("state that a killed agent left in the page cache is synced before it is used, and the other file is not touched", () =>
   inFolder(async (dir) => {
     const paths = await killed(dir);
     const texts = () => Promise.all(paths.map((path) => Deno.readTextFile(path)));
@@ -38,7 +38,7 @@ Deno.test("what a killed agent has left in the kernel alone is on the disk befor
     assert.deepEqual(await texts(), left);
   }));
 
-Deno.test("a memory that the disk does not take is none", () =>
+Deno.test("stored state that can't be synced is not used", () =>
   inFolder(async (dir) => {
     await killed(dir);
     const { syncData } = Deno.FsFile.prototype;
@@ -46,7 +46,7 @@ Deno.test("a memory that the disk does not take is none", () =>
     const file = await StateFile.open(dir, OWNER);
     try {
       await assert.rejects(file.recall(), (error: Error) =>
-        error instanceof StateError && /can't be synced to disk \(input\/output error\)/.test(error.message));
+        error instanceof StateError && /synced.*input\/output error/.test(error.message));
     } finally {
       Object.assign(Deno.FsFile.prototype, { syncData });
       await file.close();

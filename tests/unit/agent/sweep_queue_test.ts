@@ -3,7 +3,7 @@ import { SweepQueue } from "../../../core/agent/groups/sweep_queue.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
-/** Queues sweeps that take these times. Returns when each began. */
+/** Queues startup cleanups that take these times. Returns when each began. */
 function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
   const [queue, startedMs] = [new SweepQueue(() => isOverloaded), performance.now()];
   return Promise.all(sweepsMs.map((ms, index) =>
@@ -17,15 +17,15 @@ function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
 
 const eight = (ms) => Array(8).fill(ms);
 
-timerTest("sweep queue: sweeps begin in rounds, and one slow sweep holds up no round", async () => {
+timerTest("cleanup queue: startup cleanups begin in rounds, and one slow cleanup delays no round", async () => {
   assert.deepEqual(await begins([60_000, ...eight(10), ...eight(10)]), [...eight(0), ...eight(10), 20]);
 });
 
-timerTest("sweep queue: slow sweeps hold up the next round only while the agent is overloaded", async () => {
+timerTest("cleanup queue: slow cleanups delay the next round only while the agent is overloaded", async () => {
   assert.deepEqual(await begins([...eight(9_000), 10]), [...eight(0), 500]);
   assert.deepEqual(await begins([...eight(9_000), 10], { isOverloaded: true }), [...eight(0), 9_000]);
 });
 
-timerTest("sweep queue: the sweep of a group that may be running never waits", async () => {
+timerTest("cleanup queue: the cleanup of a group that may be running never waits", async () => {
   assert.deepEqual(await begins([...eight(100), 10, 10], { urgent: [9] }), [...eight(0), 100, 0]);
 });

@@ -1,4 +1,7 @@
-/** The agent's side of the release of a dead man's switch. */
+/**
+ * Tests the agent's side of a switch release: a signed message that the dead man's switch sends after it has stopped a
+ * group, so that a standby need not wait for the detection time.
+ */
 import assert from "node:assert/strict";
 import { CloudCalls } from "../../../core/agent/contexts.ts";
 import type { GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
@@ -18,7 +21,7 @@ async function releaseOf(resources: ResourceConfig[], extras = EXTRAS): Promise<
   return JSON.parse(os.plans[0]!.release?.input ?? "null");
 }
 
-Deno.test("a switch gets a release only if it has a command for each resource, and no drop-in has a part", async () => {
+Deno.test("a switch gets a release only if it has a command for each resource, and no drop-in is involved", async () => {
   const [app, vip] = recording([], ["app", "ip"]) as [ResourceConfig, ResourceConfig];
   const options = new Map([["server1", { ip: "10.1.0.20" }]]);
   assert.deepEqual(await releaseOf([app, { ...vip, options }]), {
@@ -32,7 +35,7 @@ Deno.test("a switch gets a release only if it has a command for each resource, a
   assert.equal(await releaseOf([app], { ...EXTRAS, releases: { ...EXTRAS.releases!, seal: () => [] } }), null);
 });
 
-Deno.test("a switch may release only between the last activation and the next order", async () => {
+Deno.test("a switch may release only between the last activation and the next command", async () => {
   const os = new FakeOs();
   await withOrders(
     recording(os.said, ["app", "ip"]),
@@ -48,7 +51,7 @@ Deno.test("a switch may release only between the last activation and the next or
   );
 });
 
-Deno.test("a switch may not release while a change in EC2 is open", async () => {
+Deno.test("a switch may not release while a change in EC2 is pending", async () => {
   const os = new FakeOs();
   await withOrders(
     recording([], ["ip"]),
@@ -84,7 +87,7 @@ Deno.test("after a change of the key or the epoch the switch gets a new release"
   );
 });
 
-Deno.test("a change without an answer is open for the detection time", async () => {
+Deno.test("an unanswered change counts as pending for the detection time", async () => {
   const [calls, sentMs] = [new CloudCalls(30), performance.now()];
   calls.sent("g");
   await eventually("it is over", () => calls.isQuiet("g"));

@@ -1,6 +1,4 @@
-/**
- * The symptom of a fault stays beside its number from the type that saw it to the status, the journal and `explain`.
- */
+/** Tests that a fault's symptom stays with its code, from the plugin to the status, the journal and `baton explain`. */
 import assert from "node:assert/strict";
 import { saidOf, shownSaid } from "../../../core/agent/fault_text.ts";
 import { reasonSchema } from "../../../core/agent/schemas.ts";
@@ -22,7 +20,7 @@ Deno.test("a symptom stays in verdicts, findings and failures", () => {
   assert.deepEqual(shownSaid(verdicts[1]!), { code: 105, symptom, message: "10.0.0.9:80 refuses connections" });
 });
 
-Deno.test("errors that are no faults show a symptom by their kind, or by the words of the system", () => {
+Deno.test("an error that is no Fault gets a symptom from its class, or from the system's message", () => {
   const late = new DOMException("signal timed out", "TimeoutError");
   const denied = new Error("Permission denied (os error 13)");
   assert.deepEqual([late, denied, new Error("oh")].map((thrown) => saidOf(thrown).symptom), [
@@ -38,7 +36,7 @@ Deno.test("errors that are no faults show a symptom by their kind, or by the wor
   assert.equal(Object.hasOwn(saidOf(new Error("oh")), "symptom"), false);
 });
 
-Deno.test("a heartbeat carries symptoms, also those of another version", () => {
+Deno.test("a heartbeat contains symptoms, including those of another version", () => {
   const failure = { code: 5, symptom: "moon-phase", message: "no" };
   const why = { kind: "stuck", why: { kind: "stop-failed", resource: "app1", failure } };
   assert.deepEqual(reasonSchema().parse(why), why);

@@ -1,8 +1,9 @@
+/** Tests the single-use tickets that protect RPCs between agents against replay. */
 import assert from "node:assert/strict";
 import { Sealer } from "../../../core/agent/channel/sealer.ts";
 import { MAX_USED, TICKET_MS, Tickets } from "../../../core/agent/channel/app.ts";
 
-Deno.test("tickets: one is good for one question, for a time, and only where it comes from", async () => {
+Deno.test("tickets: a ticket is valid for one request, for a limited time, and only at its issuer", async () => {
   let nowMs = 0;
   const [tickets, others] = [new Tickets(new Sealer(), () => nowMs), new Tickets(new Sealer(), () => nowMs)];
   const text = await tickets.issue("server1");
@@ -20,7 +21,7 @@ Deno.test("tickets: one is good for one question, for a time, and only where it 
   assert.equal(tickets.use(ticket), false);
 });
 
-Deno.test("tickets: of those that were used so many are remembered, and more are refused until the first are too old", () => {
+Deno.test("tickets: only a limited number of used tickets is remembered, and more are refused until the oldest expire", () => {
   let nowMs = 0;
   const tickets = new Tickets(new Sealer(), () => nowMs);
   const ticket = (id: number) => ({ id: String(id), from: "server1", issuedMs: nowMs });

@@ -1,4 +1,4 @@
-/** Starts whose processes Baton does not see. */
+/** Tests starts whose processes Baton can't track. */
 import assert from "node:assert/strict";
 import { up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "./helpers.ts";
@@ -9,7 +9,9 @@ const PACKET = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
 const KILLS_FIRST = { stopMs: 680, pauseMs: 1_000, killsFirst: true, stopTimeMs: 0 };
 const guard = () => Promise.resolve([["stop"]]);
 
-/** Starts a resource that leaves `members`, and returns what the engine, the switch and the journal are told. */
+/**
+ * Starts a resource that leaves these processes. Returns what is reported to the engine, the switch and the journal.
+ */
 async function started(one, members, timing = KILLS_FIRST) {
   const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
   const told = [];
@@ -51,7 +53,7 @@ Deno.test("such a unit keeps the lease that its stopTime gives it", async () => 
   assert.deepEqual([events, releases], [["activated"], false]);
 });
 
-Deno.test("a resource that can say that it is down needs no member, and its release waits for that word", async () => {
+Deno.test("a resource that can confirm its stop needs no tracked process, and its release waits for that confirmation", async () => {
   const ocf = resource("db", {
     stopTraits: () => ({ fencedBy: "stop", programs: true, probed: true }),
     stopPlan: () => Promise.resolve({ stop: [["stop"]], probe: [["probe", "db"]] }),
@@ -60,7 +62,7 @@ Deno.test("a resource that can say that it is down needs no member, and its rele
   assert.deepEqual([releases, JSON.parse(release.command.at(-1))], [true, [["probe", "db"]]]);
 });
 
-timerTest("a unit that lastingly ceases to be pausable gets its stop time back, but not during a restart", async () => {
+timerTest("a unit that stops being pausable for good gets its stop time back, but not during a restart", async () => {
   const fence = { unpausable: undefined, isSteady: true, refresh: () => Promise.resolve() };
   const os = Object.assign(new FakeOs(), {
     serviceMembers: () => Promise.resolve(["app (process 7)"]),

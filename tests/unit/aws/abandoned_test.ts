@@ -1,24 +1,25 @@
 import assert from "node:assert/strict";
 import { abandonedFault } from "../../../core/aws/aws_fault.ts";
 import { subnetCidrsOf } from "../../../core/aws/shapes.ts";
+import { wordingOf } from "../../wording.ts";
 
-Deno.test("a call that its caller gave up says why, in whatever form that was given", () => {
+const wording = wordingOf(import.meta);
+
+Deno.test("an aborted call reports the abort reason, whatever its type", async (t) => {
   const call = { action: "DescribeVpcs", subject: "vpc-1234abcd" };
-  const table: [unknown, RegExp][] = [
-    [new Error("the agent stops"), /was aborted before a response arrived: the agent stops$/],
-    [new RangeError(""), /was aborted before a response arrived: RangeError$/],
-    ["no longer needed", /was aborted before a response arrived: no longer needed$/],
-    [undefined, /was aborted before a response arrived: undefined$/],
-    [new DOMException("late", "TimeoutError"), /timed out: no response arrived before the operation's deadline$/],
+  const reasons = [
+    new Error("the agent stops"),
+    new RangeError(""),
+    "no longer needed",
+    undefined,
+    new DOMException("late", "TimeoutError"),
   ];
-  for (const [reason, said] of table) {
-    const fault = abandonedFault(reason, call);
-    assert.match(fault.message, said);
-    assert.deepEqual([fault.code, fault.uncertain], [6, true]);
-  }
+  const faults = reasons.map((reason) => abandonedFault(reason, call));
+  for (const fault of faults) assert.deepEqual([fault.code, fault.uncertain], [6, true]);
+  await wording(t, faults.map(({ message }, index) => `${reasons[index]}: ${message}`));
 });
 
-Deno.test("blocks that a subnet has given up, or gives up, are none of its blocks", () => {
+Deno.test("CIDR blocks that are disassociated or disassociating do not belong to the subnet", () => {
   const six = (block: string, State?: "associated" | "disassociating" | "disassociated") => ({
     Ipv6CidrBlock: block,
     ...(State === undefined ? {} : { Ipv6CidrBlockState: { State } }),

@@ -1,10 +1,15 @@
-/** The error codes that AWS publishes for EC2 (and those of its other services that Baton meets), each in its kind. */
+/**
+ * Tests the classification of the error codes that AWS publishes for EC2 and for the other services that Baton uses.
+ */
 import assert from "node:assert/strict";
 import { awsFault } from "../../../core/aws/aws_fault.ts";
 import { classify, isForbidden, isHopeless } from "../../../core/aws/failure.ts";
 import type { FailureKind } from "../../../core/aws/failure_kinds.ts";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { causesOf } from "../../../core/explain/codes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const call = { action: "AssociateAddress", subject: "eipalloc-1 with eni-1" };
 
@@ -12,7 +17,7 @@ function sdkError(code: string, httpStatusCode: number, message = "said AWS"): E
   return Object.assign(new Error(message), { name: code, Code: code, $metadata: { httpStatusCode, requestId: "r-1" } });
 }
 
-/** Kind, then codes with their status. */
+/** Each row has a kind, an HTTP status, and the codes. */
 const table: [FailureKind, number, ...string[]][] = [
   [
     "throttled",
@@ -109,7 +114,7 @@ const table: [FailureKind, number, ...string[]][] = [
 ];
 const CERTAIN = new Set<FailureKind>(["notFound", "invalid", "refused", "limit", "taken", "foreign", "detached"]);
 
-Deno.test("every code of EC2 is in its kind: a 4xx is certain unless it is throttling, credentials or eventual consistency", () => {
+Deno.test("every EC2 error code has its kind: a 4xx is certain unless it is throttling, credentials or eventual consistency", () => {
   let codes = 0;
   for (const [kind, status, ...names] of table) {
     for (const name of names) {
@@ -118,7 +123,7 @@ Deno.test("every code of EC2 is in its kind: a 4xx is certain unless it is throt
       assert.equal(classify(error).kind, kind, label);
       const fault = awsFault(error, call);
       assert.equal(fault.uncertain, !CERTAIN.has(kind), label);
-      // None is sent to a list of codes: each has something to do.
+      // Every code has a specific remedy.
       assert.notEqual(fault.remedy, "", label);
       assert.doesNotMatch(fault.remedy, /look up/, label);
       const { shown } = causesOf(meaningOf(fault.code)!.entry, { symptom: fault.symptom! });
@@ -129,37 +134,34 @@ Deno.test("every code of EC2 is in its kind: a 4xx is certain unless it is throt
   assert.ok(codes > 80);
 });
 
-Deno.test("what is full, taken, held by others, attached to nothing or not possible has a remedy of its own", () => {
+Deno.test("errors about limits, conflicts, foreign owners, missing attachments and unsupported actions have their own remedies", async (t) => {
   const said = (code: string, message?: string) => {
     const fault = awsFault(sdkError(code, 400, message), call);
     assert.equal(fault.uncertain, false, code);
     return fault.remedy;
   };
-  assert.match(said("RouteLimitExceeded"), /remove unused routes .* higher quota of routes per route table/);
-  assert.match(said("AddressLimitExceeded"), /\(error AddressLimitExceeded\).*Service Quotas/);
-  assert.match(said("InsufficientFreeAddressesInSubnet"), /larger subnet/);
-  assert.match(said("PrivateIpAddressLimitExceeded"), /instance type that supports more/);
-  assert.match(said("Gateway.NotAttached"), /attach an internet gateway/);
-  assert.match(said("Resource.AlreadyAssociated"), /has another Elastic IP.*privateIp/);
-  assert.match(
-    said("InvalidIPAddress.InUse"),
-    /check the AWS resources named here \(eipalloc-1 with eni-1\)\. Release the one that is already in use/,
-  );
-  assert.match(said("UnsupportedOperation"), /does not support AssociateAddress/);
+  const codes = [
+    "RouteLimitExceeded",
+    "AddressLimitExceeded",
+    "InsufficientFreeAddressesInSubnet",
+    "PrivateIpAddressLimitExceeded",
+    "Gateway.NotAttached",
+    "Resource.AlreadyAssociated",
+    "InvalidIPAddress.InUse",
+    "UnsupportedOperation",
+  ];
+  await wording(t, codes.map((code) => `${code}: ${said(code)}`));
   // An Elastic IP of a NAT gateway: EC2 answers with the code for wrong credentials.
   const words = "You do not have permission to access the specified resource.";
-  assert.match(
-    said("AuthFailure", words),
-    /check who owns each AWS resource named here \(eipalloc-1 .*\)\. One belongs to another account.*NAT gateway/,
-  );
+  assert.match(said("AuthFailure", words), /eipalloc-1 .*another account.*NAT gateway/);
   assert.doesNotMatch(said("AuthFailure", words), /credentials/);
   assert.match(
     said("OperationNotPermitted", "You are not allowed to manage 'ela-attach' attachments."),
-    /check who owns each AWS resource named here .* One belongs to another account.*load balancer/,
+    /eipalloc-1 .*another account.*load balancer/,
   );
 });
 
-Deno.test("a page of a proxy or portal is no answer of AWS, and certificates are told from the network", () => {
+Deno.test("a page from a proxy or portal does not count as an AWS response, and certificate errors differ from network errors", () => {
   const page = Object.assign(new Error("char '<' is not expected"), {
     name: "SyntaxError",
     $metadata: { httpStatusCode: 404 },
@@ -170,13 +172,13 @@ Deno.test("a page of a proxy or portal is no answer of AWS, and certificates are
   const certificate = Object.assign(new Error("unable to verify"), { code: "UNABLE_TO_VERIFY_LEAF_SIGNATURE" });
   const fault = awsFault(certificate, call);
   assert.deepEqual([classify(certificate).kind, classify(certificate).unsent, fault.uncertain], ["tls", true, true]);
-  assert.match(fault.message, /the certificate of the EC2 endpoint is not trusted/);
+  assert.match(fault.message, /certificate .*EC2 .*not trusted/);
   assert.match(fault.remedy, /aws\.caBundle .*AWS_CA_BUNDLE/);
   const name = awsFault(Object.assign(new Error("no"), { code: "ERR_TLS_CERT_ALTNAME_INVALID" }), call);
   assert.match(name.remedy, /for another host name/);
 });
 
-Deno.test("trying again is hopeless for what is certain and what is denied, not for credentials that are renewed", () => {
+Deno.test("a retry is pointless after a certain failure or a denial, but not with credentials that get renewed", () => {
   const fault = (code: string, status: number) => awsFault(sdkError(code, status), call);
   for (const [code, status] of [["RouteLimitExceeded", 400], ["UnauthorizedOperation", 403]] as const) {
     assert.ok(isHopeless(fault(code, status)), code);

@@ -8,17 +8,17 @@ import { Fault } from "../../../core/base/fault.ts";
 
 const call = { action: "DescribeVpcs", subject: "vpc-1234abcd" };
 
-/** An error as the SDK throws it. */
+/** Returns an error as the SDK throws it. */
 function sdkError(code: string, httpStatusCode: number, message = "said AWS"): Error {
   return Object.assign(new Error(message), { name: code, Code: code, $metadata: { httpStatusCode, requestId: "r-1" } });
 }
 
-/** An error as the network throws it. */
+/** Returns an error as the network stack throws it. */
 function networkError(code: string, message = `connect ${code}`): Error {
   return Object.assign(new Error(message), { code });
 }
 
-Deno.test("errors are told apart: kind, the guide's number, certain or not", () => {
+Deno.test("errors are classified by kind, fault code and certainty", () => {
   const table: [Error, FailureKind, number, boolean][] = [
     [sdkError("InvalidVpcID.NotFound", 400), "notFound", 5, false],
     [sdkError("InvalidRoute.NotFound", 400), "notFound", 5, false],
@@ -66,7 +66,7 @@ Deno.test("errors are told apart: kind, the guide's number, certain or not", () 
   }
 });
 
-Deno.test("only what surely wasn't sent is called unsent", () => {
+Deno.test("a request counts as unsent only if it certainly was not sent", () => {
   for (const code of ["ECONNREFUSED", "ENOTFOUND", "EHOSTUNREACH"]) {
     assert.equal(classify(networkError(code)).unsent, true);
   }

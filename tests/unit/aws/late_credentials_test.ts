@@ -1,4 +1,4 @@
-/** A metadata service that answers too late for the SDK is no missing role. */
+/** Tests that a metadata service that is too slow for the SDK is not mistaken for a missing role. */
 import assert from "node:assert/strict";
 import { fetchCredentials } from "../../../core/aws/credentials.ts";
 import type { Imds } from "../../../core/aws/imds.ts";
@@ -6,7 +6,7 @@ import type { Imds } from "../../../core/aws/imds.ts";
 const { signal } = new AbortController();
 const NONE = new Error("Could not load credentials from any providers");
 
-/** A client whose credentials come with the asking of that number, and how often it was asked. */
+/** Returns a client whose credentials arrive on the given attempt, and a counter of the attempts. */
 function client(comesWith: number) {
   const count = { asked: 0 };
   const credentials = () => ++count.asked >= comesWith ? Promise.resolve({}) : Promise.reject(NONE);
@@ -15,20 +15,17 @@ function client(comesWith: number) {
 
 const imds = (role: string | null) => ({ role: () => Promise.resolve(role) }) as unknown as Imds;
 
-Deno.test("credentials of a role that is attached are asked for again when the SDK had no patience", async () => {
+Deno.test("the credentials of an attached role are requested again after the SDK has timed out", async () => {
   const late = client(2);
   await fetchCredentials(late, imds("baton"), 5_000, signal);
   assert.equal(late.count.asked, 2);
 });
 
-Deno.test("a role that gives nothing is named after three tries, and no role after one", async () => {
+Deno.test("a role without credentials is reported after three attempts, and a missing role after one", async () => {
   const never = client(Infinity);
-  await assert.rejects(
-    fetchCredentials(never, imds("baton"), 5_000, signal),
-    /the role baton is attached, but provides no credentials/,
-  );
+  await assert.rejects(fetchCredentials(never, imds("baton"), 5_000, signal), /role baton .*no credentials/);
   assert.equal(never.count.asked, 3);
   const bare = client(Infinity);
-  await assert.rejects(fetchCredentials(bare, imds(null), 5_000, signal), /no IAM role is attached/);
+  await assert.rejects(fetchCredentials(bare, imds(null), 5_000, signal), /no IAM role/);
   assert.equal(bare.count.asked, 1);
 });

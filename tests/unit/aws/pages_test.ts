@@ -3,7 +3,7 @@ import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import type { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
 
-/** An EC2 whose lists have so many pages; `asked`: the token with which each was asked for. */
+/** Returns a fake EC2 whose lists have this many pages. `asked` lists the token of each request. */
 function paged(pages: number) {
   const asked: (string | undefined)[] = [];
   const client = {
@@ -25,7 +25,7 @@ function paged(pages: number) {
   return { list, asked };
 }
 
-Deno.test("a list is read page by page to its end, and one without an end is given up after 50 pages", async () => {
+Deno.test("a list is read page by page, and an endless one is abandoned after 50 pages", async () => {
   const three = paged(3);
   assert.deepEqual((await three.list()).map(({ id }) => id), ["rtb-1", "rtb-2", "rtb-3"]);
   assert.deepEqual(three.asked, [undefined, "page 2", "page 3"]);

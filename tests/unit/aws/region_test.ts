@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Imds } from "../../../core/aws/imds.ts";
 import { findRegion } from "../../../core/aws/region.ts";
 
-Deno.test("the client that is asked for the region is closed, whatever it says", async () => {
+Deno.test("the client that resolves the region is closed, whatever the result", async () => {
   const imds = { region: () => Promise.resolve("ap-northeast-1") } as unknown as Imds;
   const { signal } = new AbortController();
   let open = 0;

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
 import { every, later, onAbort, runNamed, soon } from "../../../core/base/callbacks.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** The errors that are reported as uncaught while `work` runs. */
 async function told(work: () => Promise<void>): Promise<string[]> {
@@ -22,7 +25,7 @@ const fail = (text: string) => () => {
 };
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
 
-Deno.test("callbacks: what a timer, a signal or a callback throws is told with its name, and goes no further", async () => {
+Deno.test("callbacks: an error in a timer, signal handler or callback is reported with its name, and does not propagate", async (t) => {
   const abort = new AbortController();
   const said = await told(async () => {
     runNamed("a packet", fail("one"));
@@ -32,15 +35,10 @@ Deno.test("callbacks: what a timer, a signal or a callback throws is told with i
     abort.abort();
     await sleep(20);
   });
-  assert.deepEqual(said.toSorted(), [
-    `internal error, please report it as a bug (debug label "a deadline"): four`,
-    `internal error, please report it as a bug (debug label "a packet"): one`,
-    `internal error, please report it as a bug (debug label "a timer"): two`,
-    `internal error, please report it as a bug (debug label "an answer"): three`,
-  ]);
+  await wording(t, said.toSorted());
 });
 
-Deno.test("callbacks: an interval goes on after it has thrown, and all of them can be called off", async () => {
+Deno.test("callbacks: an interval continues after it has thrown, and every kind can be cancelled", async () => {
   let times = 0;
   let late = 0;
   const abort = new AbortController();
@@ -54,10 +52,8 @@ Deno.test("callbacks: an interval goes on after it has thrown, and all of them c
     for (let looks = 0; times < 5 && looks < 500; looks++) await sleep(5);
     clearInterval(interval);
   });
-  assert.deepEqual(said, [
-    `internal error, please report it as a bug (debug label "a look"): not yet`,
-    `internal error, please report it as a bug (debug label "a look"): not yet`,
-  ]);
+  assert.equal(said.length, 2);
+  for (const message of said) assert.match(message, /"a look".*: not yet$/);
   assert.ok(times >= 5);
   assert.equal(late, 0);
 });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { about, ago, duration, measured, noLess, noMore } from "../../../core/base/durations.ts";
 
-Deno.test("durations: a bound is rounded so that it still holds, in people's units", () => {
+Deno.test("durations: a bound is rounded so that it still holds, in readable units", () => {
   const bounds: readonly (readonly [ms: number, least: string, most: string, near: string])[] = [
     [993, "993 ms", "993 ms", "993 ms"],
     [1_237, "1.3 s", "1.2 s", "1.2 s"],
@@ -16,7 +16,7 @@ Deno.test("durations: a bound is rounded so that it still holds, in people's uni
   }
 });
 
-Deno.test("durations: a configured time is exact, a measured one is rounded, and both have people's units", () => {
+Deno.test("durations: a configured time is exact, a measured one is rounded, and both have readable units", () => {
   const times: readonly (readonly [ms: number, exact: string, rounded: string])[] = [
     [0, "0 ms", "0 ms"],
     [200, "200 ms", "200 ms"],

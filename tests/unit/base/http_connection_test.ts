@@ -5,7 +5,7 @@ import { HttpConnection, type HttpRequest } from "../../../core/base/http_connec
 
 const MAX_HEAD = 2_048;
 
-/** A connection on which `sent` arrives in parts of these sizes, and what is written to it. */
+/** Returns a fake connection on which `sent` arrives in parts of these sizes, and what is written to it. */
 function connection(sent: string | Uint8Array, sizes: readonly number[] = []) {
   let left = Buffer.from(sent as string, "latin1");
   const written: Buffer[] = [];
@@ -31,7 +31,7 @@ function connection(sent: string | Uint8Array, sizes: readonly number[] = []) {
 
 const text = (body: Uint8Array | undefined) => body && Buffer.from(body).toString("latin1");
 
-/** A body as it is sent, in chunks of these lengths or whole. */
+/** Encodes a body for the wire, in chunks of these lengths or in one piece. */
 function framed(body: string, chunks: readonly number[] | undefined): string {
   if (!chunks) return `Content-Length: ${body.length}\r\n\r\n${body}`;
   let framed = "Transfer-Encoding: chunked\r\n\r\n";
@@ -67,7 +67,7 @@ Deno.test("http connection: requests are read one after the other, however their
   );
 });
 
-Deno.test("http connection: what is no request, or says two things about its length, is none", async () => {
+Deno.test("http connection: a malformed request, or one with conflicting lengths, is rejected", async () => {
   const heads = [
     "GET / HTTP/2.0",
     "get / HTTP/1.1",
@@ -83,7 +83,7 @@ Deno.test("http connection: what is no request, or says two things about its len
   for (const head of heads) assert.equal(await connection(`${head}\r\n\r\n`).http.next(), undefined, head);
 });
 
-Deno.test("http connection: a head has its bound, and no more than that is read of a longer one", async () => {
+Deno.test("http connection: the header size is limited, and reading stops at the limit", async () => {
   const head = (bytes: number) =>
     `GET / HTTP/1.1\r\nX: ${"x".repeat(bytes - "GET / HTTP/1.1\r\nX: \r\n\r\n".length)}\r\n\r\n`;
   assert.ok(await connection(head(MAX_HEAD)).http.next());
@@ -93,7 +93,7 @@ Deno.test("http connection: a head has its bound, and no more than that is read 
   assert.ok(unread() >= 1_000_000 - MAX_HEAD);
 });
 
-Deno.test("http connection: a body that is too long is not read, one that is cut or wrong is an error, and the connection ends", async () => {
+Deno.test("http connection: an oversized body is not read, a truncated or malformed one is an error, and the connection ends", async () => {
   const begin = async (body: string) => {
     const one = connection(`POST / HTTP/1.1\r\n${body}`);
     return { ...one, request: await one.http.next() as HttpRequest };
@@ -111,7 +111,7 @@ Deno.test("http connection: a body that is too long is not read, one that is cut
   for (const body of wrong) await assert.rejects((await begin(body)).request.body(10), body);
 });
 
-Deno.test("http connection: the client is told to go on when its body is wanted; it says whether another request follows", async () => {
+Deno.test("http connection: 100 Continue is sent when the body is read, and the client decides on keep-alive", async () => {
   const polite = connection("POST / HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\nab");
   const request = await polite.http.next();
   assert.equal(polite.written(), "");

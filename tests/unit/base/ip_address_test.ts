@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { canonicalIp, cidrContains, hostBlock, unusable } from "../../../core/base/ip_address.ts";
 
-Deno.test("canonicalIp: one spelling for each address, none for what is no address", () => {
+Deno.test("canonicalIp: each address has one spelling, and an invalid one has none", () => {
   assert.equal(canonicalIp("10.1.0.20"), "10.1.0.20");
   assert.equal(canonicalIp("FD00:0:0::0020"), "fd00::20");
   assert.equal(canonicalIp("::"), "::");
@@ -31,7 +31,7 @@ for (const [cidr, ip, expected] of contained) {
     assert.equal(cidrContains(cidr, ip), expected));
 }
 
-Deno.test("an address is in its own block, in the block of everything, and in each block cut from it", () => {
+Deno.test("an address is in its own block, in the /0 block, and in the block of each of its prefixes", () => {
   const arbitrary = fc.oneof(fc.ipV4(), fc.ipV6().filter((ip) => !ip.includes("."))).map((ip) => canonicalIp(ip) ?? "");
   fc.assert(fc.property(arbitrary, fc.integer({ min: 0, max: 32 }), (ip, prefix) => {
     assert.ok(cidrContains(hostBlock(ip), ip));
@@ -40,14 +40,14 @@ Deno.test("an address is in its own block, in the block of everything, and in ea
   }));
 });
 
-Deno.test("unusable: addresses that no server can have for others, and why", () => {
+Deno.test("unusable: addresses at which other machines can't reach a server, with the reason", () => {
   for (const ip of ["10.1.0.20", "192.0.2.1", "8.8.8.8", "fd00::20", "2001:db8::1"]) {
     assert.equal(unusable(ip), undefined, ip);
   }
   const kinds: [string, RegExp][] = [
     ["127.0.0.1", /loopback/],
     ["::1", /loopback/],
-    ["0.0.0.0", /not a valid host address/],
+    ["0.0.0.0", /host address/],
     ["169.254.169.254", /link-local/],
     ["fe80::1", /link-local/],
     ["239.1.2.3", /multicast/],

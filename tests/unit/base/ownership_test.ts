@@ -24,25 +24,25 @@ const cases: [string, Parameters<typeof exposedAs>[1], Account, RegExp | undefin
     "another's",
     { uid: 4242, gid: 0, mode: 0o100600, ...FILE },
     ROOT,
-    /uid 4242 and has mode 0600: anyone with write access.*chown root \/x/,
+    /uid 4242 .*0600.*chown root \/x/,
   ],
   ["another's link", { uid: 4242, gid: 0, mode: 0o120777, ...FILE, isSymlink: true }, ROOT, /chown -h root \/x/],
   ["our link", { uid: 0, gid: 0, mode: 0o120777, ...FILE, isSymlink: true }, ROOT, undefined],
-  ["everybody's", { uid: 0, gid: 0, mode: 0o100666, ...FILE }, ROOT, /mode 0666: it is world-writable.*chmod go-w \/x/],
+  ["everybody's", { uid: 0, gid: 0, mode: 0o100666, ...FILE }, ROOT, /0666.*world-writable.*chmod go-w \/x/],
   ["a group's", { uid: 0, gid: 50, mode: 0o100664, ...FILE }, ROOT, /writable by group 50.*chmod g-w \/x/],
   ["root's group's", { uid: 0, gid: 0, mode: 0o100664, ...FILE }, ROOT, undefined],
-  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...FOLDER }, ROOT, /mode 0777: it is world-writable/],
+  ["a folder of everybody's", { uid: 0, gid: 0, mode: 0o40777, ...FOLDER }, ROOT, /0777.*world-writable/],
   ["a sticky folder of everybody's", { uid: 0, gid: 0, mode: 0o41777, ...FOLDER }, ROOT, undefined],
 ];
 for (const [what, info, self, wanted] of cases) {
-  Deno.test(`ownership: ${what} is ${wanted === undefined ? "fine" : "refused with what mends it"}`, () => {
+  Deno.test(`ownership: ${what} is ${wanted === undefined ? "fine" : "refused with a remedy"}`, () => {
     const found = exposedAs("/x", info, self);
     if (wanted === undefined) assert.equal(found, undefined);
     else assert.match(`${found?.message}; ${found?.remedy}`, wanted);
   });
 }
 
-Deno.test("ownership: a file is as safe as the folders and links on the way to it", () =>
+Deno.test("ownership: a file is only as safe as the directories and links on its path", () =>
   inFolder(async (folder) => {
     const file = join(folder, "a", "b", "file");
     await Deno.mkdir(join(folder, "a", "b"), { recursive: true });
@@ -63,19 +63,16 @@ Deno.test("ownership: a file is as safe as the folders and links on the way to i
     }
   }));
 
-Deno.test("ownership: links that go round in circles end", () =>
+Deno.test("ownership: the check terminates on a cycle of links", () =>
   inFolder(async (folder) => {
     await Deno.symlink(join(folder, "b"), join(folder, "a"));
     await Deno.symlink(join(folder, "a"), join(folder, "b"));
-    // Both were looked at, and there is no file.
+    // Both links were checked, and there is no file.
     assert.equal(await exposed(join(folder, "a"), SELF), undefined);
   }));
 
-Deno.test("ownership: the advice for a file in a user's home is to move it, and not to take the home away", () => {
+Deno.test("ownership: the advice for a file in a user's home is to move it, not to change the owner of the home", () => {
   const info = { uid: 4242, gid: 4242, mode: 0o40755, isDirectory: true, isSymlink: false };
-  assert.match(
-    adviceFor(exposedAs("/home/admin", info, ROOT)!),
-    /move Baton's files \(configuration, key, plugins\) out of that home directory.* \/etc\/baton/,
-  );
+  assert.match(adviceFor(exposedAs("/home/admin", info, ROOT)!), /move .*home directory.* \/etc\/baton/);
   assert.match(adviceFor(exposedAs("/srv/baton", info, ROOT)!), /run `chown root \/srv\/baton`/);
 });

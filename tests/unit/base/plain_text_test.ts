@@ -7,7 +7,7 @@ import { RAW } from "./raw_text.ts";
 
 const NASTY = "\x1b[2J\x1b]0;owned\x07a\rb\nc\x9b31m\u202ed";
 
-Deno.test("plain text: nothing is left that a terminal would obey, and all that people read is", () => {
+Deno.test("plain text: terminal control sequences are removed, and readable text stays", () => {
   assert.equal(plainText(NASTY), " [2J ]0;owned a b c 31m d");
   assert.equal(plainText("größer 東京 🙂"), "größer 東京 🙂");
   assert.equal(plainText("abcdef", 3), "abc");
@@ -16,12 +16,12 @@ Deno.test("plain text: nothing is left that a terminal would obey, and all that 
   fc.assert(fc.property(fc.string({ unit: "binary" }), (text) => !RAW.test(plainText(text))));
 });
 
-Deno.test("plain text: a value keeps its form, whatever stands in it", () => {
+Deno.test("plain text: a value keeps its structure, whatever it contains", () => {
   const value = { a: [NASTY, 1, null, true, { [`k\x1b`]: "x" }], b: undefined };
   assert.deepEqual(plainValue(value), { a: [plainText(NASTY), 1, null, true, { "k ": "x" }], b: undefined });
 });
 
-Deno.test("plain text: what programs and the SDK say is plain in a fault, its remedy, and any other error", () => {
+Deno.test("plain text: text from programs and the SDK is sanitized in a fault, its remedy, and any other error", () => {
   const fault = new Fault(5, NASTY, { remedy: NASTY });
   for (
     const text of [fault.message, fault.remedy, unknownVerdict(fault).message, unknownVerdict(new Error(NASTY)).message]

@@ -5,7 +5,7 @@ import { timerTest } from "../fake_clock.ts";
 const NEVER = new AbortController().signal;
 const turn = () => new Promise((resolve) => setTimeout(resolve));
 
-/** Returns a shared read whose readings the test ends. */
+/** Returns a shared read whose underlying reads the test completes. */
 function reader() {
   const readings: (PromiseWithResolvers<number> & { signal: AbortSignal })[] = [];
   const read = sharedRead<number>((signal) => {
@@ -17,7 +17,7 @@ function reader() {
   return { read, readings };
 }
 
-Deno.test("shared read: callers share a reading, but never one that began before their call", async () => {
+Deno.test("shared read: callers share a read, but never one that began before their call", async () => {
   const { read, readings } = reader();
   const first = [read(NEVER), read(NEVER)];
   await turn();
@@ -28,7 +28,7 @@ Deno.test("shared read: callers share a reading, but never one that began before
   assert.deepEqual([await Promise.all([...first, ...second]), readings.length], [[1, 1, 2, 2], 2]);
 });
 
-Deno.test("shared read: a reading that hangs does not hold up the next one, and ends with its last caller", async () => {
+Deno.test("shared read: a read that hangs does not delay the next one, and is aborted with its last caller", async () => {
   const { read, readings } = reader();
   const [one, two] = [new AbortController(), new AbortController()];
   const hanging = [one, two].map(({ signal }) => assert.rejects(read(signal), /gone/));
@@ -45,7 +45,7 @@ Deno.test("shared read: a reading that hangs does not hold up the next one, and 
   assert.equal(readings[0]!.signal.aborted, true);
 });
 
-Deno.test("shared read: a caller does not join a reading that was called off", async () => {
+Deno.test("shared read: a caller does not join a read that was aborted", async () => {
   const { read, readings } = reader();
   const hanging = read(NEVER);
   await turn();
@@ -60,7 +60,7 @@ Deno.test("shared read: a caller does not join a reading that was called off", a
   assert.deepEqual(await Promise.all([hanging, later, given]), [1, 2, undefined]);
 });
 
-timerTest("shared read: slow readings are joined by few further ones", async () => {
+timerTest("shared read: while reads are slow, only a few more are started", async () => {
   const { read, readings } = reader();
   const all = [];
   for (let ms = 0; ms < 1_000; ms += 5) {

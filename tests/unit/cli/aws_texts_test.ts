@@ -26,28 +26,28 @@ const config = await fromText(
   pluginLoader({ builtIns, dropInDirs: [] }),
 );
 
-Deno.test("the policy has the keys of KMS, and a secret by an ARN without its suffix", () => {
+Deno.test("the policy names the KMS keys, and a secret by an ARN without its suffix", () => {
   const text = JSON.stringify(iamPolicy(config, {}));
   for (const part of [KEY, "kms:CreateGrant", "kms:GrantIsForAWSResource", "kms:Decrypt", `${SECRET}-??????`]) {
     assert.ok(text.includes(part), part);
   }
 });
 
-Deno.test("a refusal of KMS does not ask for the action that the role has", () => {
+Deno.test("the remedy for a KMS denial does not ask for an action that the role already has", () => {
   const call = { action: "PutObject", subject: "votes" };
   const denied = (message) => remedyOf({ kind: "denied", code: "AccessDenied", message }, call);
   assert.match(denied("not authorized to perform: kms:GenerateDataKey on resource"), /aws\.kmsKeys/);
   assert.doesNotMatch(denied("not authorized to perform: s3:PutObject"), /kms/i);
 });
 
-Deno.test("a text of the file does not become a variable of the template", () => {
+Deno.test("text from the configuration does not become a template variable", () => {
   const text = templateText(networkTemplate(config, { newNetwork: true, instances: false, tables: 1 }));
   assert.match(text, /\$\{!env\}/);
   assert.doesNotMatch(text, /\$\{!AWS::/);
   assert.doesNotMatch(text, /Fn::Sub.*\$\{env\}/);
 });
 
-Deno.test("the stack opens the ports of the receivers, and refuses an address that AWS keeps", () => {
+Deno.test("the stack opens the ports of the receivers, and refuses an address that AWS reserves", () => {
   const options = { newNetwork: true, instances: false, tables: 1 };
   const text = templateText(networkTemplate(config, options));
   for (const port of [587, 9093]) assert.match(text, new RegExp(`FromPort: ${port}\\b`));

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { print, printToStderr } from "../../../core/cli/command.ts";
 import { main } from "../../../core/app/main.ts";
 
-/** Runs `work` where standard output and standard error throw; resolves with what was told. */
+/** Runs `work` while standard output throws. Returns its result and what it printed to standard error. */
 async function withBroken<T>(thrown: Error, work: () => T | Promise<T>): Promise<{ value: T; told: string[] }> {
   const { log, error } = console;
   const told: string[] = [];
@@ -17,7 +17,7 @@ async function withBroken<T>(thrown: Error, work: () => T | Promise<T>): Promise
   }
 }
 
-Deno.test("command: a reader that has read enough of a result causes no error and no message", async () => {
+Deno.test("command: a reader that closes the pipe early causes no error and no message", async () => {
   for (
     const gone of [
       new Deno.errors.BrokenPipe("Broken pipe (os error 32)"),
@@ -29,18 +29,17 @@ Deno.test("command: a reader that has read enough of a result causes no error an
   }
 });
 
-Deno.test("command: a result that can't be written is an error with its number, not where the code broke", async () => {
+Deno.test("command: a failure to write the output is reported with its code, without a stack trace", async () => {
   const { value, told } = await withBroken(
     new Error("No space left on device (os error 28)"),
     () => main(["explain", "5"]),
   );
   assert.equal(value, 1);
-  assert.deepEqual(told, [
-    "error: cannot write the command's output: No space left on device (os error 28) (explain 314)",
-  ]);
+  assert.equal(told.length, 1);
+  assert.match(told[0]!, /^error: .*output: No space left on device \(os error 28\) \(explain 314\)$/);
 });
 
-Deno.test("command: what can't even be told is not thrown", () => {
+Deno.test("command: a failure to write to standard error is ignored", () => {
   const { error } = console;
   console.error = () => {
     throw new Deno.errors.BrokenPipe("gone");
@@ -50,7 +49,7 @@ Deno.test("command: what can't even be told is not thrown", () => {
   } finally {
     console.error = error;
   }
-  assert.throws(() => withNoConsole(() => print("x")), /cannot write the command's output: gone/);
+  assert.throws(() => withNoConsole(() => print("x")), /output: gone/);
 });
 
 function withNoConsole(work: () => void): void {

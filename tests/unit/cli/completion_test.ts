@@ -7,7 +7,7 @@ const MOVE = { string: ["config", "on"], boolean: ["dry-run"], args: ["GROUP", "
 const of = (options: Parameters<typeof candidates>[0], ...words: string[]) =>
   candidates(options, words, NAMES).map(({ word }) => word);
 
-Deno.test("completion: arguments by their position, whatever options stand between them", () => {
+Deno.test("completion: arguments are completed by position, whatever options come between them", () => {
   assert.deepEqual(of(MOVE, ""), ["orders"]);
   assert.deepEqual(of(MOVE, "--on", "server1", "--dry-run", "orders", ""), ["server1", "server2"]);
   assert.deepEqual(of(MOVE, "orders", "server1", ""), []);
@@ -15,14 +15,14 @@ Deno.test("completion: arguments by their position, whatever options stand betwe
   assert.deepEqual(of({ args: ["WHAT?"] }, ""), ["orders", "server1", "server2", "web"]);
 });
 
-Deno.test("completion: options once, values where they are names, nothing where a file is meant", () => {
+Deno.test("completion: each option is offered once, names are offered as values, and nothing is offered for a path", () => {
   assert.deepEqual(of(MOVE, "--dry-run", "--"), ["--config", "--on", "--json", "--help"]);
   assert.deepEqual(of(MOVE, "--on", "server"), ["server1", "server2"]);
   assert.deepEqual(of(MOVE, "-c", ""), []);
   assert.deepEqual(of({ list: ["option"] }, "--option", "a=1", "--o"), ["--option"]);
 });
 
-Deno.test("commands: each has a text that begins with its name, and names every option", async () => {
+Deno.test("commands: each has a help text that begins with its name and lists every option", async () => {
   for (const { name, load } of COMMANDS) {
     const { help, options } = await load();
     assert.ok(help.startsWith(`baton ${name}`), name);

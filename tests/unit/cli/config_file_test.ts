@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { dropInsPath } from "../../../core/cli/config_file.ts";
 
-Deno.test("drop-ins are looked for where the file is, or where only a folder of plugins is", async () => {
+Deno.test("drop-ins are searched for next to the configuration, or where only a plugins directory exists", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const paths = [join(folder, "here", "cluster.yaml"), join(folder, "etc", "cluster.yaml")];

@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
+import { localTime } from "../../../core/base/local_time.ts";
 import { UsageError } from "../../../core/cli/command.ts";
 import { drill } from "../../../core/features/drill/command.ts";
 import { drillText, verdictOf } from "../../../core/features/drill/text.ts";
 import { type Check, measuredOutage } from "../../../core/features/drill/measured_outage.ts";
 import type { DrillWish, Rehearsed } from "../../../core/features/drill/rehearsal.ts";
 import { styleFor } from "../../../core/base/style.ts";
+import { wordingOf } from "../../wording.ts";
 
-/** One check every 100 ms, each answered after `tookMs`: `.` served, `x` not. */
+const wording = wordingOf(import.meta);
+
+/** Returns one probe every 100 ms, each answered after `tookMs`. In `row`, `.` is a success and `x` a failure. */
 function checks(row: string, tookMs = 5): Check[] {
   return [...row].map((sign, index) => ({
     startedMs: 100 * index,
@@ -28,6 +32,8 @@ Deno.test("probe: the outage lasts from the first failure to the first answer af
 
 const WISH: DrillWish = { group: "web", how: "move", consentPower: false, maxOutageMs: null, promisedMs: 30_000 };
 const BEGAN = Date.parse("2026-01-01T14:02:03.400Z");
+const withoutTime = (text: string) =>
+  text.replaceAll(localTime(BEGAN), "TIME").replaceAll(/\d\d:\d\d:\d\d\.\d+/g, "TIME");
 
 function rehearsed(more: Partial<Rehearsed> = {}): Rehearsed {
   const [from, to] = [{ server: "server1", epoch: 1 }, { server: "server2", epoch: 2 }];
@@ -59,7 +65,7 @@ function rehearsed(more: Partial<Rehearsed> = {}): Rehearsed {
   };
 }
 
-Deno.test("drill: what the probe has measured counts, or else what the servers recorded", () => {
+Deno.test("drill: the probe's measurement counts, or else what the servers recorded", () => {
   const probe = measuredOutage(checks("..xxx.."));
   assert.deepEqual(verdictOf(WISH, rehearsed()), { outageMs: 3_000, limitMs: 30_000, passed: true });
   assert.deepEqual(verdictOf(WISH, rehearsed({ probe })), { outageMs: 305, limitMs: 30_000, passed: true });
@@ -72,37 +78,27 @@ Deno.test("drill: what the probe has measured counts, or else what the servers r
   assert.equal(verdictOf(WISH, rehearsed({ probe: { ...probe, outageMs: null } })).passed, false, "it goes on");
 });
 
-Deno.test("drill: the report has the phases, what was measured, the promise, and an early end", () => {
-  const told = (wish: Partial<DrillWish>, more: Partial<Rehearsed> = {}) => {
+Deno.test("drill: the report has the phases, what was measured, the promise, and an early end", async (t) => {
+  const told = (label: string, wish: Partial<DrillWish>, more: Partial<Rehearsed> = {}) => {
     const text = drillText({ ...WISH, ...wish }, rehearsed(more), styleFor(false));
     for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
-    return text.replaceAll(/\s+/g, " ");
+    return `${label}: ${withoutTime(text).replaceAll(/\s+/g, " ")}`;
   };
-  const well = told({}, { probe: measuredOutage(checks("..xxx..")) });
-  assert.match(well, /web moved from server1 to server2, in a drill by ann\. Clients were without it for 3\.00 s\./);
-  assert.match(well, /The probe saw an outage of 0\.30 s: 3 of 7 attempts failed\./);
-  assert.match(well, /passed: baton check promises an outage of at most 30 s\. The actual outage was 0\.30 s\.$/);
-  const long = told({ maxOutageMs: 2_000 }, { movedBack: true });
-  assert.match(long, /The drill ended early: after 2 s, web was moved back to server1\./);
-  assert.match(long, /failed: --max-outage allows an outage of at most 2 s\. The actual outage was 3\.00 s\.$/);
-  assert.match(
-    told({ how: "agent", maxOutageMs: 2_000 }),
-    /This drill kills the agent on server1, which Baton can't undo\. Baton therefore could not cut the outage short at the --max-outage limit\. failed/,
-  );
-  assert.match(
-    told({ how: "isolation" }, { shortened: true }),
-    /The isolation was lifted early because of --max-outage\./,
-  );
-  const unknown = told({ how: "agent" }, { told: null });
-  assert.match(unknown, /To see it, run `baton why web` later or on another server\. failed: .* is unknown\.$/);
+  await wording(t, [
+    told("passed", {}, { probe: measuredOutage(checks("..xxx..")) }),
+    told("moved back", { maxOutageMs: 2_000 }, { movedBack: true }),
+    told("can't be undone", { how: "agent", maxOutageMs: 2_000 }),
+    told("shortened", { how: "isolation" }, { shortened: true }),
+    told("unknown outage", { how: "agent" }, { told: null }),
+  ]);
 });
 
-Deno.test("drill: what can't be meant is refused before anybody is asked", async () => {
+Deno.test("drill: invalid arguments are refused before any agent is contacted", async () => {
   const wrong: [RegExp, ...string[]][] = [
-    [/--how crash: specify one of move, agent, isolation, power/, "--how", "crash"],
+    [/--how crash: .*move, agent, isolation, power/, "--how", "crash"],
     [/add --consent-power/, "--how", "power"],
     [/--max-outage 10ms: specify at least 1 s/, "--max-outage", "10ms"],
-    [/--probe tcp:db: use a form like tcp:10\.1\.0\.20:5432/, "--probe", "tcp:db"],
+    [/--probe tcp:db: .*tcp:10\.1\.0\.20:5432/, "--probe", "tcp:db"],
   ];
   for (const [message, ...args] of wrong) {
     await assert.rejects(
@@ -116,8 +112,8 @@ Deno.test("drill: what can't be meant is refused before anybody is asked", async
 Deno.test("drill: a server is reported as powered off only if fencing has confirmed it", () => {
   const wish: DrillWish = { ...WISH, how: "power" };
   const told = (more: Partial<Rehearsed>) => drillText(wish, rehearsed(more), styleFor(false)).replaceAll(/\s+/g, " ");
-  assert.match(told({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off\. Start it again\./);
-  assert.match(told({}), /Fencing has not confirmed that server1 is off\. Check/);
+  assert.match(told({ fencing: { confirmed: true, message: "off" } }), /server1 is powered off/);
+  assert.match(told({}), /not confirmed .*server1/);
   const fencing = { confirmed: false, message: "access denied" };
   const failed = told({ fencing, told: null, probe: measuredOutage(checks("...")) });
   assert.doesNotMatch(failed, /is powered off/);

@@ -5,6 +5,9 @@ import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import type { DropInState } from "../../../core/drop_ins/drop_in.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const WELL: DropInState = {
   type: "port443",
@@ -35,19 +38,15 @@ Deno.test("status: a drop-in shows where it runs, what it uses and how its calls
   ]);
 });
 
-Deno.test("status: what a drop-in did wrong, and a version that is not used, have a line of their own", () => {
+Deno.test("status: a drop-in's misbehaviour and an unused new version each get a line", async (t) => {
   const misdeed = { time: "2026-01-02T03:04:05.678Z", reason: "it does not end", count: 1 };
-  assert.equal(
-    render({ misdeed })[1],
-    `    its process was killed once, most recently at ${localTime(misdeed.time)}: it does not end`,
-  );
-  assert.match(render({ misdeed: { ...misdeed, count: 3 } })[1]!, /was killed 3 times, most recently at /);
   const [first, second] = render({ outdated: "line 3: Unexpected token" });
   assert.match(first!, /^ {2}outdated port443 /);
-  assert.equal(second, "    the new version of this drop-in plugin is not in use: line 3: Unexpected token");
+  const lines = [render({ misdeed })[1]!, render({ misdeed: { ...misdeed, count: 3 } })[1]!, second!];
+  await wording(t, lines.map((line) => line.replace(localTime(misdeed.time), "TIME")));
 });
 
-Deno.test("status: drop-ins stand under a heading, and only where there are some", () => {
+Deno.test("status: drop-ins are listed under a heading, and only if there are any", () => {
   const status = (dropIns: DropInState[] | undefined) =>
     renderDetails({
       version: "1.2.3",

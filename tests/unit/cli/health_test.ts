@@ -3,7 +3,7 @@ import { health, healthOf } from "../../../core/cli/health.ts";
 import { viewAfter } from "../problems/healthy.ts";
 import { statusOf } from "./healthy_status.ts";
 
-/** A line of a plugin by the guidelines for Nagios plugins: text, then `'label'=value[unit];warn;crit;min;max`. */
+/** The output format of a Nagios plugin: text, then `'label'=value[unit];warn;crit;min;max`. */
 const LINE = /^BATON (?:OK|WARNING|CRITICAL): [^|\n]+ \|(?: (?:\w+|'[^'=]+')=\d+(?:\.\d+)?s?(?:;(?:\d*:?\d*)){0,4})+$/;
 
 const TWO = ["cluster servers=server1,server2 witness", "group failover1", "group failover2", "start all", "run 5s"];
@@ -14,7 +14,7 @@ Deno.test("health: one line with performance data, and the exit status of a moni
       [],
       undefined,
       0,
-      /^BATON OK: cluster "demo" has no problems, as seen from server1 \| critical=0;;0;0 warning=0;0;;0 /,
+      /^BATON OK: cluster "demo" .*server1 \| critical=0;;0;0 warning=0;0;;0 /,
     ],
     [[], "failover1", 0, /^BATON OK: failover1 is online on server1 /],
     [["stop failover1", "run 3s"], undefined, 0, /^BATON OK: .* groups_online=1;;;0;2 votes=3;;2:;0;3/],

@@ -1,28 +1,25 @@
-/** The announcements of an installation, and its checks of the machine. */
+/** Tests the messages of `baton install` and `baton uninstall`, and their checks of the machine. */
 import assert from "node:assert/strict";
 import { adoptionNotes, removalNotes, removalText } from "../../../core/features/install/announce.ts";
 import { isHiddenFromSudo } from "../../../core/features/install/places.ts";
 import { powerOffFindings } from "../../../core/features/preflight/cloud.ts";
 import { foreignUnitIn } from "../../../core/os/linux/systemd_unit.ts";
 import { withIds } from "../../../core/aws/own_interfaces.ts";
+import { wordingOf } from "../../wording.ts";
 
-Deno.test("install: it says whether a running service is adopted, restarted or may be there unseen", () => {
+const wording = wordingOf(import.meta);
+
+Deno.test("install: it says whether a running service is adopted, is restarted, or may be running undetected", async (t) => {
   const note = (services, isAdoptable, plugin = { check() {} }) =>
     adoptionNotes([{ group: { name: "main", servers: ["a", "b"], resources: [{ plugin }] }, services, isAdoptable }])
       .join();
-  assert.match(
-    note(["nginx"], true),
-    /nginx is running here.*without restarting it.*only one \(order of preference: a, b\)/,
-  );
-  assert.match(
-    note(["postgresql"], false),
-    /will restart postgresql along with the rest of group main.*stops group main on every server/,
-  );
-  assert.match(note([], false, {}), /If the application of group main is already running here/);
+  await wording(t, note(["nginx"], true));
+  await wording(t, note(["postgresql"], false));
+  await wording(t, note([], false, {}));
   assert.equal(note([], false), "");
 });
 
-Deno.test("uninstall: it says who takes each group, or that nobody can", () => {
+Deno.test("uninstall: it says which server takes over each group, or that none can", () => {
   const group = (name, ready, more = {}) => ({ name, carrier: "a", servers: [{ name: "b", ready }], ...more });
   const groups = [
     group("x", true),
@@ -73,23 +70,17 @@ Deno.test("uninstall: it names the unit of a package, and says how to remove it"
   assert.match(removalText(false, foreignUnitIn(shown(packaged, "inactive"))), /not removed, because.*apt remove/);
   assert.equal(foreignUnitIn(shown("/etc/systemd/system/baton.service", "active")), undefined);
   assert.equal(foreignUnitIn(shown("/dev/null", "inactive", "masked")), undefined);
-  assert.match(
-    removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))),
-    /there is no service named "baton"/,
-  );
+  assert.match(removalText(false, foreignUnitIn(shown("", "inactive", "not-found"))), /no service .*"baton"/);
   assert.match(removalText(true, undefined), /stopped and removed/);
 });
 
-Deno.test("uninstall: it warns that a frozen group's synchronous mirror needs the agent", () => {
+Deno.test("uninstall: it warns that a frozen group's synchronous mirror needs the agent", async (t) => {
   const notes = (mode, more = {}) => {
     const resources = [{ name: "md", type: "mirror-disk", options: new Map([["a", { mode }]]) }];
     const groups = [{ name: "db", carrier: "a", servers: [], frozen: {}, ...more }];
     return removalNotes({ me: "a", groups }, [{ name: "db", resources }]).join("\n");
   };
-  assert.match(
-    notes("sync"),
-    /all writes to the synchronous mirror disk "md" will block.*Uninstalling Baton on the standby also disconnects/,
-  );
+  await wording(t, notes("sync"));
   for (const text of [notes("async"), notes("sync", { frozen: undefined }), notes("sync", { carrier: "b" })]) {
     assert.doesNotMatch(text, /mirror/);
   }

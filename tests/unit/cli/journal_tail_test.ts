@@ -10,7 +10,7 @@ const line = (text: string) => ({
   text,
 });
 
-Deno.test("the end of the journal is read, without lines that are cut, strange or confessions", async () => {
+Deno.test("the tail of the journal is read, without truncated or malformed lines and notes about lost lines", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     assert.deepEqual(await journalTail(dir), []);

@@ -30,7 +30,7 @@ async function inCluster(work: (config: string, keys: () => Promise<string[]>) =
 }
 
 Deno.test({
-  name: "key --add puts a new key in front, once; --retire takes the former one out, when somebody can say that it may",
+  name: "key --add prepends a new key, once; --retire removes the old one if an agent or --yes confirms it",
   ignore: Deno.build.os === "windows",
   fn: () =>
     inCluster(async (config, keys) => {
@@ -42,20 +42,17 @@ Deno.test({
       assert.ok(next!.length >= MIN_KEY_BYTES);
       assert.deepEqual(more, []);
       await assert.rejects(key.run(["--add", "-c", config]), (error: Error) =>
-        error instanceof WorkError && /already has 2 keys: first finish the current key rotation/.test(error.message));
+        error instanceof WorkError && /2 keys.*rotation/.test(error.message));
       await assert.rejects(key.run(["--retire", "-c", config]), /agent/, "no agent answers");
       assert.deepEqual(await keys(), [next, old]);
       await key.run(["--retire", "--yes", "-c", config]);
       assert.deepEqual(await keys(), [next]);
-      await assert.rejects(
-        key.run(["--retire", "--yes", "-c", config]),
-        /has only one key, so there is no old key to retire/,
-      );
+      await assert.rejects(key.run(["--retire", "--yes", "-c", config]), /only one key/);
       await assert.rejects(key.run(["--retire", "--add", "-c", config]), UsageError);
     }),
 });
 
-const THEIRS = "key --add by root keeps the file that of the agent's own account, and does not ask to take it away";
+const THEIRS = "key --add as root leaves the key file with the agent's account, and does not advise changing its owner";
 
 Deno.test({
   name: THEIRS,

@@ -1,4 +1,4 @@
-/** The snapshot of a volume before its writes are given up. */
+/** Tests the snapshot that is taken of a volume before its writes are discarded. */
 import assert from "node:assert/strict";
 import { snapshotAdvice, takeSnapshot, victimsOf } from "../../../core/features/mirror/command.ts";
 import { Played } from "../plugins/drbd/played.ts";
@@ -7,13 +7,13 @@ const { signal } = new AbortController();
 const BY_ID = "/dev/disk/by-id/nvme-Amazon_Elastic_Block_Store_vol0123456789abcdef0";
 const VOLUME = "vol-0123456789abcdef0";
 
-Deno.test("snapshot: the volume of a lost server is known by the path in the file", async () => {
+Deno.test("snapshot: the volume of a lost server is identified by its configured path", async () => {
   const victim = (await victimsOf(new Played({ dataPartition: BY_ID }).context(), "server2"))[0];
   assert.deepEqual(victim, { server: "server2", partition: BY_ID, volume: VOLUME });
   assert.match(snapshotAdvice(victim), new RegExp(`create-snapshot --volume-id ${VOLUME}`));
 });
 
-Deno.test("snapshot: a server asks its own disk, whatever the file calls it", async () => {
+Deno.test("snapshot: a server queries its own disk, whatever the configuration calls it", async () => {
   const { exec: run, ...context } = new Played().context();
   const own = {
     ...context,
@@ -26,7 +26,7 @@ Deno.test("snapshot: a server asks its own disk, whatever the file calls it", as
 });
 const SERIAL = "vol0123456789abcdef0 \n";
 
-Deno.test("snapshot: without it nothing is given up", async () => {
+Deno.test("snapshot: nothing is discarded without it", async () => {
   const victim = { server: "server2", partition: BY_ID, volume: VOLUME };
   const asked: string[] = [];
   const ec2 = (answer: () => string) => () =>

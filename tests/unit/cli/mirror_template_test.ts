@@ -1,4 +1,4 @@
-/** The things that `baton cloudformation` creates for a mirror disk. */
+/** Tests the AWS resources that `baton cloudformation` creates for a mirror disk. */
 import assert from "node:assert/strict";
 import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
 import { templateData, templateText } from "../../../core/features/cloudformation/yaml.ts";
@@ -47,7 +47,7 @@ Deno.test("cloudformation: each server gets an encrypted volume that outlives it
   );
 });
 
-Deno.test("cloudformation: in an existing network the zones of the volumes are asked for", () => {
+Deno.test("cloudformation: in an existing network, the zones of the volumes are parameters", () => {
   const { Parameters, Resources } = dataOf(false, false);
   assert.equal(Parameters.Server2Zone.Type, "AWS::EC2::AvailabilityZone::Name");
   assert.deepEqual(Resources.Server2Data1.Properties.AvailabilityZone, { Ref: "Server2Zone" });

@@ -1,10 +1,10 @@
-/** The servers that must agree before the writes of a copy are given up. */
+/** Tests which servers must agree before the writes of a replica are discarded. */
 import assert from "node:assert/strict";
 import type { AgentClient } from "../../../core/cli/agent_client.ts";
 import { WorkError } from "../../../core/cli/command.ts";
 import { agree } from "../../../core/features/mirror/command.ts";
 
-/** An agent with this view of the server that keeps its data, and what it was asked. */
+/** Returns a fake agent with this view of the server that keeps its data, and the requests that it received. */
 function agentThat(seen: { carrier?: string; ready?: boolean }, refusal?: string) {
   const asked: unknown[] = [];
   const { carrier = null, ready = false } = seen;
@@ -27,7 +27,7 @@ Deno.test("mirror: the server that keeps its data is asked first, wherever the c
   await assert.rejects(agentThat({}, "server1 is not heard").ask(), /server1 is not heard/);
 });
 
-Deno.test("mirror: nobody is asked about a server whose copy has every confirmed write", async () => {
+Deno.test("mirror: no request is sent about a server whose replica has every acknowledged write", async () => {
   for (const seen of [{ carrier: "server1" }, { ready: true }]) {
     const { asked, ask } = agentThat(seen, "nothing has to be given up");
     await ask();

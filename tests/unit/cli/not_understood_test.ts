@@ -1,4 +1,7 @@
-/** A server that is there but not understood: each cause is named wherever somebody looks, and never as silence. */
+/**
+ * Tests a server whose packets arrive but can't be used. Every front end must name the cause, and not just call the
+ * server unreachable.
+ */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { BeaconPacket } from "../../../core/agent/interconnect/beacon_packet.ts";
@@ -12,11 +15,14 @@ import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
 import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
 import { explainName } from "../../../core/explain/subject.ts";
 import { readFrom } from "../http/endpoint.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 const AT: Origin = { host: "10.0.0.2", port: 7710, path: 0 };
 
-/** The report of server1's interconnect on server2 after a packet that it can't read. */
+/** Returns what server1's interconnect reports about server2 after an unusable packet. */
 function saidOf(come: (signs: Beacons) => void): Unclear {
   const said: Unclear[] = [];
   come(
@@ -34,7 +40,7 @@ function saidOf(come: (signs: Beacons) => void): Unclear {
   return said[0]!;
 }
 
-/** Signs of heartbeats that don't come. */
+/** Delivers beacons (small packets) from server2 whose heartbeats never arrive. */
 function smallOnly(signs: Beacons): void {
   for (const sentMs of [1, 2]) {
     const moment = { incarnation: "x", sentMs };
@@ -51,12 +57,12 @@ function smallOnly(signs: Beacons): void {
   }
 }
 
-/** By cause: how it comes about, and what `baton explain` names. */
+/** For each cause: how to provoke it, and what `baton explain` must name. */
 const CAUSES: Record<string, [come: (signs: Beacons) => void, explained: RegExp]> = {
   key: [(signs) => signs.unread("key", "", AT), /different keys/],
   name: [
     (signs) => void signs.elsewhere("server2", { incarnation: "x", sentMs: 1 }, { ...AT, host: "10.0.0.9" }),
-    /Two machines use the same server name/,
+    /same server name/,
   ],
   size: [smallOnly, /loses large packets/],
 };
@@ -89,15 +95,15 @@ function viewOf({ cause, message }: Unclear): AgentView {
 }
 
 for (const [cause, [come, explained]] of Object.entries(CAUSES)) {
-  Deno.test(`a server that is not understood because of its ${cause}: status, explain and metrics name that`, async () => {
+  Deno.test(`unusable packets because of their ${cause}: status, explain and metrics name the cause`, async (t) => {
     const said = saidOf(come);
     assert.equal(said.cause, cause);
     const view = viewOf(said);
 
     const text = renderReport(reportOf(view as unknown as Status, 0), styleFor(false)).join("\n");
-    assert.match(text, /^WARNING: server2 is running, but its packets can't be read$/m);
-    assert.ok(text.replace(/\s+/g, " ").includes(`Its vote does not count: ${said.message}`), text);
-    assert.match(text, /^ {2}- fix the cause: baton explain server2$/m);
+    await wording(t, text.slice(text.indexOf("WARNING: server2")).split("\n\n")[0]!);
+    assert.ok(text.replace(/\s+/g, " ").includes(said.message), text);
+    assert.match(text, /^ {2}- .*baton explain server2$/m);
 
     const [server] = explainName(view, "server2", 0);
     const [failed] = server!.failures;

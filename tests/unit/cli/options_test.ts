@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { UsageError } from "../../../core/cli/command.ts";
 import type { OptionNames } from "../../../core/cli/command.ts";
 import { readOptions } from "../../../core/cli/options.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const NAMES: OptionNames = {
   string: ["config", "wait"],
@@ -30,25 +33,28 @@ Deno.test("options: values, lists, switches and arguments, in any order", () => 
   assert.equal(options.boolean("json"), true);
 });
 
-Deno.test("options: what is not given is undefined, false or an empty list; of two values the last counts", () => {
+Deno.test("options: an omitted option is undefined, false or an empty list, and the last of two values counts", () => {
   const options = read("g1");
   assert.deepEqual([options.string("wait"), options.boolean("json"), options.list("option")], [undefined, false, []]);
   assert.equal(read("g1", "--wait", "1", "--wait=2").string("wait"), "2");
 });
 
-Deno.test("options: behind -- everything is an argument, and - is one", () => {
+Deno.test("options: everything after -- is an argument, and so is -", () => {
   assert.deepEqual(read("--", "--json", "-").args, ["--json", "-"]);
 });
 
-Deno.test("options: what can't be understood is refused with what would be right", () => {
-  const help = "(see baton help move)";
-  assert.equal(refusal("g1", "--jsn"), `baton move has no option --jsn; did you mean --json? ${help}`);
-  assert.equal(refusal("g1", "--wiat=3"), `baton move has no option --wiat; did you mean --wait? ${help}`);
-  assert.equal(refusal("g1", "-x"), `baton move has no option -x ${help}`);
-  assert.equal(refusal(), `baton move needs GROUP ${help}`);
-  assert.equal(refusal("a", "b", "c"), `baton move does not accept the extra argument "c" ${help}`);
-  for (const argv of [["--wait"], ["--wait="], ["--wait", "--json"], ["--option"]]) {
-    assert.equal(refusal("g1", ...argv), `${argv[0]!.replace("=", "")} needs a value ${help}`, argv.join(" "));
-  }
-  assert.equal(refusal("g1", "--json=no"), `--json takes no value ${help}`);
+Deno.test("options: invalid arguments are refused with a hint", async (t) => {
+  const wrong = [
+    ["g1", "--jsn"],
+    ["g1", "--wiat=3"],
+    ["g1", "-x"],
+    [],
+    ["a", "b", "c"],
+    ["g1", "--wait"],
+    ["g1", "--wait="],
+    ["g1", "--wait", "--json"],
+    ["g1", "--option"],
+    ["g1", "--json=no"],
+  ];
+  await wording(t, wrong.map((argv) => `${["move", ...argv].join(" ")}: ${refusal(...argv)}`));
 });

@@ -17,7 +17,7 @@ const GROUP = "failover1";
 /** The parts of a status that only a real agent has. */
 const NO_AGENT = { witness: null, fence: null, preflight: null, changes: {}, lasting: undefined };
 
-/** Plays a scenario until a server that is asked for its problems sees the group online nowhere. */
+/** Runs a scenario until a server that is asked for its problems sees the group online nowhere. */
 function outageIn(file: string) {
   const cluster = new Recorded();
   for (const { command } of parse(Deno.readTextFileSync(new URL(file, SCENARIOS))).blocks) {

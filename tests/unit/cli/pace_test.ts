@@ -3,7 +3,7 @@ import { bornMs, paceText } from "../../../core/features/preflight/pace.ts";
 import { timingFor } from "../../../core/cluster/timing.ts";
 import { slowMs } from "../../../core/cluster/votes/disk.ts";
 
-Deno.test("pace: the detection time that a machine bears allows twice what was measured", () => {
+Deno.test("pace: the detection time recommended for a machine allows for twice the measured delay", () => {
   for (const pace of [{ lateMs: 1, writeMs: 1 }, { lateMs: 77, writeMs: 1 }, { lateMs: 1, writeMs: 230 }]) {
     const timing = timingFor(bornMs(pace));
     assert.ok(timing.pauseMs >= 2 * pace.lateMs && slowMs(timing) >= 2 * pace.writeMs, JSON.stringify(pace));

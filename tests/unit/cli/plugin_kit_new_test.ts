@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { newPlugin } from "../../../core/features/plugin_kit/new.ts";
 import { inFolder } from "../agent/helpers.ts";
 
-Deno.test("plugin new creates the folder of a script, and overwrites no script", () =>
+Deno.test("plugin new creates the directory for a script, and overwrites no script", () =>
   inFolder(async (folder) => {
     const dir = join(folder, "etc", "plugins"), script = join(dir, "disk.sh");
     assert.equal(await newPlugin(["disk.sh", "--dir", dir, "--json"]), 0);

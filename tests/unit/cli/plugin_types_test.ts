@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { typesText } from "../../../core/features/plugin_kit/new.ts";
 import { pluginTypes } from "../../../packaging/plugin_types.ts";
 
-Deno.test("the types for authors are those of the contract", async () => {
+Deno.test("the types for plugin authors match the plugin contract", async () => {
   const root = fileURLToPath(new URL("../../..", import.meta.url));
   const now = `${(await pluginTypes(root)).join("\n")}\n`;
   assert.equal(typesText(), now, "the contract has changed: run deno run -A packaging/plugin_types.ts");

@@ -22,7 +22,7 @@ const reportOf = (...findings: Finding[]): PreflightReport => ({
   findings: findings.map((finding) => ({ ...finding, group: null })),
 });
 
-Deno.test("check: a line has its status, its subject, the number that explain takes, what was seen and what to do", () => {
+Deno.test("check: a line has its status, its subject, its code for baton explain, the finding and the remedy", () => {
   const lines = renderReport(
     reportOf(
       broken("awsvip1", 7, "it lies inside", "choose another"),
@@ -43,7 +43,7 @@ Deno.test("check: a line has its status, its subject, the number that explain ta
   assert.equal(ready!.indexOf("m"), lines[1]!.indexOf("awsvip1"));
 });
 
-Deno.test("check: a report that was there already says how old it is", () => {
+Deno.test("check: a cached report shows its age", () => {
   const head = (ageMs: number) => renderReport(reportOf(fine("nat", "answers")), plain, AT_MS + ageMs)[0];
   assert.equal(head(42_000), `server2: 1 ok (${localTime(AT_MS)}, took 12 ms; 42 s ago)`);
   assert.ok(!head(500)!.includes("ago") && !head(-60_000)!.includes("ago"));
@@ -56,12 +56,12 @@ Deno.test("check: the exit status is that of the worst finding of all servers", 
   assert.equal(exitStatus([reportOf(doubtful("a", 6, "x", "")), reportOf(broken("a", 6, "x", ""))]), 2);
 });
 
-Deno.test("status: who is ready, who would fail, of whom nothing is known", () => {
+Deno.test("status: each server is shown as ready, as likely to fail, or as unknown", () => {
   const of = (ready: boolean | null) => renderReadiness([{ group: "g", server: "s", ready, message: "m" }], plain)[0];
   assert.deepEqual([of(true), of(false), of(null)], ["  ready    m", "  fails    m", "  unknown  m"]);
 });
 
-Deno.test("check and iam-policy: options that make no sense are refused before a file is read", async () => {
+Deno.test("check and iam-policy: invalid options are refused before a file is read", async () => {
   for (const argv of [["--here", "--all"], ["--json"], ["--server", "server1"], ["--her"]]) {
     await assert.rejects(checkCommand(runFlag).run(argv), UsageError, argv.join(" "));
   }

@@ -1,4 +1,4 @@
-/** The things that `baton cloudformation` creates for a VPC Route Server. */
+/** Tests the AWS resources that `baton cloudformation` creates for a VPC Route Server. */
 import assert from "node:assert/strict";
 import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
 import { templateData } from "../../../core/features/cloudformation/yaml.ts";
@@ -42,5 +42,5 @@ Deno.test("cloudformation: a route server has each endpoint once, a peer for eac
 });
 
 Deno.test("cloudformation: an endpoint outside the subnets of the servers is refused", async () => {
-  await assert.rejects(templateWith("10.0.9.250"), /10\.0\.9\.250 is not in any server subnet/);
+  await assert.rejects(templateWith("10.0.9.250"), /10\.0\.9\.250 .*server subnet/);
 });

@@ -20,7 +20,7 @@ Deno.test("setup: a file that can't be read is not taken for a missing one", () 
     );
   }));
 
-Deno.test("setup: a review names the mistakes, and leaves no trial file", () =>
+Deno.test("setup: a review names the mistakes, and leaves no temporary file", () =>
   inFolder(async (folder) => {
     const { valid, notes } = await (await Draft.open(join(folder, "cluster.yaml"), {})).review({ cluster: "shop" });
     assert.equal(valid, false);

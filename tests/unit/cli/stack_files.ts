@@ -1,4 +1,4 @@
-/** Files that ask much of a stack. */
+/** Demanding configurations for the tests of `baton cloudformation`. */
 
 export const FENCED = `cluster: shop
 key: baton.key

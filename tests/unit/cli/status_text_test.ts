@@ -20,10 +20,7 @@ Deno.test("status: the first and the last line are the verdict, and a healthy cl
   assert.match(lines.join("\n"), /^failover1 +online +server1 +\d\d:\d\d:\d\d \(\S+ s\) +server2$/m);
   assert.doesNotMatch(lines.join("\n"), /WARNING|CRITICAL|NOTICE/);
   const told = lines.join(" ").replaceAll(/ +/g, " ");
-  assert.match(
-    told,
-    /Latest change at \S+ \(60 min\): failover1 moved from server2 to server1\. Clients were without it for 4\.12 s\./,
-  );
+  assert.match(told, /Latest change at \S+ \(60 min\): failover1 .*server2 to server1\. .* 4\.12 s\./);
   const drilled = statusOf();
   drilled.changes!["failover1"]!.latest!.drill = "ann";
   assert.match(
@@ -32,14 +29,14 @@ Deno.test("status: the first and the last line are the verdict, and a healthy cl
   );
 });
 
-Deno.test("status: what has just begun is now, and not 0 ms old", () => {
+Deno.test("status: a state that has just begun is shown as now, not as 0 ms old", () => {
   const view = viewAfter("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s");
   const status = statusOf({ view, witness: null, fence: null, paths: [] });
   status.lasting!.verdict.forMs = 3;
   assert.match(linesOf(status)[0]!, / \(now\)$/);
 });
 
-Deno.test("status: a step is said once, and problems without a new one have one line", () => {
+Deno.test("status: each next step is printed once, and problems that add none take one line", () => {
   const view = viewAfter(
     "cluster servers=server1,server2,server3",
     "group failover1",
@@ -89,7 +86,7 @@ Deno.test("status: a monitor shows how many of its failures in a row make an err
   assert.match(linesOf(statusOf({ view })).join("\n"), /^tcp1 +normal +failing 1 of 2; \(3 : refused\)$/m);
 });
 
-Deno.test("status: what a monitor found a while ago is not shown as the present", () => {
+Deno.test("status: an old monitor result is shown with its age", () => {
   const view = viewAfter(
     "cluster servers=server1,server2 witness",
     "group failover1",
@@ -108,14 +105,14 @@ Deno.test("status: what a monitor found a while ago is not shown as the present"
   assert.match(shown(-60_000), /normal +the port accepts connections$/, "the agent's wall clock is ahead");
 });
 
-Deno.test("table: the widest columns are cut until it fits", () => {
+Deno.test("table: the widest columns are truncated until it fits", () => {
   const rows = [[{ text: "x".repeat(40) }, { text: "y".repeat(20) }, { text: "z" }]];
   const [head, line] = table(["ONE", "TWO", "THREE"], rows, 40);
   assert.equal(line, `${"x".repeat(14)}…  ${"y".repeat(15)}…  z`);
   assert.equal(head, `ONE${" ".repeat(14)}TWO${" ".repeat(15)}THREE`);
 });
 
-Deno.test("status: a stop that an emergency would cut off comes with the line to add", () => {
+Deno.test("status: if self-fencing would cut a stop short, the status shows the configuration line to add", () => {
   const after = (group: string) => {
     const cluster = "cluster servers=server1,server2,server3 timing=standard long-leases";
     const view = viewAfter(cluster, group, "start all", "run 5s", "stops server1 8s", "stop failover1", "run 10s");

@@ -7,7 +7,7 @@ import { MAX_FOR_MS } from "../../../core/operations/operation.ts";
 
 const NOW = new Date(2026, 0, 31, 14, 0).getTime();
 
-Deno.test("a time is given as people say it", () => {
+Deno.test("a time can be given in everyday forms", () => {
   const at = (text: string) => timeOption("at", text, NOW);
   assert.equal(at("2h"), new Date(2026, 0, 31, 12, 0).getTime());
   assert.equal(at("30min"), at("30m"));
@@ -22,7 +22,7 @@ Deno.test("a time is given as people say it", () => {
   }
 });
 
-Deno.test("what happened at 14:12 may have begun in any second of it", () => {
+Deno.test("the time 14:12 covers every second of that minute", () => {
   const ms = (text: string) => wholeTimeOption("at", text, NOW) - timeOption("at", text, NOW);
   for (
     const [text, longMs] of [
@@ -40,7 +40,7 @@ Deno.test("what happened at 14:12 may have begun in any second of it", () => {
   }
 });
 
-Deno.test("a time that has passed and one that begins now have the same units", () => {
+Deno.test("times in the past and durations accept the same units", () => {
   for (const text of ["500ms", "90s", "30m", "30min", "1.5h", "2d"]) {
     assert.equal(NOW - timeOption("since", text, NOW), durationOf("for", text, MAX_FOR_MS), text);
   }

@@ -2,10 +2,10 @@ import assert from "node:assert/strict";
 import { QUIET_MS, Waiting } from "../../../core/cli/waiting.ts";
 import { timerTest } from "../fake_clock.ts";
 
-/** Takes a little longer than what needs a word. */
+/** Takes a little longer than the delay after which a progress message appears. */
 const slow = () => new Promise<string>((resolve) => setTimeout(() => resolve("done"), QUIET_MS + 100));
 
-timerTest("waiting: what takes more than a second is named once, and nothing else is", async () => {
+timerTest("waiting: an operation that takes more than a second is announced once, and no other is", async () => {
   const said: string[] = [];
   const waiting = new Waiting(false, (text) => void said.push(text));
   assert.equal(await waiting.for("server2", () => Promise.resolve(1)), 1);
@@ -15,7 +15,7 @@ timerTest("waiting: what takes more than a second is named once, and nothing els
   await assert.rejects(waiting.for("nobody", () => Promise.reject(new Error("gone"))), /gone/);
 });
 
-timerTest("waiting: programs read nothing of it", async () => {
+timerTest("waiting: machine-readable output has no such message", async () => {
   const said: string[] = [];
   await new Waiting(true, (text) => void said.push(text)).for("all servers", slow);
   assert.deepEqual(said, []);

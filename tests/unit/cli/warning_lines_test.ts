@@ -11,7 +11,7 @@ groups:
     failover: manual
 `;
 
-Deno.test("a warning has the line of its key, votes that are missing that of the servers, others none", () => {
+Deno.test("a warning has the line of its key; one about missing votes has the line of `servers`, and others have none", () => {
   assert.deepEqual(
     warningLines("/a/c.yaml", TEXT, ["groups.web.failover: is odd", "quorum: none; so what", "something: elsewhere"]),
     [

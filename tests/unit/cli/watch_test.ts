@@ -3,8 +3,13 @@ import { WorkError } from "../../../core/cli/command.ts";
 import { reportOf } from "../../../core/status/report.ts";
 import { type Look, picture, repeat } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";
+import { wordingOf } from "../../wording.ts";
 
-/** Resolves with what was drawn: each text, and whether something had happened. */
+const wording = wordingOf(import.meta);
+
+/**
+ * Runs the watch loop over these poll results. Returns each text that was drawn, and whether it was marked as a change.
+ */
 async function drawn(looks: (string | Error)[]): Promise<[text: string, changed: boolean][]> {
   const stop = new AbortController();
   const texts: [string, boolean][] = [];
@@ -24,17 +29,17 @@ async function drawn(looks: (string | Error)[]): Promise<[text: string, changed:
   return texts;
 }
 
-Deno.test("watch: it goes on while no agent answers, and keeps what the last one said", async () => {
+Deno.test("watch: it continues while no agent answers, and keeps the last status", async () => {
   const gone = new WorkError("no agent answers at x");
   const texts = await drawn([gone, "one", "two", gone, gone, "three"]);
   assert.deepEqual(texts.map(([, changed]) => changed), [true, true, false, true, false, true]);
-  assert.match(texts[0]![0], /^No agent has responded since \d\d:\d\d:\d\d \S+: no agent answers at x$/);
-  assert.match(texts[4]![0], /^No agent has responded since .*\n\nLast known status:\n\ntwo$/);
+  assert.match(texts[0]![0], /^No agent .* \d\d:\d\d:\d\d \S+: no agent answers at x$/);
+  assert.match(texts[4]![0], /^No agent .*\n\nLast known status:\n\ntwo$/);
   assert.equal(texts[5]![0], "three");
   await assert.rejects(drawn([new TypeError("a fault of ours")]), TypeError);
 });
 
-Deno.test("watch: it ends at once, although the agent hangs", async () => {
+Deno.test("watch: it ends at once, even if the agent hangs", async () => {
   const stop = new AbortController();
   const look: Look = () => {
     queueMicrotask(() => stop.abort());
@@ -43,7 +48,7 @@ Deno.test("watch: it ends at once, although the agent hangs", async () => {
   await repeat(look, { draw: () => assert.fail("nothing was seen"), close: () => {} }, stop.signal);
 });
 
-Deno.test("watch: what is no status goes where programs that read the status don't see it", async () => {
+Deno.test("watch: error messages stay out of the output that programs parse", async () => {
   const stop = new AbortController();
   const [texts, told]: [string[], string[]] = [[], []];
   const report = reportOf(statusOf(), 0);
@@ -61,10 +66,10 @@ Deno.test("watch: what is no status goes where programs that read the status don
   };
   await repeat(() => looks.shift()!(), screen, stop.signal, 1);
   assert.deepEqual(texts, ["{}"]);
-  assert.match(told.join("\n"), /^No agent has responded since [^\n]*: x$/);
+  assert.match(told.join("\n"), /^No agent [^\n]*: x$/);
 });
 
-Deno.test("watch: a picture replaces the one before line by line, and fits the terminal", () => {
+Deno.test("watch: a frame replaces the previous one line by line, and fits the terminal", async (t) => {
   assert.equal(picture("a\nb", 5), "\x1b[Ha\x1b[K\r\nb\x1b[K\x1b[J");
-  assert.equal(picture("a\nb\nc\nd", 3), "\x1b[Ha\x1b[K\r\nb\x1b[K\r\n(2 more lines; press q to quit)\x1b[K\x1b[J");
+  await wording(t, JSON.stringify(picture("a\nb\nc\nd", 3)));
 });

@@ -1,10 +1,13 @@
-/** "What if this fails now?", as the console asks it. */
+/** Tests the console's query "What if this fails now?". */
 import assert from "node:assert/strict";
 import { foresee } from "../../../core/features/whatif/hidden_command.ts";
 import { faultsIn, type Foreseen } from "../../../core/features/whatif/question.ts";
 import { DEFAULT_TIMES } from "../../../core/features/whatif/model/question.ts";
 import { Recorded } from "../history/recorded.ts";
 import { endpointOf } from "../http/endpoint.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const SERVERS = ["server1", "server2"];
 
@@ -19,7 +22,7 @@ function ask(vote: string, text: string, group?: string): Foreseen {
   );
 }
 
-Deno.test("what if: the group that is hit has the story of its failover, and the other one has none", () => {
+Deno.test("what if: the affected group has an outage report of its failover, and the other group has none", () => {
   const { groups, chosen } = ask("witness", "crash:server1");
   assert.deepEqual(groups.map(({ name, after, verdict }) => [name, after, verdict]), [
     ["reports", "server2", "ok"],
@@ -30,7 +33,7 @@ Deno.test("what if: the group that is hit has the story of its failover, and the
   assert.equal(ask("witness", "crash:server1", "reports").chosen!.story, null);
 });
 
-Deno.test("what if: a group that stays down, or has two carriers, is critical", () => {
+Deno.test("what if: a group that stays down, or is active on two servers, is critical", async (t) => {
   const lost = ask("witness", "crash:server1,third-vote");
   assert.deepEqual(lost.groups.map(({ after, verdict }) => `${after} ${verdict}`), [
     "no server critical",
@@ -39,13 +42,11 @@ Deno.test("what if: a group that stays down, or has two carriers, is critical", 
   assert.equal(lost.chosen!.story!.to, null);
   assert.equal(ask("witness", "crash:server1,crash:server2").groups[0]!.after, "no server");
   const [twice] = ask("tie-breaker", "cut:server1:server2").groups;
-  assert.match(
-    `${twice!.verdict} ${twice!.two}`,
-    /^critical .*both sides had quorum, because both passed the tie-breaker's ping, TCP or HTTP check/,
-  );
+  assert.equal(twice!.verdict, "critical");
+  await wording(t, twice!.two!);
 });
 
-Deno.test("what if: the endpoint refuses unknown faults, and a second simulation beside the first", async () => {
+Deno.test("what if: the endpoint refuses unknown faults, and a second simulation while one is running", async () => {
   const [begun, running] = [Promise.withResolvers<void>(), Promise.withResolvers<Foreseen>()];
   const endpoint = endpointOf({
     layout: () => ({

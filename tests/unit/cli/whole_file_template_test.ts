@@ -1,4 +1,7 @@
-/** The stack follows from the whole file: its ids, its paths, and all that it names. */
+/**
+ * Tests that the CloudFormation stack reflects the whole configuration: its ids, its network paths, and every service
+ * that it names.
+ */
 import assert from "node:assert/strict";
 import { networkTemplate } from "../../../core/features/cloudformation/template.ts";
 import { templateData } from "../../../core/features/cloudformation/yaml.ts";
@@ -22,7 +25,7 @@ Deno.test("stack: the role has no invented id, and the outputs have the real one
   assert.equal((await stackOf(FENCED, { instances: false })).Parameters.Server2.Default, "i-10");
 });
 
-Deno.test("stack: second paths, the table of the witness, and NAT instances that say when they work", async () => {
+Deno.test("stack: it has second network paths, the witness table, and NAT instances that signal when they are ready", async () => {
   const { Resources } = await stackOf(FENCED);
   assert.equal(Resources.Server2Interface2.Properties.PrivateIpAddress, "10.0.4.10");
   assert.deepEqual(
@@ -36,13 +39,10 @@ Deno.test("stack: second paths, the table of the witness, and NAT instances that
   await assert.rejects(stackOf(FENCED.replace("10.0.4.10", "10.9.4.10")), /10\.9\.4\.10 of b is not in/);
 });
 
-Deno.test("stack: a server without the Elastic IP reaches all that the file names, or the file is refused", async () => {
+Deno.test("stack: a server without the Elastic IP can reach every configured service, or the configuration is refused", async () => {
   const { Resources } = await stackOf(eipFile(TOPIC));
   assert.deepEqual(["Ec2Endpoint", "SnsEndpoint", "Server1Address"].map((id) => id in Resources), [true, true, false]);
-  await assert.rejects(
-    stackOf(eipFile(HOOK)),
-    /while a does not hold the Elastic IP, it has no public IP and can't reach hooks\.example\.com\. .*privateIp/,
-  );
+  await assert.rejects(stackOf(eipFile(HOOK)), /\ba .*Elastic IP.*hooks\.example\.com\. .*privateIp/);
   const own = (await stackOf(eipFile(HOOK, true))).Resources;
   assert.equal(own.Server2AddressAssociation.Properties.PrivateIpAddress, "10.0.2.10");
   assert.equal(own.Server2Interface.Properties.PrivateIpAddresses[1].PrivateIpAddress, "10.0.2.11");

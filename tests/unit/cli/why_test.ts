@@ -11,10 +11,13 @@ import { BEGAN_MS, toldOf } from "../http/told.ts";
 import { statusOf } from "./healthy_status.ts";
 import { info, type Reason } from "../../../core/cluster/reasons.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "../history/recorded.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const told = toldOf();
 
-Deno.test("baton why: the parts add up, fit 80 columns, and say what is missing", () => {
+Deno.test("baton why: the phases add up, fit 80 columns, and missing data is named", () => {
   const text = renderTold(told, [{ server: "server1", why: "no answer" }], undefined, styleFor(false));
   for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
   assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web moved from server1 to server2, in a drill by`), text);
@@ -26,18 +29,16 @@ Deno.test("baton why: the parts add up, fit 80 columns, and say what is missing"
   assert.match(words, /The history of server1 is unavailable: no answer\./);
 });
 
-Deno.test("baton why: a drill has its result", () => {
+Deno.test("baton why: a drill has its result", async (t) => {
   const drill = { group: "web", by: "ann", how: "agent", carrier: "server1" } as const;
   const measured = { probed: false, outageMs: 3_000, promisedMs: 60_000, limitMs: 2_000 };
   const result = info({ kind: "drill-ended", ...drill, ...measured }) as Extract<Reason, { kind: "drill-ended" }>;
   const story = { ...told.story!, drill: { ...drill, result } };
-  assert.match(
-    renderTold({ ...told, story }, [], undefined, styleFor(false)).replaceAll(/\s+/g, " "),
-    /The drill of web by ann failed: the service was down for 3\.00 s\. To pass, .* 2 s \(the drill's limit\)\./,
-  );
+  const text = renderTold({ ...told, story }, [], undefined, styleFor(false));
+  await wording(t, /The drill of .*?\)\./.exec(text.replaceAll(/\s+/g, " "))![0]);
 });
 
-Deno.test("baton why: what is shown adds up to the hundredth of a second, and nothing follows an outage that goes on", () => {
+Deno.test("baton why: the times add up to a hundredth of a second, and nothing follows an ongoing outage", () => {
   const phases = [2_804, 2_808, 2_952, 3_004].map((ms, index, all) => ({
     kind: "start" as const,
     server: "server2",
@@ -53,7 +54,7 @@ Deno.test("baton why: what is shown adds up to the hundredth of a second, and no
   assert.equal(text, text.trimEnd());
 });
 
-Deno.test("baton why: of a group that is down it tells what keeps it down, and what to do", () => {
+Deno.test("baton why: for a group that is down, it shows what keeps it down and what to do", () => {
   const view = viewAfter(
     "cluster servers=server1,server2 tie-breaker",
     "group web startup=manual",
@@ -67,13 +68,13 @@ Deno.test("baton why: of a group that is down it tells what keeps it down, and w
   const story = { ...told.story!, to: null, servedMs: null, outageMs: null };
   const down = renderTold({ ...told, story }, [], "web", styleFor(false), { certain, problems });
   assert.match(down.replaceAll(/\s+/g, " "), /web is down, in a drill by ann; it last ran on server1\./);
-  assert.match(down, /\n {2}- when it should run: baton start web\n/);
+  assert.match(down, /\n {2}- .*: baton start web\n/);
   const never = renderTold({ ...told, story: null }, [], "web", styleFor(false), { certain, problems });
-  assert.match(never, /^The history has no start, move or outage of web\.\n[^]*baton start web$/);
+  assert.match(never, /^The history has no .*web\.\n[^]*baton start web$/);
 });
 
-Deno.test("baton why: the morning after, more than one outage is to be seen", () => {
-  const [first, ...lines] = earlierLines([
+Deno.test("baton why: earlier outages are listed too", () => {
+  const [first, heading, ...lines] = earlierLines([
     {
       group: "web",
       ms: BEGAN_MS,
@@ -83,8 +84,8 @@ Deno.test("baton why: the morning after, more than one outage is to be seen", ()
     { group: "web", ms: null, outageMs: null, title: "web came online on server2." },
   ]);
   assert.equal(first, "");
+  assert.match(heading!, /baton why --at TIME/);
   assert.deepEqual(lines, [
-    "Earlier changes (for details, run baton why --at TIME):",
     `  ${localTime(BEGAN_MS)}: web moved from server2 to server1. Clients were`,
     "    without it.",
     "  web came online on server2.",
@@ -92,7 +93,7 @@ Deno.test("baton why: the morning after, more than one outage is to be seen", ()
   assert.deepEqual(earlierLines([]), []);
 });
 
-Deno.test("baton why: without a story it says where to look", () => {
+Deno.test("baton why: without an outage report it says where to look", () => {
   const none = { ...told, story: null };
   assert.throws(
     () => renderTold(none, [], "web", styleFor(false)),

@@ -1,7 +1,11 @@
+/** Tests how a command such as `baton move` decides from the status whether its request has completed. */
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { ToldGroup, ToldView } from "../../../core/sentences/view.ts";
 import { drainProgress, type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 
@@ -34,43 +38,38 @@ function viewOf(more: Partial<ToldGroup>, servers: Partial<Server>[] = []): Told
 const fate = (view: ToldView, wish: GroupRequest): Progress => progressOf(view, "web", wish, NOW);
 const toServer2 = { version: 3, run: true, to: "server2", by: "alice" };
 
-Deno.test("wish: done when the group is where it was wanted", () => {
+Deno.test("progress: a request is done when the group is in the requested state", async (t) => {
   const online = viewOf({ carrier: "server1", intent: { ...toServer2, to: "server1" } }, [{ status: "online" }]);
   for (const wish of [{ op: "start" }, { op: "move", to: "server1" }] as const) {
     assert.deepEqual(fate(online, wish), { is: "done", text: "web is online on server1, epoch 4" });
   }
   const stopped = { version: 3, run: false, by: "alice" };
   assert.equal(fate(viewOf({ intent: stopped }), { op: "stop" }).is, "done");
-  assert.deepEqual(
-    fate(viewOf({ intent: stopped, known: false, lastKnown: { server: "server2", agoMs: 5_000 } }), { op: "stop" }),
-    {
-      is: "in progress",
-      text: "possibly running on another server (can't be verified); " +
-        `last seen on server2 at ${localClock(NOW - 5_000)}; it is so`,
-    },
-    "a server in a minority does not know that it is down",
-  );
+  const lastKnown = { server: "server2", agoMs: 5_000 };
+  const { text, ...progress } = fate(viewOf({ intent: stopped, known: false, lastKnown }), { op: "stop" });
+  assert.deepEqual(progress, { is: "in progress" }, "a server in a minority does not know that the group is down");
+  await wording(t, text.replace(localClock(NOW - 5_000), "TIME"));
 });
 
-Deno.test("wish: one that was replaced is over at once", () => {
+Deno.test("progress: a superseded request is over at once", async (t) => {
   const stopped = viewOf({ intent: { version: 4, run: false, by: "the failed start of vip1 on server1" } });
-  const over = { is: "over", text: "the failed start of vip1 on server1 has stopped web in the meantime", final: true };
-  assert.deepEqual([fate(stopped, { op: "start" }), fate(stopped, { op: "move", to: "server2" })], [over, over]);
   const elsewhere = viewOf({ intent: { version: 4, run: true, to: "server1", by: "bob" } });
-  assert.deepEqual(fate(elsewhere, { op: "move", to: "server2" }), {
-    is: "over",
-    text: "your request was superseded, because bob has since asked Baton to move web to server1",
-    final: true,
-  });
-  assert.match(
-    fate(viewOf({}), { op: "move", to: "server2" }).text,
-    /your request was superseded, because alice has since asked Baton to start web on any server/,
-  );
-  assert.match(fate(viewOf({}), { op: "stop" }).text, /alice has started web in the meantime/);
+  const move = { op: "move", to: "server2" } as const;
+  const outcomes = {
+    "start, then stopped": fate(stopped, { op: "start" }),
+    "move, then stopped": fate(stopped, move),
+    "move, then moved elsewhere": fate(elsewhere, move),
+    "move, then started": fate(viewOf({}), move),
+    "stop, then started": fate(viewOf({}), { op: "stop" }),
+  };
+  for (const { text: _, ...progress } of Object.values(outcomes)) {
+    assert.deepEqual(progress, { is: "over", final: true });
+  }
+  await wording(t, Object.entries(outcomes).map(([label, { text }]) => `${label}: ${text}`));
   assert.deepEqual(fate({ groups: [] } as unknown as ToldView, { op: "stop" }).is, "over");
 });
 
-Deno.test("wish: a target that dies, and a stop that fails, are told; what is on its way is not", () => {
+Deno.test("progress: a dead target and a failed stop are reported, and a pending start is not", () => {
   const dead = [{ status: "offline-pending" as const }, {
     status: "unknown" as const,
     ready: false,
@@ -89,13 +88,10 @@ Deno.test("wish: a target that dies, and a stop that fails, are told; what is on
   });
   const stopped = { version: 3, run: false, by: "alice" };
   const stuck = viewOf({ carrier: "server1", intent: stopped }, [{ status: "offline-failure" }]);
-  assert.match(
-    fate(stuck, { op: "stop" }).text,
-    /could not be stopped on server1: run baton explain web on that server/,
-  );
+  assert.match(fate(stuck, { op: "stop" }).text, /not be stopped on server1.*baton explain web/);
 });
 
-Deno.test("wish: a freeze is done when enough votes remember it, a thaw when the carrier has ended it", () => {
+Deno.test("progress: a freeze is done when enough voters have stored it, and a thaw when the active server has ended it", () => {
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [], leftMs: null };
   const freeze = (more: Partial<ToldGroup>) => fate(viewOf(more), { op: "freeze" });
   const thaw = (more: Partial<ToldGroup>) => fate(viewOf(more), { op: "thaw" });
@@ -112,7 +108,7 @@ Deno.test("wish: a freeze is done when enough votes remember it, a thaw when the
   assert.equal(thaw({ frozen }).is, "over");
 });
 
-Deno.test("wish: a stop and a drain wait for a restarted agent that still cleans up what it ran", () => {
+Deno.test("progress: a stop and a drain wait for a restarted agent that is still in its startup cleanup", () => {
   const intent = { version: 4, run: false, by: "alice" };
   const cleaning = [{}, { ready: false, why: { kind: "sweeping", group: "web", text: "is cleaning up" } }];
   const drained = [{ name: "server2", status: "online", drained: { left: [], known: true } }];

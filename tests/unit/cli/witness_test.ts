@@ -4,6 +4,9 @@ import type { ToldView } from "../../../core/sentences/view.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
 import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function linesOf(
   witness: WitnessState | null,
@@ -33,33 +36,25 @@ function linesOf(
   return renderDetails(status, styleFor(false)).filter((line) => line.startsWith(start));
 }
 
-Deno.test("status: the witness shows whether it answers, and that its vote is sound", () => {
+Deno.test("status: the witness line shows whether it is reachable, and that its vote is strong", async (t) => {
   const state = { name: "store", type: "s3", message: "answered", failure: null, latencyMs: 12 };
-  const sound = "only one side of a partition can get its vote";
   assert.deepEqual(linesOf(null), []);
-  assert.deepEqual(linesOf({ ...state, reached: true }), [
-    `Witness: reachable (name "store", type s3: responded in 12 ms); ${sound}`,
-  ]);
-  assert.deepEqual(linesOf({ ...state, reached: false, message: "it was denied; allow it" }), [
-    `Witness: unreachable (name "store", type s3: it was denied; allow it); ${sound}`,
-  ]);
-  assert.deepEqual(linesOf({ ...state, reached: null, message: "not asked yet", latencyMs: null }), [
-    `Witness: not contacted yet (name "store", type s3); ${sound}`,
+  await wording(t, [
+    ...linesOf({ ...state, reached: true }),
+    ...linesOf({ ...state, reached: false, message: "it was denied; allow it" }),
+    ...linesOf({ ...state, reached: null, message: "not asked yet", latencyMs: null }),
   ]);
 });
 
-Deno.test("status: how long the disk takes, and what a slow one means", () => {
-  assert.deepEqual(linesOf(null, "Disk"), ["Disk: ok, 3 ms for the latest write of the agent's state"]);
+Deno.test("status: the disk line shows the write time, and the consequence of a slow disk", async (t) => {
+  await wording(t, linesOf(null, "Disk"));
   assert.deepEqual(linesOf(null, "Disk", { lastMs: null, waitingMs: null, slow: null }), []);
-  assert.deepEqual(
+  await wording(
+    t,
     linesOf(null, "Disk", {
       lastMs: 3,
       waitingMs: 2_000,
       slow: { kind: "disk-waits", forMs: 2_000, text: "has waited 2.0 s for its disk" },
     }),
-    [
-      "Disk: this server has waited 2.0 s for its disk. Starting a group requires a write to Baton's state " +
-      "directory, so Baton prefers servers with faster disks",
-    ],
   );
 });

@@ -1,3 +1,4 @@
+/** Tests how a running engine applies a new configuration. */
 import assert from "node:assert/strict";
 import { adoptable } from "../../../core/cluster/files/adopt.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
@@ -42,7 +43,7 @@ function spec(more: Partial<ClusterSpec> = {}): ClusterSpec {
   };
 }
 
-Deno.test("an engine that runs takes other rules, groups, servers and times, but no other kind of vote or last resort", () => {
+Deno.test("a running engine accepts new rules, groups, servers and times, but no other kind of vote or last resort", () => {
   const yes = (after: Partial<ClusterSpec>) =>
     assert.equal(adoptable(spec(), spec(after)), true, JSON.stringify(after));
   const no = (after: Partial<ClusterSpec>) =>
@@ -68,7 +69,7 @@ Deno.test("an engine that runs takes other rules, groups, servers and times, but
   yes({ groups: [group("g", { resources: [{ ...resource!, name: "other" }] })] });
 });
 
-/** The only server of its cluster. */
+/** Returns the engine of a cluster with one server. */
 function alone() {
   const engine = new Engine({
     spec: spec(),
@@ -82,7 +83,7 @@ function alone() {
   return { step: (event: Event, nowMs: number) => step(engine, event, nowMs), view: () => engine.view() };
 }
 
-Deno.test("a new group of a running engine is swept before it is claimed, and what runs already stays as it is", () => {
+Deno.test("a group that is added to a running engine is cleaned up before it is claimed, and running groups are unaffected", () => {
   const engine = alone();
   engine.step({ type: "tick" }, 0);
   engine.step({ type: "swept", group: "g" }, 1);
@@ -97,7 +98,7 @@ Deno.test("a new group of a running engine is swept before it is claimed, and wh
   assert.ok(order?.do === "activate" && order.group === "h" && order.epoch === 1, JSON.stringify(order));
 });
 
-Deno.test("monitors that are gone are stopped, new ones are started, and changed ones count on with their new rules", () => {
+Deno.test("removed monitors stop, new ones start, and changed ones keep their counts under the new rules", () => {
   const engine = alone();
   const first = engine.step({ type: "tick" }, 0);
   assert.deepEqual(first.commands, [{ do: "monitor", monitor: "m", run: true }]);
@@ -118,14 +119,11 @@ Deno.test("monitors that are gone are stopped, new ones are started, and changed
   );
 });
 
-Deno.test("a file that an engine can't go on with is no event for it", () => {
-  assert.throws(
-    () => alone().step({ type: "file", spec: spec({ tieBreaker: true }) }, 1),
-    /can't apply this configuration without a restart/,
-  );
+Deno.test("an engine rejects a configuration that needs a restart", () => {
+  assert.throws(() => alone().step({ type: "file", spec: spec({ tieBreaker: true }) }, 1), /without a restart/);
 });
 
-Deno.test("a new group goes to its preferred server, also where another one has the file a moment earlier", () => {
+Deno.test("a new group goes to its preferred server, even if another server gets the configuration a moment earlier", () => {
   const before = clusterOf("three", 1);
   const world = new World(before, 1);
   world.startAll();
@@ -140,7 +138,7 @@ Deno.test("a new group goes to its preferred server, also where another one has 
   assert.deepEqual(world.online("failover2"), ["server1"]);
 });
 
-Deno.test("a new group does not wait for ever for a preferred server that takes no new file", () => {
+Deno.test("a new group does not wait forever for a preferred server that does not apply the configuration", () => {
   const before = clusterOf("three", 1);
   const world = new World(before, 1);
   world.startAll();

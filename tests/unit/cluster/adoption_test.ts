@@ -1,4 +1,7 @@
-/** Installations beside a running service, in simulated clusters. The simulator notices a start beside another copy. */
+/**
+ * Tests the installation of Baton next to a service that is already running, in simulated clusters. The simulator fails
+ * a test if a group starts while another instance runs.
+ */
 import assert from "node:assert/strict";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -16,7 +19,7 @@ function cluster(kind, copies, seed = 1, more = {}): World {
 }
 
 for (const kind of ["two-and-witness", "two-and-tie-breaker", "three"]) {
-  Deno.test(`adoption: the first server with a running copy keeps it, in any order of starts (${kind})`, () => {
+  Deno.test(`adoption: the first server with a running instance keeps it, in any order of starts (${kind})`, () => {
     const count = clusterOf(kind, 1).servers.length;
     for (let number = 0; number < 3 ** count; number++) {
       const copies = [...number.toString(3).padStart(count, "0")].map((one) => [undefined, "running", "unknown"][one]);
@@ -42,7 +45,7 @@ for (const kind of ["two-and-witness", "two-and-tie-breaker", "three"]) {
   });
 }
 
-Deno.test("adoption: a server that joins a running cluster stops its copy", () => {
+Deno.test("adoption: a server that joins a running cluster stops its instance", () => {
   const world = cluster("three", []);
   world.startAll();
   world.run(10_000);
@@ -54,7 +57,7 @@ Deno.test("adoption: a server that joins a running cluster stops its copy", () =
   assert.deepEqual([world.online(GROUP), late.preexisting.size], [["server1"], 0]);
 });
 
-Deno.test("adoption: a copy that can't be stopped leaves the other one running, and costs no machine", () => {
+Deno.test("adoption: an instance that can't be stopped leaves the other one running, and causes no power action", () => {
   const world = cluster("two-and-witness", ["running", "running"]);
   world.machine("server2").trouble.sweep.set(GROUP, 30);
   world.startAll();
@@ -67,7 +70,7 @@ Deno.test("adoption: a copy that can't be stopped leaves the other one running, 
   assert.deepEqual(said(world, "preexisting-adopted"), ["server1"]);
 });
 
-Deno.test("adoption: with a manual start, all copies run until an operator decides", () => {
+Deno.test("adoption: with a manual start, all instances run until an operator decides", () => {
   const world = cluster("two-and-witness", ["running", "running"], 1, { startup: "manual" });
   world.startAll();
   world.run(20_000);

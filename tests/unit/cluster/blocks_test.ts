@@ -1,4 +1,7 @@
-/** The limits of a block. The scenarios `new_resource_*` show its usual course. */
+/**
+ * Tests the limits of a block: when a newly configured resource fails to start and then to stop, Baton blocks the group
+ * instead of powering off the server. The scenarios `new_resource_*` show the usual course.
+ */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
@@ -12,13 +15,13 @@ function cluster(options: string, third = "witness") {
   return { play, one: world.machine("server1"), two: world.machine("server2") };
 }
 
-Deno.test("blocks: an old resource beside a new one keeps its final action", () => {
+Deno.test("blocks: an old resource next to a new one keeps its final action", () => {
   const { play, one } = cluster("");
   play("fail activation server1 db 1", "fail deactivation server1 db 9", "start g", "run 2s");
   assert.ok(!one.powered);
 });
 
-Deno.test("blocks: an explicit action at the timeout holds for a new resource", () => {
+Deno.test("blocks: an explicitly configured timeout action applies to a new resource too", () => {
   for (const options of ["", "deactivation-stall=shutdown"]) {
     const { play, one } = cluster(options);
     one.trouble.mistakes.clear();
@@ -27,7 +30,7 @@ Deno.test("blocks: an explicit action at the timeout holds for a new resource", 
   }
 });
 
-Deno.test("blocks: a standby that can't stop what runs there stays on only for a new resource", () => {
+Deno.test("blocks: a standby that can't stop a resource stays powered on only if the resource is new", () => {
   for (const resources of [["app"], ["app", "db"]]) {
     const { play, one, two } = cluster("", "tie-breaker");
     one.manners = { ...one.manners, sweepMs: 600_000 };
@@ -39,7 +42,7 @@ Deno.test("blocks: a standby that can't stop what runs there stays on only for a
   }
 });
 
-Deno.test("blocks: only the blocked server takes the word of an operator, once the block is confirmed", () => {
+Deno.test("blocks: only the blocked server accepts an operator's unblock, and only once the block is confirmed", () => {
   const { play, one, two } = cluster("");
   const unblock = (at: typeof one) =>
     at.deliver({ type: "operator", request: { op: "unblock", group: "g", by: "alice" } })?.refused?.kind;

@@ -1,3 +1,7 @@
+/**
+ * Tests the detection promise: the time for which a voter promises to wait for a silent active server before it votes
+ * for another. The promise must hold across restarts and changes of the timing.
+ */
 import assert from "node:assert/strict";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Local, newLocal } from "../../../core/cluster/local.ts";
@@ -24,14 +28,14 @@ function cutOff(world: World, server: string): void {
   world.tieBreakerReach(server, false);
 }
 
-Deno.test("a first start promises what its file says, and writes it down", () => {
+Deno.test("on its first start, a server promises the configured detection time and persists it", () => {
   const { local, detectionPromise } = bench(0);
   assert.equal(detectionPromise.moreMs, 0);
   assert.equal(local.durable.detectionMs, fast.detectionMs);
   assert.ok(local.dirty);
 });
 
-Deno.test("a longer promise of an earlier file binds once more for as long as it was, and then no more", () => {
+Deno.test("a longer promise from an earlier configuration is honoured once more for its full length, and then dropped", () => {
   const { desk, local, detectionPromise } = bench(relaxed.detectionMs);
   assert.equal(detectionPromise.moreMs, relaxed.detectionMs - fast.detectionMs);
   desk.nowMs += relaxed.detectionMs - 1;
@@ -43,7 +47,7 @@ Deno.test("a longer promise of an earlier file binds once more for as long as it
   assert.equal(local.durable.detectionMs, fast.detectionMs);
 });
 
-Deno.test("a server that takes over a vote waits as long as its giver did", () => {
+Deno.test("a server that receives a transferred vote waits as long as the previous owner promised", () => {
   const { local, detectionPromise } = bench(fast.detectionMs);
   detectionPromise.inherit(relaxed.detectionMs);
   assert.equal(detectionPromise.moreMs, relaxed.detectionMs - fast.detectionMs);
@@ -51,7 +55,7 @@ Deno.test("a server that takes over a vote waits as long as its giver did", () =
 });
 
 for (const kind of ["three", "two-and-witness", "four-and-witness", "five", "two-and-tie-breaker"] satisfies Kind[]) {
-  Deno.test(`two files with different times, then a cut: one carrier (${kind})`, () => {
+  Deno.test(`two configurations with different timing, then a partition: only one server is active (${kind})`, () => {
     for (const slow of ["server1", "server2"]) {
       const world = new World(clusterOf(kind, 1), 1);
       world.machine(slow).file = { ...world.spec, timing: relaxed };
@@ -65,7 +69,7 @@ for (const kind of ["three", "two-and-witness", "four-and-witness", "five", "two
   });
 }
 
-Deno.test("voters that take shorter times just when the carrier is cut off still wait for it", () => {
+Deno.test("voters that switch to a shorter timing just as the active server is cut off still wait for it", () => {
   const world = new World(clusterOf("three", 1, { timing: relaxed }), 1);
   world.startAll();
   world.run(30_000);

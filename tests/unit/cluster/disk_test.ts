@@ -1,4 +1,4 @@
-/** The parts of a heartbeat that may leave while a write is in flight. */
+/** Tests which parts of a heartbeat may be sent while a write of the stored state is in flight. */
 import assert from "node:assert/strict";
 import { slowMs } from "../../../core/cluster/votes/disk.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
@@ -19,8 +19,8 @@ function engineOf(me: string, spec = SPEC): Engine {
 }
 
 /**
- * server1 and server2, which have heard each other; server2 has a claim of server1 in hand and has begun to write its
- * yes.
+ * Returns server1 and server2, which can reach each other. server2 has received a claim from server1 and has begun to
+ * persist its vote.
  */
 function asked(): { server1: Engine; server2: Engine; write: number; nowMs: number } {
   const [server1, server2] = [engineOf("server1"), engineOf("server2")];
@@ -45,7 +45,7 @@ const heartbeatAt = (engine: Engine, nowMs: number): Heartbeat => {
   return heartbeat;
 };
 
-Deno.test("a yes that is not on the disk is told as a promise, wins nothing, and is a yes once it is written", () => {
+Deno.test("a vote that is not on disk yet is sent as a promise and wins nothing, until it is written", () => {
   const { server1, server2, write, nowMs } = asked();
   const at = nowMs + intervalMs;
   const early = heartbeatAt(server2, at);
@@ -68,7 +68,7 @@ Deno.test("a yes that is not on the disk is told as a promise, wins nothing, and
   assert.deepEqual(won.commands.map(({ do: name }) => name), ["activate"]);
 });
 
-Deno.test("nobody is asked, and nothing is won, before the claim is on the disk", () => {
+Deno.test("no vote is requested or won before the claim is on disk", () => {
   const spec = {
     ...SPEC,
     servers: ["server1"],
@@ -87,7 +87,7 @@ Deno.test("nobody is asked, and nothing is won, before the claim is on the disk"
   assert.deepEqual(then.commands.map(({ do: name }) => name), ["activate"]);
 });
 
-Deno.test("what changes while a write is in flight goes into the next, all of it at once", () => {
+Deno.test("all changes during a write go into the next write together", () => {
   const engine = engineOf("server1");
   const first = engine.step({ type: "operator", request: { op: "stop", group: GROUP, by: "a" } }, 1).persist!;
   for (const by of ["b", "c"]) {
@@ -100,7 +100,7 @@ Deno.test("what changes while a write is in flight goes into the next, all of it
   assert.equal(engine.step({ type: "written", number: second.number }, 5).persist, undefined);
 });
 
-Deno.test("a disk that is slow says so, is tried again, and is well when a write is quick", () => {
+Deno.test("a slow disk is reported and retested, and counts as healthy after a quick write", () => {
   const engine = engineOf("server1");
   const limitMs = slowMs(SPEC.timing);
   const { number } = engine.step({ type: "operator", request: { op: "stop", group: GROUP, by: "a" } }, 1).persist!;

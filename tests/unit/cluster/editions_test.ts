@@ -3,7 +3,10 @@ import { Editions, newEditions } from "../../../core/cluster/files/editions.ts";
 
 const ALL = ["server1", "server2", "server3"];
 
-/** Returns the fate of a file that removes server3 and that server2 has prepared, after it has read these stamps. */
+/**
+ * Returns the outcome of a configuration that removes server3 and that server2 has prepared, after server2 has read
+ * these stamps. A stamp is the configuration revision stored in a witness record.
+ */
 function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
   const local = {
     me: "server2",
@@ -19,21 +22,21 @@ function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
   return editions.preparedFate;
 }
 
-Deno.test("editions: the coordinator's stamp commits a prepared file, and that of another file supersedes it", () => {
+Deno.test("revisions: the coordinator's stamp commits a prepared configuration, and the stamp of another one supersedes it", () => {
   assert.equal(fateAfter(), undefined);
   assert.equal(fateAfter({ asked: ALL }), "counts");
   assert.equal(fateAfter({ asked: ["server3", "server1"] }), "superseded");
   assert.equal(fateAfter({ asked: ["server1", "server2"], generation: 2 }), "superseded");
 });
 
-Deno.test("editions: a stamp that a server has added after its commit decides nothing, in any order", () => {
+Deno.test("revisions: a stamp that a server has added after its commit decides nothing, in any order", () => {
   const added = { asked: ["server1", "server2"] };
   assert.equal(fateAfter(added), undefined);
   assert.equal(fateAfter(added, { asked: ALL }), "counts");
   assert.equal(fateAfter({ asked: ALL }, added), "counts");
 });
 
-Deno.test("editions: a restarted coordinator takes back its stamps only if it had left a server out", () => {
+Deno.test("revisions: a restarted coordinator withdraws its stamps only if it had left a server out", () => {
   for (const strict of [true, false]) {
     const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
     const editions = new Editions(newEditions(), local, {}, {}, { rise: () => true });

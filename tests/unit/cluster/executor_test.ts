@@ -47,7 +47,7 @@ function run(mode, names, machine = {}) {
   return { log, at, left, endMs: nowMs };
 }
 
-Deno.test("executor: a pause freezes, removes the address, and leaves the storage alone", () => {
+Deno.test("executor: a pause halts the processes, removes the address, and leaves the storage alone", () => {
   const { log, left } = run("pause", ["ip", "db", "mirror"]);
   assert.deepEqual(log, ["freeze! db", "remove! ip", "fenced", "confirm-freeze", "paused", "hold"]);
   assert.equal(left, undefined);
@@ -91,7 +91,7 @@ for (const name of ["script", "nfs"]) {
   });
 }
 
-Deno.test("executor: members that got no SIGKILL keep a group from being fenced", () => {
+Deno.test("executor: processes that got no SIGKILL keep a group from being fenced", () => {
   const { at, left } = run("graceful", ["script"], { "kill-members": "fails" });
   assert.deepEqual([at.fenced, left], [undefined, ["members"]]);
 });
@@ -117,7 +117,7 @@ Deno.test("executor: storage is forced only while killed processes don't exit", 
   ]);
 });
 
-Deno.test("executor: a sweep goes on after a failure, and retries a stop without its members", () => {
+Deno.test("executor: a startup cleanup continues after a failure, and retries a stop after killing the processes", () => {
   const { log, left } = run("sweep", ["db", "script"], {
     "stop db": "fails",
     "stop script": ["fails"],
@@ -131,7 +131,7 @@ Deno.test("executor: storage is not stopped under a service that survives its ki
   assert.deepEqual([log.includes("stop nfs"), left], [false, ["db"]]);
 });
 
-Deno.test("executor: a kill that answers after its share still fences the group", () => {
+Deno.test("executor: a kill that completes after its share of the time still fences the group", () => {
   const slow = run("kill", ["db"], { "kill! db": "no", "kill db": 400, "stop db": ["fails"] });
   assert.deepEqual([slow.at.fenced, slow.left], [400, []]);
   const late = run("graceful", ["script"], { "kill-members": "overruns" });

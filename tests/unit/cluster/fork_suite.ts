@@ -1,4 +1,4 @@
-/** The test that a fork of an engine has all of its state. */
+/** Declares the test that `Engine.fork` copies all of an engine's state. */
 import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Output } from "../../../core/cluster/events.ts";
@@ -9,7 +9,7 @@ import type { Kind } from "../../sim/kinds.ts";
 /** The kinds of the quick tests, which cover the witness, the tie-breaker and the fence. A lab runs the others. */
 export const QUICK_KINDS: readonly Kind[] = ["two-and-witness", "two-and-tie-breaker-and-fence", "three"];
 
-/** Runs `act` while `look` sees every step of every engine instead of the engine. */
+/** Runs `act` with every call of `Engine.step` redirected to `onStep`. */
 function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
   const { step } = Engine.prototype;
   Engine.prototype.step = function (...given) {
@@ -28,27 +28,27 @@ function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) 
   }
 }
 
-/** Infinity is no JSON. */
+/** Serializes an output, including `Infinity`, which JSON lacks. */
 function textOf(output: Output): string {
   return JSON.stringify(output, (_, value) => typeof value === "number" ? String(value) : value);
 }
 
-/** Steps between two forks of the same engine, so that each field has the time to matter. */
+/** The steps between two forks of the same engine, so that each field has time to affect the output. */
 const STEPS_OF_A_FORK = 5;
 
 /** Declares the test for one kind of cluster. */
 export function forkTest(kind: Kind): void {
-  Deno.test(`a fork goes on like the engine itself, and nobody notices it (${kind})`, () => {
+  Deno.test(`a fork behaves like the original engine, and does not affect it (${kind})`, () => {
     const twins = new WeakMap<Engine, { twin: Engine; steps: number }>();
     let forks = 0;
     intercept((engine, event, nowMs, progress) => {
-      // Of the fork before, so that what one leaves out is lost for good.
+      // Fork the previous fork, so that state that one fork misses stays lost.
       const known = twins.get(engine) ?? { twin: engine.fork(), steps: 0 };
       if (++known.steps % STEPS_OF_A_FORK === 0) {
         forks += 1;
         known.twin = known.twin.fork();
         const before = stateText(engine.state());
-        // What is never asked of the engine itself, at a time that it has not come to.
+        // Give a throwaway fork an event that the original never gets, at a time that the original has not reached.
         engine.fork().step({ type: "operator", request: { op: "leave", by: "a fork" } }, nowMs + 500);
         engine.view();
         engine.leaseUntilMs("failover1");

@@ -1,4 +1,7 @@
-/** An agent that has not looked yet what runs here must still stop it when another server may have the group. */
+/**
+ * Tests a restarted agent that has not yet probed a frozen group. It must still stop the group if another server may
+ * have it. A pin is the voters' record that a group is frozen on a server.
+ */
 import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
 import type { Command, Event } from "../../../core/cluster/events.ts";
@@ -8,7 +11,7 @@ import { clusterOf } from "../../sim/kinds.ts";
 const spec = clusterOf("two", 1);
 const group = spec.groups[0]!.name;
 
-/** An engine whose server knows this number of the pin of the group to server1. */
+/** Returns an engine that has stored the group's pin to server1 with this number. */
 function engineOf(me: string, number: number): Engine {
   const pins = { [group]: { server1: { number, ...(number === 1 ? { boot: "boot" } : {}) } } };
   const voteRecords = { [group]: { epoch: 4, holder: "server1", won: true, released: false } };
@@ -16,7 +19,7 @@ function engineOf(me: string, number: number): Engine {
   return new Engine({ spec, me, incarnation: me, durable, remembers: true, nowMs: 0, seed: 1, boot: "boot" });
 }
 
-/** The commands of server1 while it talks with server2, whose disks answer at once. */
+/** Returns the commands of server1 while it exchanges heartbeats with server2. Disk writes complete at once. */
 function talk(one: Engine, two: Engine): Command[] {
   const commands: Command[] = [];
   const step = (engine: Engine, event: Event, nowMs: number): void => {
@@ -32,14 +35,14 @@ function talk(one: Engine, two: Engine): Command[] {
   return commands;
 }
 
-Deno.test("freeze: a group that may run here is stopped when somebody has ended its pin", () => {
+Deno.test("freeze: a group that may be running here is stopped if its pin has been ended", () => {
   const one = engineOf("server1", 1);
   assert.equal(one.queries.adopts(group), true);
   assert.ok(talk(one, engineOf("server2", 2)).some((command) => command.do === "emergency-stop"));
   assert.equal(one.queries.adopts(group), false);
 });
 
-Deno.test("freeze: a group that may run here is left alone while its pin is in force", () => {
+Deno.test("freeze: a group that may be running here is left alone while its pin is in force", () => {
   const one = engineOf("server1", 1);
   assert.deepEqual(talk(one, engineOf("server2", 1)).filter((command) => "group" in command), []);
   assert.equal(one.queries.adopts(group), true);

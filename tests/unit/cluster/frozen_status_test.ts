@@ -1,4 +1,4 @@
-/** The status of a freeze is true: people stop agents because of it. */
+/** Tests that the status of a freeze is accurate, because operators rely on it to stop agents. */
 import assert from "node:assert/strict";
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
@@ -11,7 +11,7 @@ function stage(...commands: string[]) {
   return { play, engineOf: (server: string) => world!.machine(server).engine! };
 }
 
-Deno.test("freeze: it is confirmed when the disk has it, and not before the agent may be stopped", () => {
+Deno.test("freeze: it is confirmed only once it is on disk and the agent may safely be stopped", () => {
   const { play, engineOf } = stage("disk server1 300ms", "freeze failover1");
   let confirmed = false;
   for (let step = 0; step < 100 && !confirmed; step++) {
@@ -22,7 +22,7 @@ Deno.test("freeze: it is confirmed when the disk has it, and not before the agen
   assert.equal(confirmed, true);
 });
 
-Deno.test("freeze: a thaw says that it waits for the looks at the group, and starts what they miss", () => {
+Deno.test("freeze: a thaw reports that it waits for the probes of the group, and starts the resources that they find down", () => {
   const { play, engineOf } = stage("freeze failover1", "run 1s", "leave server1", "run 1s");
   play("lose server1 failover1 app1", "start server1", "run 5ms");
   const group = () => engineOf("server1").view().groups[0]!;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { checkTiming, groupTiming, TIMING_PRESETS, timingFor } from "../../../core/cluster/timing.ts";
 
-Deno.test("the times of every group keep both inequalities, and its wait grows by its stop time and at most 1 %", () => {
+Deno.test("the timing of every group satisfies both inequalities, and its detection time grows by its stop time plus at most 1 %", () => {
   const whole = (min: number, max: number) => fc.integer({ min, max });
   const maybe = <T>(of: fc.Arbitrary<T>) => fc.option(of, { nil: undefined });
   fc.assert(fc.property(
@@ -29,7 +29,7 @@ Deno.test("only a group that needs little of the stop time gets the rest as its 
   assert.equal(leaseOf({}), 5_000);
   assert.equal(leaseOf({ endsAtOnce: true }), 8_290);
   assert.equal(leaseOf({ stopTimeMs: 20_000 }), 8_290);
-  // Its user wants it to stop in order, so it gets what it can.
+  // The configuration asks for a graceful stop, so the group gets as much time for it as possible.
   assert.equal(leaseOf({ stopTimeMs: 20_000, endsAtOnce: true }, false), 5_000);
   assert.equal(groupTiming({ timing: cluster.timing }, { endsAtOnce: true }).leaseMs, 5_000);
 });

@@ -1,3 +1,7 @@
+/**
+ * Tests how a voter merges the vote record of a vote that a leaving server transfers to it. A record promises the group
+ * to its holder, the server that the voter last voted for.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { inherit, isPromisedTo, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
@@ -16,7 +20,8 @@ function possible(mine: VoteRecord, theirs: VoteRecord): boolean {
 }
 
 /**
- * Whether the promise of `vote record` is moot: somebody has won a later (or the same) epoch, so its holder is passive.
+ * Whether the promise in `voteRecord` is obsolete: a server has won the same or a later epoch, so the holder is no
+ * longer active.
  */
 function overtaken(voteRecord: VoteRecord, other: VoteRecord): boolean {
   return other.won && (other.epoch > voteRecord.epoch ||
@@ -40,7 +45,7 @@ Deno.test("inheriting a vote never lowers an epoch", () => {
   inherited((mine, _theirs, _bound, result) => assert.ok(result === null || result.epoch >= mine.epoch));
 });
 
-Deno.test("inheriting a vote keeps what it promised: its holder stays the one to wait for", () => {
+Deno.test("inheriting a vote keeps that vote's promise: the voter still waits for its holder", () => {
   inherited((mine, theirs, _bound, result) => {
     if (result === null || theirs.released || overtaken(theirs, mine)) return;
     assert.equal(result.holder, theirs.holder);
@@ -48,7 +53,7 @@ Deno.test("inheriting a vote keeps what it promised: its holder stays the one to
   });
 });
 
-Deno.test("inheriting a vote keeps what was promised here", () => {
+Deno.test("inheriting a vote keeps the voter's own promise", () => {
   inherited((mine, theirs, bound, result) => {
     if (result === null || !bound || mine.released || overtaken(mine, theirs)) return;
     assert.equal(result.holder, mine.holder);
@@ -56,16 +61,16 @@ Deno.test("inheriting a vote keeps what was promised here", () => {
   });
 });
 
-Deno.test("after inheriting a vote nobody is confirmed whom one of the two votes did not confirm", () => {
+Deno.test("after inheriting a vote, the voter confirms no server that one of the two votes did not confirm", () => {
   inherited((mine, theirs, _bound, result) => {
     if (result === null || result.holder === null || !isPromisedTo(result, result.holder, result.epoch)) return;
     const before = [mine, theirs].some((r) => r.holder === result.holder && r.epoch === result.epoch);
-    // Else it only keeps others away: an epoch that its holder has not asked for can't be confirmed to it.
+    // Otherwise the record only blocks other servers: a holder can't be confirmed for an epoch that it has not claimed.
     if (!before) assert.ok(theirs.epoch < mine.epoch && !result.won);
   });
 });
 
-Deno.test("with weak votes no later epoch ends a promise: both holders stay those to wait for, or the vote stays away", () => {
+Deno.test("with weak votes, a later epoch ends no promise: the voter waits for both holders, or does not inherit the vote", () => {
   inherited((mine, theirs, bound, result) => {
     if (result === null) return;
     for (const [kept, other] of bound ? [[mine, theirs], [theirs, mine]] as const : [[theirs, mine]] as const) {
@@ -85,7 +90,7 @@ Deno.test("two promises to different servers can't be kept by one voter", () => 
   assert.deepEqual(inherit({ ...winner, epoch: 3, released: true }, mine, true, false)?.holder, "server2");
 });
 
-Deno.test("two promises to one server are kept as the later one", () => {
+Deno.test("two promises to the same server merge into the later one", () => {
   const open = { holder: "server1", won: false, released: false };
   for (
     const [one, other, kept] of [

@@ -1,4 +1,4 @@
-/** Where a group is, for those who can know it and for those who can't. */
+/** Tests what each server reports about a group's active server, depending on what it can know. */
 import { strict as assert } from "node:assert";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -17,7 +17,7 @@ function onThree(): {
   return { world, of };
 }
 
-Deno.test("known carrier: a server that is cut off says that it does not know, and who had it; the majority knows", () => {
+Deno.test("known active server: an isolated server reports it as unknown, with the last known one, while the majority knows it", () => {
   const { world, of } = onThree();
   const carrier = of("server1").carrier!;
   const [lonely, other] = ["server1", "server2", "server3"].filter((server) => server !== carrier) as [string, string];
@@ -33,7 +33,7 @@ Deno.test("known carrier: a server that is cut off says that it does not know, a
   );
 });
 
-Deno.test("known carrier: who has stopped it and sees a majority knows that it is nowhere; after the healing all do", () => {
+Deno.test("known active server: a server with quorum that stopped the group knows that it runs nowhere, and after the partition all do", () => {
   const { world, of } = onThree();
   const carrier = of("server1").carrier!;
   world.machine(carrier).deliver({ type: "operator", request: { op: "stop", group: "failover1", by: "alice" } });

@@ -1,4 +1,7 @@
-/** A server that is answered late waits longer, says so when it is on its disk, and keeps to it. */
+/**
+ * Tests that a server whose heartbeats are acknowledged late extends its detection time, announces that once it is on
+ * disk, and keeps to it.
+ */
 import assert from "node:assert/strict";
 import { extraLeaseMs, safeDetectionMs, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { World } from "../../../core/simulation/world.ts";
@@ -18,12 +21,12 @@ function delay(world: World, ms: number): void {
   world.network.delay("server2", "server1", [ms, ms]);
 }
 
-/** The late answers of server2 as server1 knows them. */
+/** Returns what server1 knows about the late answers of server2. */
 function late(world: World) {
   return world.machine("server1").engine?.view().servers.find(({ name }) => name === "server2")?.late;
 }
 
-Deno.test("a lease with the added time keeps the inequality of the times", () => {
+Deno.test("a lease with the added time still satisfies the timing inequality", () => {
   for (const timing of Object.values(TIMING_PRESETS)) {
     assert.equal(extraLeaseMs(timing.detectionMs, timing), 0);
     assert.equal(extraLeaseMs(timing.detectionMs - 1, timing), 0);
@@ -34,7 +37,7 @@ Deno.test("a lease with the added time keeps the inequality of the times", () =>
   }
 });
 
-Deno.test("late answers: the other server waits longer, and no longer than that when they are prompt again", () => {
+Deno.test("late answers: the other server waits longer, but only until the answers are prompt again", () => {
   const world = started();
   assert.equal(late(world), undefined);
   delay(world, 600);
@@ -46,7 +49,7 @@ Deno.test("late answers: the other server waits longer, and no longer than that 
   assert.equal(world.machine("server2").engine?.state().detectionPromise.lateByMs, 0);
 });
 
-Deno.test("the first answers after a cut are old, and make nobody wait longer", () => {
+Deno.test("the first answers after a partition are stale, and extend no wait", () => {
   const world = started();
   world.cut("server1", "server2");
   world.cut("server2", "server1");
@@ -57,14 +60,14 @@ Deno.test("the first answers after a cut are old, and make nobody wait longer", 
   for (const { engine } of world.machines) assert.equal(engine?.state().detectionPromise.lateByMs, 0);
 });
 
-Deno.test("nobody waits longer for a majority that needs no tie-breaker", () => {
+Deno.test("no wait is extended for a majority that needs no tie-breaker", () => {
   const world = started("two-and-witness");
   delay(world, 600);
   world.run(10_000);
   for (const { engine } of world.machines) assert.equal(engine?.state().detectionPromise.lateByMs, 0);
 });
 
-Deno.test("a longer wait is said when it is on the disk, and outlasts a restart", () => {
+Deno.test("a longer wait is announced once it is on disk, and survives a restart", () => {
   const world = started();
   const standby = world.machine("server2");
   standby.syncMs = [5_000, 5_000];

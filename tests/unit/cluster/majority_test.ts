@@ -4,7 +4,7 @@ import { majorityOf } from "../../../core/cluster/votes/lease.ts";
 
 const votes = fc.dictionary(fc.constantFrom("a", "b", "c", "d", "e"), fc.integer({ min: 0, max: 20 }));
 
-Deno.test("majorityOf is the latest time that at least so many votes confirm", () => {
+Deno.test("majorityOf returns the latest time that the required number of votes confirm", () => {
   fc.assert(fc.property(votes, fc.integer({ min: 1, max: 5 }), (times, needed) => {
     const { confirmedMs, votes } = majorityOf(new Map(Object.entries(times)), needed);
     const atLeast = (ms: number) => Object.values(times).filter((time) => time >= ms).length;

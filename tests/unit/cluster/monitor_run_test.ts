@@ -1,3 +1,4 @@
+/** Tests one monitor in the engine: how check results change its state, and how its recovery escalates. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
@@ -11,6 +12,9 @@ import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { ExecResult } from "../../../core/os/exec_result.ts";
 import { soundVerdict } from "../../../core/plugin/verdict.ts";
 import { ocfVerdict } from "../../../plugins/ocf/monitor.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpec> = {}) {
   const done: string[] = [];
@@ -68,7 +72,7 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
   const run = new MonitorRun(spec, newMonitor(spec.name), local, hands);
   run.follow();
   const judge = (status: "normal" | "warning" | "error" | "unknown") => run.judge({ status, code: 6, message: "said" });
-  /** The scripts that were ordered since the last look. */
+  /** Returns the scripts that were requested since the last call. */
   const scripts = () => {
     const ordered = desk.commands.flatMap((command) => command.do === "script" ? [command] : []);
     desk.commands = [];
@@ -80,7 +84,9 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
     desk.reasons = [];
     return texts.join("\n");
   };
-  return { done, state, run, judge, desk, scripts, said };
+  /** The journal events of this kind since the last call of `said`. */
+  const logged = (kind: string) => desk.reasons.filter((reason) => reason.kind === kind);
+  return { done, state, run, judge, desk, scripts, said, logged };
 }
 
 Deno.test("the symptom of a verdict is in the state and in the journal, until the monitor is normal again", () => {
@@ -95,13 +101,13 @@ Deno.test("the symptom of a verdict is in the state and in the journal, until th
   assert.equal(run.state.symptom, undefined);
 });
 
-Deno.test("recovery takes one step a failure: reactivations, failovers, then the final action once", () => {
+Deno.test("recovery takes one step per failure: reactivations, failovers, then the final action once", () => {
   const { done, judge } = bench();
   for (let failure = 0; failure < 6; failure++) judge("error");
   assert.deepEqual(done, ["reactivate", "reactivate", "fail over", "final action shutdown"]);
 });
 
-Deno.test("retries are forgiven before anything is done, and one success forgives all", () => {
+Deno.test("failures within the retries trigger nothing, and one success resets their count", () => {
   const { done, judge, run } = bench({}, { retries: 2 });
   judge("error");
   judge("error");
@@ -115,7 +121,7 @@ Deno.test("retries are forgiven before anything is done, and one success forgive
   assert.deepEqual(done, ["reactivate"]);
 });
 
-Deno.test("a normal check gives the counts back", () => {
+Deno.test("a normal check resets the recovery counts", () => {
   const { done, judge } = bench({ maxReactivations: 1, maxFailovers: 0, finalAction: "none" });
   judge("error");
   judge("error");
@@ -124,7 +130,7 @@ Deno.test("a normal check gives the counts back", () => {
   assert.deepEqual(done, ["reactivate", "final action none", "reactivate"]);
 });
 
-Deno.test("nothing is done while the target is on its way, nor where it is not active", () => {
+Deno.test("no recovery runs while the target is starting or stopping, or where it is not active", () => {
   const { done, judge, state } = bench();
   state.moving = true;
   judge("error");
@@ -137,7 +143,7 @@ Deno.test("nothing is done while the target is on its way, nor where it is not a
   assert.deepEqual(done, ["reactivate"]);
 });
 
-Deno.test("a failover that nobody could take counts, and the final action follows", () => {
+Deno.test("a failover without an eligible standby counts as tried, and the final action follows", () => {
   const { done, judge, state } = bench({ maxReactivations: 0 });
   state.others = false;
   judge("error");
@@ -145,13 +151,13 @@ Deno.test("a failover that nobody could take counts, and the final action follow
   assert.deepEqual(done, ["final action shutdown"]);
 });
 
-Deno.test("for the local server only the final action has a meaning", () => {
+Deno.test("for the local server as target, only the final action applies", () => {
   const { done, judge } = bench({ target: { kind: "local-server" } });
   judge("error");
   assert.deepEqual(done, ["final action shutdown"]);
 });
 
-Deno.test("unknown recovers nothing and is no success: ignored, warned of, or counted as it was asked for", () => {
+Deno.test("an unknown result is neither a failure nor a success: it is ignored, logged or counted, as configured", () => {
   const ignored = bench({ onUnknown: "ignore" });
   ignored.judge("unknown");
   assert.equal(ignored.run.state.status, "offline");
@@ -161,13 +167,13 @@ Deno.test("unknown recovers nothing and is no success: ignored, warned of, or co
   assert.equal(warned.run.state.status, "unknown");
   warned.judge("error");
   assert.deepEqual(warned.done, ["reactivate"], "unknown must not have wiped out the failure before it");
-  assert.match(warned.desk.reasons.map(sentenceOf).join("\n"), /could not check its target\. \(106 : said\)/);
+  assert.match(warned.logged("monitor-unknown").map(sentenceOf).join("\n"), /\(106 : said\)/);
   const counted = bench({ onUnknown: "recover" });
   counted.judge("unknown");
   assert.deepEqual(counted.done, ["reactivate"]);
 });
 
-Deno.test("a check that can't tell is reported again when it has another reason under the same code", () => {
+Deno.test("an unknown result is reported again if its reason changes under the same code", () => {
   const { run, desk } = bench({ onUnknown: "warn" });
   for (const symptom of ["no-credentials", "no-credentials", "no-zone"]) {
     run.judge({ status: "unknown", code: 5, symptom, message: symptom });
@@ -175,7 +181,7 @@ Deno.test("a check that can't tell is reported again when it has another reason 
   assert.deepEqual(desk.reasons.flatMap(({ failure }) => failure?.message ?? []), ["no-credentials", "no-zone"]);
 });
 
-Deno.test("the recovery script comes before everything else, and nothing else while it runs", () => {
+Deno.test("the recovery script runs first, and nothing else runs meanwhile", () => {
   const { done, judge, run, scripts } = bench({ maxScripts: 2, maxReactivations: 1, maxFailovers: 0 });
   judge("error");
   judge("error");
@@ -193,7 +199,7 @@ Deno.test("the recovery script comes before everything else, and nothing else wh
 });
 
 Deno.test("a step waits for its own script, whose failure does not stop it", () => {
-  const { done, judge, run, scripts, said } = bench({
+  const { done, judge, run, scripts, logged } = bench({
     before: ["reactivation", "failover", "finalAction"],
     maxReactivations: 1,
   });
@@ -206,55 +212,46 @@ Deno.test("a step waits for its own script, whose failure does not stop it", () 
     assert.equal(done.length, index + 1);
   }
   assert.deepEqual(done, ["reactivate", "fail over", "final action shutdown"]);
-  assert.match(said(), /Monitor tcpw1: the script before the failover failed\. \(6 : too slow\)/);
+  assert.match(sentenceOf(logged("recovery-script-failed")[1]!), /tcpw1.* failover .*\(6 : too slow\)/);
 });
 
-Deno.test("a step whose script outlasts the error, the target or the server is not taken", () => {
-  const cases: [(at: ReturnType<typeof bench>) => void, RegExp][] = [
-    [
-      ({ judge }) => judge("normal"),
-      /Monitor "tcpw1" is normal again, so Baton skipped the recovery step that was due \(reactivation\)/,
-    ],
-    [
-      ({ state }) => state.active = false,
-      /Skipped a recovery step \(reactivation\) for monitor "tcpw1": the group or resource to recover is no longer active on this server/,
-    ],
-    [({ state }) => state.moving = true, /is no longer active on this server/],
-    [({ state }) => state.leaving = true, /the script before the reactivation succeeded/],
+Deno.test("a step is skipped if the error, the target or the server is gone when its script ends", () => {
+  const cases: [(at: ReturnType<typeof bench>) => void, kind: string][] = [
+    [({ judge }) => judge("normal"), "recovery-not-needed"],
+    [({ state }) => state.active = false, "recovery-unreachable"],
+    [({ state }) => state.moving = true, "recovery-unreachable"],
+    [({ state }) => state.leaving = true, "recovery-script-ended"],
   ];
-  for (const [change, told] of cases) {
+  for (const [change, kind] of cases) {
     const at = bench({ before: ["reactivation"] });
     at.judge("error");
     change(at);
     at.run.escalation.ran(1);
     assert.deepEqual(at.done, []);
-    assert.match(at.said(), told);
+    assert.match(at.logged(kind).map(sentenceOf).join("\n"), /tcpw1.*reactivation|reactivation.*tcpw1/, kind);
     assert.equal(at.run.escalation.inFlight, false);
   }
 });
 
-Deno.test("what another monitor does for the same target is not disturbed, and costs no count", () => {
-  const { done, judge, state, run, said } = bench({ maxReactivations: 1 });
+Deno.test("a recovery of the same target by another monitor is not disturbed, and is not counted", () => {
+  const { done, judge, state, run, logged } = bench({ maxReactivations: 1 });
   state.shared = "tcpw2";
   judge("error");
   assert.deepEqual([done, run.escalation.state.reactivations], [[], 0]);
-  assert.match(
-    said(),
-    /Skipped recovery for monitor tcpw1: monitor "tcpw2" has already triggered a recovery of the same target/,
-  );
+  assert.deepEqual(logged("recovery-shared").map(({ monitor, other }) => [monitor, other]), [["tcpw1", "tcpw2"]]);
   delete state.shared;
   judge("error");
   assert.deepEqual(done, ["reactivate"]);
 });
 
-Deno.test("a server that leaves recovers nothing", () => {
+Deno.test("a server that is leaving runs no recovery", () => {
   const { done, judge, state } = bench();
   state.leaving = true;
   judge("error");
   assert.deepEqual(done, []);
 });
 
-Deno.test("for the local server the script and the final action have a meaning", () => {
+Deno.test("for the local server as target, the script and the final action apply", () => {
   const { done, judge, run, scripts } = bench({ target: { kind: "local-server" }, maxScripts: 1 });
   judge("error");
   assert.deepEqual(scripts(), [{ request: 1, step: "script", count: 1 }]);
@@ -264,7 +261,7 @@ Deno.test("for the local server the script and the final action have a meaning",
   assert.deepEqual(done, ["final action shutdown"]);
 });
 
-Deno.test("a check that did not end in time has a policy of its own, else that of the unknown", () => {
+Deno.test("a check that timed out follows its own policy, or else that for unknown results", () => {
   const late: EngineVerdict = { status: "unknown", code: 6, message: "late", timedOut: true };
   const own = bench({ onUnknown: "recover", onTimeout: "warn" });
   own.run.judge(late);
@@ -282,32 +279,29 @@ Deno.test("a check that did not end in time has a policy of its own, else that o
   assert.deepEqual(counted.done, ["reactivate"]);
 });
 
-Deno.test("a slow check is told once, until one is quick again", () => {
-  const { run, said } = bench();
+Deno.test("a slow check is reported once, until a check is quick again", async (t) => {
+  const { run, logged } = bench();
+  const slow = () => logged("monitor-slow").map(({ tookMs, ofMs }) => [tookMs, ofMs]);
   const check = (ms: number) => run.judge({ status: "normal", message: "", took: { ms, ofMs: 1_000 } });
   check(800);
-  assert.doesNotMatch(said(), /slow/);
+  assert.deepEqual(slow(), []);
   check(850);
   check(990);
-  assert.deepEqual(said().match(/is slow: the check took .*/g), [
-    "is slow: the check took 850 ms of its 1.0 s timeout (85 %).",
-  ]);
+  assert.deepEqual(slow(), [[850, 1_000]]);
+  await wording(t, logged("monitor-slow").map(sentenceOf));
   check(10);
   check(900);
-  assert.match(said(), /900 ms of its 1.0 s timeout/);
+  assert.deepEqual(slow(), [[850, 1_000], [900, 1_000]]);
 });
 
-Deno.test("an operator makes a monitor fail: its recovery goes its way until that is cleared", () => {
+Deno.test("a failure that an operator forces drives the recovery until it is cleared", async (t) => {
   const { done, judge, run, said } = bench({ maxReactivations: 5 });
   assert.equal(run.force(true, "alice")?.kind, "monitor-not-forced");
   assert.equal(run.force(false, "alice"), undefined);
   judge("normal");
   judge("unknown");
   assert.deepEqual([done, run.state.status], [["reactivate", "reactivate"], "error"]);
-  assert.match(
-    said(),
-    /alice injected a test failure into the monitor tcpw1[^]*alice forced this failure; the actual check result is: normal/,
-  );
+  await wording(t, said());
   assert.equal(run.force(true, "bob"), undefined);
   judge("normal");
   assert.deepEqual([run.state.status, run.state.forcedBy, run.escalation.state.reactivations], ["normal", null, 0]);
@@ -361,7 +355,7 @@ Deno.test("a refusal ends a deferral, so the next crash recovery gets its full t
   assert.deepEqual(done, []);
 });
 
-Deno.test("a lasting refusal runs the script once, and no explicit step", () => {
+Deno.test("a persistent refusal runs the script once, and no explicit step", () => {
   const { done, run, scripts } = bench({ maxScripts: 1 });
   for (let round = 1; round < 6; round++) {
     run.judge(REFUSAL);

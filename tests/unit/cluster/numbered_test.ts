@@ -2,13 +2,13 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { numbered, shownCode } from "../../../core/cluster/numbers.ts";
 
-Deno.test("a number stands before what was said; without one the brackets stay", () => {
+Deno.test("a code precedes its message, and without a code the parentheses stay", () => {
   assert.equal(numbered(5, "no such VPC"), "(5 : no such VPC)");
   assert.equal(numbered(null, "no such VPC"), "(no such VPC)");
   assert.equal(numbered(undefined, "no such VPC"), "(no such VPC)");
 });
 
-Deno.test("a warning has its hundred once, no matter which part adds it; an error keeps its number", () => {
+Deno.test("100 is added to a warning's code only once, however often it is formatted; an error keeps its code", () => {
   for (const status of ["warning", "unknown"]) {
     assert.deepEqual([shownCode(status, 5), shownCode(status, 105)], [105, 105]);
     fc.assert(fc.property(fc.integer({ min: 1, max: 255 }), (code) => {

@@ -1,3 +1,4 @@
+/** Tests that forged or out-of-range numbers in heartbeats can't break the engine's safety or liveness. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
@@ -12,7 +13,7 @@ const SPEC = clusterOf("two", 1);
 const { leaseMs, intervalMs } = SPEC.timing;
 const GROUP = SPEC.groups[0]!.name;
 
-/** Two servers that have found each other; the first carries. Returns them and the time. */
+/** Returns two servers that can reach each other, of which the first runs the group, and the current time. */
 function carried(): { carrier: Engine; peer: Engine; nowMs: number } {
   const [carrier, peer] = ["server1", "server2"].map((me) =>
     new Engine({
@@ -34,7 +35,7 @@ function carried(): { carrier: Engine; peer: Engine; nowMs: number } {
     nowMs += intervalMs;
     for (const [from, to] of [[carrier, peer], [peer, carrier]] as const) {
       let { heartbeat } = step(from, { type: "tick" }, nowMs);
-      // Answers to answers come to an end; the time stands still for them.
+      // Exchange replies until there are none, without advancing the time.
       for (let [at, next] = [to, from]; heartbeat; [at, next] = [next, at]) {
         heartbeat = step(at, { type: "heartbeat", heartbeat }, nowMs).heartbeat;
       }
@@ -51,7 +52,7 @@ function heartbeatOf(from: Engine, nowMs: number): Heartbeat {
   return heartbeat;
 }
 
-Deno.test("an acknowledgement of what was not sent yet gives no lease, and its heartbeat is no sign of life", () => {
+Deno.test("an acknowledgement of a heartbeat that was not sent yet grants no lease, and does not make its sender reachable", () => {
   fc.assert(fc.property(
     fc.oneof(
       fc.constantFrom(1e15, Number.MAX_VALUE, Infinity, NaN, 2 ** 53),
@@ -68,21 +69,21 @@ Deno.test("an acknowledgement of what was not sent yet gives no lease, and its h
       assert.ok(carrier.leaseUntilMs(GROUP) <= nowMs + leaseMs, `${carrier.leaseUntilMs(GROUP)}`);
       assert.equal(silentMs(), before);
       assert.ok(reasons.some(({ code }) => code === "peer-unclear"), JSON.stringify(reasons));
-      // The heartbeat itself is refused, not only its acknowledgement; the true one is believed.
+      // The whole heartbeat is rejected, not only its acknowledgement. The genuine one is accepted.
       step(carrier, { type: "heartbeat", heartbeat }, at);
       assert.equal(silentMs(), 0);
     },
   ));
 });
 
-Deno.test("a carrier cut off after such a heartbeat has stopped before its successor begins", () => {
+Deno.test("an active server that is cut off after a forged acknowledgement stops before its successor starts", () => {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 3);
   world.startAll();
   world.run(4 * SPEC.timing.detectionMs);
   const [name] = world.online(GROUP);
   const carrier = world.machine(name!);
   const other = world.machines.find((machine) => machine !== carrier)!;
-  // The packet of somebody who has the key.
+  // A forged packet from a sender that has the key.
   const { heartbeat } = step(
     other.engine!,
     { type: "operator", request: { op: "start", group: GROUP, by: "x" } },
@@ -100,7 +101,7 @@ Deno.test("a carrier cut off after such a heartbeat has stopped before its succe
   assert.deepEqual(world.online(GROUP), [other.name]);
 });
 
-Deno.test("a heartbeat whose number leaves no headroom does not make its sender unheard for ever", () => {
+Deno.test("a heartbeat with a sequence number near the limit does not lock its sender out forever", () => {
   const { carrier, peer, nowMs } = carried();
   const silentMs = () => carrier.view().servers.find(({ name }) => name === "server2")!.silentMs;
   const forged = { ...heartbeatOf(peer, nowMs + intervalMs), sequence: MAX_COUNT };
@@ -113,12 +114,12 @@ Deno.test("a heartbeat whose number leaves no headroom does not make its sender 
     assert.equal(silentMs(), 0);
     return heartbeat;
   });
-  // What was overtaken stays overtaken.
+  // Superseded heartbeats stay rejected.
   for (const heartbeat of said) step(carrier, { type: "heartbeat", heartbeat }, rounds.at(-1)! + 5);
   assert.equal(silentMs(), 5);
 });
 
-Deno.test("nor does one whose time lies ahead as well, so that what is acknowledged to its sender can't be true", () => {
+Deno.test("a heartbeat whose time also lies in the future does not lock its sender out forever either", () => {
   const { carrier, peer, nowMs } = carried();
   const forged = { ...heartbeatOf(peer, nowMs + intervalMs), sequence: MAX_COUNT, sentMs: MAX_CLOCK_MS };
   step(carrier, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
@@ -136,7 +137,7 @@ Deno.test("nor does one whose time lies ahead as well, so that what is acknowled
   );
 });
 
-Deno.test("who says that more moves were dealt with than were asked for keeps no later one from being made", () => {
+Deno.test("a claim that more moves were served than requested does not block later moves", () => {
   const { carrier, peer, nowMs } = carried();
   const heartbeat = heartbeatOf(peer, nowMs + intervalMs);
   const news = { ...heartbeat.groups[GROUP]!, served: MAX_COUNT };
@@ -145,7 +146,7 @@ Deno.test("who says that more moves were dealt with than were asked for keeps no
   assert.ok(served <= intent.version, `${served} of ${intent.version}`);
 });
 
-Deno.test("a sign of life that repeats what was not sent yet is no proof that its sender is there", () => {
+Deno.test("a beacon that echoes a heartbeat that was not sent yet does not prove that its sender is reachable", () => {
   const { carrier, nowMs } = carried();
   const at = nowMs + 2 * intervalMs;
   const { sentMs } = heartbeatOf(carrier, at);
@@ -165,7 +166,7 @@ Deno.test("a sign of life that repeats what was not sent yet is no proof that it
   assert.deepEqual(signs(sentMs, at + 2 * intervalMs), { server2: moment });
 });
 
-Deno.test("who says that it has noticed what was not sent yet keeps no carrier up beside its successor", () => {
+Deno.test("a forged echo of a future heartbeat does not keep an active server running next to its successor", () => {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 3);
   const broadcast = world.broadcast.bind(world);
   let forged = 0;
@@ -177,7 +178,7 @@ Deno.test("who says that it has noticed what was not sent yet keeps no carrier u
   world.startAll();
   world.run(4 * SPEC.timing.detectionMs);
   assert.deepEqual(world.online(GROUP), ["server1"]);
-  // server2 hears nothing of the carrier, is heard by it, and both reach the tie-breaker.
+  // server2 receives nothing from the active server, but the other direction works, and both reach the tie-breaker.
   world.cut("server1", "server2");
   for (let round = 0; round < 40; round++) {
     world.run(SPEC.timing.detectionMs / 10);
@@ -186,7 +187,7 @@ Deno.test("who says that it has noticed what was not sent yet keeps no carrier u
   assert.deepEqual([world.online(GROUP), forged > 0], [["server2"], true]);
 });
 
-Deno.test("numbers that have come to their end are not counted on: what was asked is refused, and heartbeats stay good", () => {
+Deno.test("a counter at its limit is not incremented: the request is refused, and heartbeats stay valid", () => {
   const durable = emptyDurableState();
   durable.intents[GROUP] = { version: MAX_COUNT, run: true, by: "x" };
   const engine = new Engine({

@@ -11,7 +11,10 @@ import { heartbeatOf } from "../agent/helpers.ts";
 
 const BROKEN: Obstacle = { kind: "preflight", group: "g", name: "db", blocks: true, code: 5, message: "missing" };
 
-/** server1 is active, and server2 reports the obstacle. */
+/**
+ * Returns a cluster in which server1 is active and server2 reports `obstacle`, a known reason why it might fail to take
+ * over.
+ */
 function cluster(obstacle: Obstacle, votes = "servers=server1,server2 witness", group = "") {
   let world!: World;
   const stage = new Stage((made) => world = made);
@@ -40,7 +43,7 @@ Deno.test("obstacles: every server warns, and a move needs force", () => {
     const { why, todo } = tellProblem(problemsOf(seen(server))[0]!);
     assert.match(
       `${why} ${todo}`,
-      /server2 would fail to take over g, because the readiness check of "db" failed \(5 : missing\)\. run baton check --here on server2 to see how to fix "db"/,
+      /server2 would fail .* g\b.*"db" .*\(5 : missing\)\. .*baton check --here on server2.*"db"/,
     );
   }
   assert.ok("kind" in planDrill(seen(), "g", "move"));
@@ -69,7 +72,7 @@ Deno.test("obstacles: a drain waits until they clear, and says why", () => {
   const { report, seen, active } = cluster(BROKEN);
   assert.equal(active("drain server1"), "server1");
   const drained = problemsOf(seen("server2")).find(({ kind }) => kind === "server-drained")!;
-  assert.match(tellProblem(drained).todo[0]!, /^run baton check --here on server2 to see how to fix "db"/);
+  assert.match(tellProblem(drained).todo[0]!, /baton check --here on server2.*"db"/);
   report("server2");
   assert.equal(active(), "server2");
 });

@@ -29,7 +29,7 @@ const LINKS: Readonly<Record<string, (world: World) => void>> = {
 };
 
 for (const mirrored of [false, true]) {
-  Deno.test(`pause: the same server goes on whichever link heals first${mirrored ? ", with a mirror" : ""}`, () => {
+  Deno.test(`pause: the same server resumes the group, whichever link heals first${mirrored ? ", with a mirror" : ""}`, () => {
     const world = cluster({ mirrored });
     const [holder, mirror] = [world.machine("server1"), world.mirrors.get(GROUP)];
     for (const forMs of [5_000, 9_000, 15_000, 45_000]) {
@@ -60,7 +60,7 @@ Deno.test("pause: an ordinary failover takes as long as for a group that can't p
 });
 
 for (const type of ["self-fenced", "emergency-stopped", "tick"] as const) {
-  Deno.test(`self-fencing: ${type} in the step that finds the deadline over`, () => {
+  Deno.test(`self-fencing: ${type} in the step in which the deadline has passed`, () => {
     const { engine, clockMs } = cluster({ maxPauseMs: 0 }).machine("server1");
     const expired = engine!.step({ type: "tick" }, engine!.leaseUntilMs(GROUP));
     assert.ok(expired.commands.some((command) => command.do === "emergency-stop" && !command.pause));
@@ -84,7 +84,7 @@ Deno.test("self-fencing: a pause whose kill fails does not count as fenced", () 
   assert.ok(commands.some((command) => command.do === "power"));
 });
 
-Deno.test("self-fencing: groups that are reported as fenced in one late step cost no machine", () => {
+Deno.test("self-fencing: groups that are reported as fenced in one late step cause no power action", () => {
   const spec = clusterOf("two-and-witness", 3, { timing: TIMING_PRESETS.standard });
   const groups = spec.groups.map((group) => ({ ...group, servers: spec.servers }));
   for (const unfenced of [0, 1]) {

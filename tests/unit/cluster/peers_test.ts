@@ -27,7 +27,9 @@ function heartbeatOf(engine: Engine, nowMs: number): Heartbeat {
 const silentMs = (engine: Engine): number | null =>
   engine.view().servers.find(({ name }) => name === "server2")!.silentMs;
 
-/** server1, which has heard server2's second life; and a heartbeat of server2's first life that is still on its way. */
+/**
+ * Returns server1, which has seen the second incarnation of server2, and a delayed heartbeat of the first incarnation.
+ */
 function afterARestart(): { server1: Engine; late: Heartbeat } {
   const server1 = engineOf("server1", 1);
   const first = engineOf("server2", 1);
@@ -43,14 +45,14 @@ function afterARestart(): { server1: Engine; late: Heartbeat } {
   return { server1, late };
 }
 
-Deno.test("a late packet of a process that is gone is no sign of life", () => {
+Deno.test("a late packet from an agent that has exited does not make its server reachable", () => {
   const { server1, late } = afterARestart();
   step(server1, { type: "tick" }, 1_400);
   step(server1, { type: "heartbeat", heartbeat: late }, 1_500);
   assert.equal(silentMs(server1), 200);
 });
 
-Deno.test("nor is a packet of the second life believed before it has heard this server", () => {
+Deno.test("a packet from a new incarnation is not trusted before that incarnation has acknowledged this server", () => {
   const server1 = engineOf("server1", 1);
   const second = engineOf("server2", 2);
   step(server1, { type: "heartbeat", heartbeat: heartbeatOf(second, 0) }, 100);
@@ -60,7 +62,7 @@ Deno.test("nor is a packet of the second life believed before it has heard this 
   assert.equal(silentMs(server1), 0);
 });
 
-Deno.test("a recorded packet of a life that is over does not take the place of the server that is alive", () => {
+Deno.test("a replayed packet from an earlier incarnation does not displace the current one", () => {
   const { server1, late } = afterARestart();
   step(server1, { type: "heartbeat", heartbeat: late }, 1_400);
   assert.deepEqual(heartbeatOf(server1, 1_600).acks.server2, { incarnation: "server2-2", sentMs: 300, taken: true });

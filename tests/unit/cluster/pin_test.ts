@@ -1,4 +1,4 @@
-/** The memory of freezes must not depend on the order in which servers hear of them. */
+/** Tests that pins, the voters' records of frozen groups, do not depend on the order in which servers receive them. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type GroupPins, isOn, together } from "../../../core/cluster/freeze/pin.ts";
@@ -12,7 +12,7 @@ const pins = fc.dictionary(fc.constantFrom("server1", "server2", "server3"), pin
 }) as fc.Arbitrary<GroupPins>;
 const sorted = (of: GroupPins) => Object.entries(of).toSorted(([a], [b]) => a.localeCompare(b));
 
-Deno.test("pins: the order in which they are heard does not matter, nor how often", () => {
+Deno.test("pins: neither the order nor the number of times in which they are received matters", () => {
   fc.assert(
     fc.property(pins, pins, pins, (a, b, c) => {
       assert.deepEqual(sorted(together(a, b)), sorted(together(b, a)));

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { clause } from "../../../core/sentences/why.ts";
 import { type Candidate, place } from "../../../core/cluster/groups/placement.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const candidate = (server: string, change: Partial<Candidate> = {}): Candidate => ({
   server,
@@ -10,14 +13,14 @@ const candidate = (server: string, change: Partial<Candidate> = {}): Candidate =
   ...change,
 });
 
-Deno.test("the first server of the group carries when it can", () => {
+Deno.test("the group's first server is chosen if it is eligible", () => {
   assert.deepEqual(place([candidate("server1"), candidate("server2")]), {
     server: "server1",
     why: { kind: "first", server: "server1" },
   });
 });
 
-Deno.test("the next one carries when the first is gone, and the reason says why", () => {
+Deno.test("the next server is chosen if the first is down, and the reason says why", () => {
   const gone = candidate("server1", { alive: false, ready: false, why: { kind: "silent", forMs: 3_001 } });
   assert.deepEqual(place([gone, candidate("server2")]), {
     server: "server2",
@@ -25,17 +28,17 @@ Deno.test("the next one carries when the first is gone, and the reason says why"
   });
 });
 
-Deno.test("a server with fewer recorded errors comes before the order (the guide's stable server)", () => {
+Deno.test("fewer recorded errors outrank the order (the stable policy)", async (t) => {
   const { server, why } = place([candidate("server1", { errors: 1 }), candidate("server2")]);
   assert.equal(server, "server2");
-  assert.match(clause(why), /server1 has 1 uncleared failure of this group on record$/);
+  await wording(t, clause(why));
 });
 
 Deno.test("with equal errors the order decides", () => {
   assert.equal(place([candidate("server1", { errors: 2 }), candidate("server2", { errors: 2 })]).server, "server1");
 });
 
-Deno.test("the server an operator asked for comes before all, but only when it can carry", () => {
+Deno.test("the server that an operator asked for outranks all others, but only if it is eligible", () => {
   const servers = [candidate("server1"), candidate("server2", { errors: 5 })];
   assert.equal(place(servers, { wanted: "server2" }).server, "server2");
   assert.equal(
@@ -45,16 +48,16 @@ Deno.test("the server an operator asked for comes before all, but only when it c
   );
 });
 
-Deno.test("nobody carries when nobody can, and every server's excuse is told", () => {
+Deno.test("no server is chosen if none is eligible, and the reason names the cause for each", async (t) => {
   const { server, why } = place([
     candidate("server1", { alive: false, ready: false, why: { kind: "left" } }),
     candidate("server2", { ready: false, why: { kind: "has-no-vote", why: null } }),
   ]);
   assert.equal(server, undefined);
-  assert.match(clause(why), /server1 has left the cluster gracefully, and server2 does not count toward quorum/);
+  await wording(t, clause(why));
 });
 
-Deno.test("a slow server is named after one that is not, unless that one has more errors; one that hangs after any", () => {
+Deno.test("a slow server ranks below a fast one, unless that one has more errors; a hung server ranks last", () => {
   const slow = { kind: "disk-took", tookMs: 1_500 } as const;
   const hung = { slow: { kind: "disk-waits", forMs: 9_000 }, hangs: true } as const;
   const of = (server: string, more: Partial<Candidate> = {}): Candidate => ({

@@ -1,8 +1,8 @@
-/** Engines on a disk that takes no time. */
+/** Steps an engine as if its disk writes completed instantly. */
 import type { Engine } from "../../../core/cluster/engine.ts";
 import type { Event, Output } from "../../../core/cluster/events.ts";
 
-/** A step, and those that answer its writes; what all of them led to. */
+/** Steps the engine and completes the writes that it requests. Returns the combined output of all these steps. */
 export function step(engine: Engine, event: Event, nowMs: number): Output {
   const output = engine.step(event, nowMs);
   const { persist } = output;

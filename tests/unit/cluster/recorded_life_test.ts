@@ -4,7 +4,7 @@ import { textOf } from "../../../core/simulation/trace.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
-Deno.test("what was recorded of an earlier life of a dead server costs a carrier nothing, and keeps nobody from claiming", () => {
+Deno.test("replayed heartbeats from an earlier incarnation of a dead server neither disturb the active server nor block a claim", () => {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 1);
   const { intervalMs, detectionMs } = world.spec.timing;
   const carrier = world.machine("server1");

@@ -1,4 +1,4 @@
-/** A recovery that makes a monitor normal for a while, again and again. */
+/** Tests the detection of recovery loops, in which each recovery fixes a monitor only for a while. */
 import { strict as assert } from "node:assert";
 import { type Reason, warning } from "../../../core/cluster/reasons.ts";
 import { Escalation, newEscalation, type RecoveryHands } from "../../../core/cluster/recovery/escalation.ts";
@@ -27,7 +27,7 @@ function bench() {
     recovery: { target: { kind: "group", group: "web" }, maxReactivations: 3, maxFailovers: 1, finalAction: "none" },
   } as unknown as MonitorSpec;
   const escalation = new Escalation(spec, newEscalation(), local as unknown as Local, hands);
-  /** One error, a recovery of `steps` steps, and all is well again. */
+  /** Runs one error, a recovery of `steps` steps, and the return to normal. */
   const episode = (afterMs: number, steps = 1) => {
     local.nowMs += afterMs;
     for (let step = 0; step < steps; step++) escalation.escalate(failed);
@@ -37,7 +37,7 @@ function bench() {
   return { escalation, episode, loops };
 }
 
-Deno.test("recovery: one that is begun again and again within an hour is told, once an hour", () => {
+Deno.test("recovery: repeated recoveries within an hour are reported, once an hour", () => {
   const { episode, loops, escalation } = bench();
   for (let count = 0; count < 4; count++) episode(60_000);
   assert.deepEqual([loops().length, escalation.begun], [0, 4]);

@@ -1,7 +1,10 @@
+/** Tests that groups wait after a change of the witness, because servers with different witnesses share no quorum. */
 import assert from "node:assert/strict";
 import { Regrouping } from "../../../core/cluster/files/regrouping.ts";
 
-/** Generation 3 has brought another witness. `runs`: the generations of server1, and of server2 if it is heard. */
+/**
+ * Generation 3 has changed the witness. `runs` has the generation of server1, and that of server2 if it is reachable.
+ */
 function waiting(...runs: [own: number, other?: number]) {
   const local = { me: "server1", spec: { servers: ["server1", "server2"] } };
   const peers = { heartbeat: () => runs[1] === undefined ? undefined : { editions: { runs: runs[1] } } };
@@ -11,7 +14,7 @@ function waiting(...runs: [own: number, other?: number]) {
   );
 }
 
-Deno.test("regrouping: no group starts before every server is known to ask the new witness", () => {
+Deno.test("regrouping: no group starts before every server is known to use the new witness", () => {
   assert.deepEqual(waiting(3, 2), { kind: "other-witness", servers: ["server2"] });
   assert.deepEqual(waiting(3), { kind: "other-witness", servers: ["server2"] });
   assert.deepEqual(waiting(2, 3), { kind: "other-witness", servers: ["server1"] });

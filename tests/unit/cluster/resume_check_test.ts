@@ -1,3 +1,4 @@
+/** Tests what a server does when it resumes after its machine has slept or its agent has stalled. */
 import assert from "node:assert/strict";
 import type { Machine } from "../../../core/simulation/machine.ts";
 import { checkTiming, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
@@ -7,7 +8,7 @@ import { step } from "./quick_disk.ts";
 
 const { leaseMs, detectionMs } = TIMING_PRESETS.fast;
 
-/** Two servers with a tie-breaker, one of them carrying. */
+/** Returns two servers with a tie-breaker, one of which runs the group. */
 function cluster(): { world: World; carrier: Machine; other: Machine } {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 1);
   world.keepTrace = true;
@@ -17,7 +18,7 @@ function cluster(): { world: World; carrier: Machine; other: Machine } {
   return { world, carrier, other: world.machines.find((machine) => machine !== carrier)! };
 }
 
-Deno.test("a server that slept while another took over in good order lets it carry on", () => {
+Deno.test("a server that slept while another took over cleanly leaves the group there", () => {
   const { world, carrier, other } = cluster();
   carrier.hang(3 * detectionMs);
   world.run(2 * detectionMs);
@@ -28,7 +29,7 @@ Deno.test("a server that slept while another took over in good order lets it car
   assert.ok(!world.trace.some(({ reason }) => reason.code === "dual-active"));
 });
 
-Deno.test("one that wakes up with a group up says nothing before that is down, and hears nothing", () => {
+Deno.test("a server that wakes up with a running group neither sends nor receives until it has stopped the group", () => {
   const { world, carrier } = cluster();
   const engine = carrier.engine!;
   carrier.pause(60_000);
@@ -43,7 +44,7 @@ Deno.test("one that wakes up with a group up says nothing before that is down, a
   assert.equal(world.machines.length, 2);
 });
 
-Deno.test("it is not silent for longer than stopping may take, and not at all with nothing up", () => {
+Deno.test("a server that wakes up stays silent no longer than its stop time, and not at all without a running group", () => {
   const { carrier, other } = cluster();
   const { stopMs } = TIMING_PRESETS.fast;
   const engine = carrier.engine!;
@@ -60,8 +61,9 @@ Deno.test("it is not silent for longer than stopping may take, and not at all wi
   assert.ok(other.engine!.step({ type: "tick" }, other.clockMs + 10 * leaseMs).heartbeat);
 });
 
-Deno.test("what a server did not listen to for less than a lease is no silence either", () => {
-  // With such a lease two short times without a heartbeat are a detection time; `cluster.yaml` may ask for it.
+Deno.test("a server's own stall of less than a lease does not count as silence of its peers", () => {
+  // With this lease, two short gaps in the heartbeats add up to the detection time. `cluster.yaml` allows such a
+  // timing.
   const timing = { intervalMs: 1_000, leaseMs: 4_100, pauseMs: 900, stopMs: 667, detectionMs: 6_000 };
   assert.deepEqual(checkTiming(timing), []);
   for (let phaseMs = 0; phaseMs < timing.intervalMs; phaseMs += 50) {
@@ -75,7 +77,7 @@ Deno.test("what a server did not listen to for less than a lease is no silence e
     world.tieBreakerReach(carrier.name, false);
     world.run(2_300);
     world.heal();
-    // It looks at the clock first when it goes on. Two carriers at once end the test.
+    // The server checks the clock first when it resumes. The simulator fails the test on a split brain.
     other.pause(3_500);
     world.run(20_000);
     assert.ok(!other.active("failover1"), `${phaseMs} ms`);

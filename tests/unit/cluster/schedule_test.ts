@@ -3,7 +3,7 @@ import fc from "fast-check";
 import { Random } from "../../../core/simulation/random.ts";
 import { Schedule } from "../../../core/simulation/world.ts";
 
-Deno.test("a schedule gives things back in order of time, and at equal times in order of arrival", () => {
+Deno.test("a schedule returns items in order of time, and at equal times in order of insertion", () => {
   fc.assert(fc.property(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 200 }), (times) => {
     const schedule = new Schedule();
     const order: number[] = [];
@@ -21,7 +21,7 @@ Deno.test("a schedule gives things back in order of time, and at equal times in 
   }));
 });
 
-Deno.test("things that are added while others are taken keep their place", () => {
+Deno.test("items that are added while others are taken keep their order", () => {
   fc.assert(fc.property(fc.array(fc.nat({ max: 50 }), { minLength: 1, maxLength: 60 }), (delays) => {
     const schedule = new Schedule();
     const seen: number[] = [];
@@ -57,7 +57,7 @@ Deno.test("the same seed gives the same numbers, all of them in range", () => {
   }));
 });
 
-Deno.test("numbers are spread evenly enough, and chance keeps its word", () => {
+Deno.test("random numbers are spread evenly enough, and chance matches its probability", () => {
   const random = new Random(42);
   const buckets = new Array<number>(10).fill(0);
   let hits = 0;

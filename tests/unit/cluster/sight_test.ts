@@ -4,7 +4,7 @@ import { ENGINE_CLIENTS, running } from "../../../core/os/engine_clients.ts";
 
 const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [] };
 
-Deno.test("Baton vouches for programs only if it sees all that their start has left", () => {
+Deno.test("process tracking is trusted only if it finds all processes that a start has left", () => {
   const kindOf = (members) => blindnessAfter({ ...SEEN, ...members })?.kind;
   assert.equal(kindOf({}), undefined);
   assert.equal(kindOf({ all: [] }), "no-member");
@@ -13,12 +13,12 @@ Deno.test("Baton vouches for programs only if it sees all that their start has l
   assert.equal(kindOf({ outside: SEEN.all }), "escaped");
 });
 
-Deno.test("the client of an engine is known by its whole name", () => {
+Deno.test("the client of a container engine is recognized by its whole name", () => {
   const all = ["sh (process 5)", "dockerize (process 6)", "docker (process 7)", "docker.exe (process 8)"];
   assert.deepEqual(running(ENGINE_CLIENTS, all), all.slice(2));
 });
 
-Deno.test("the file tells of drop-ins and of resources without a command", () => {
+Deno.test("the configuration alone shows the tracking gaps of drop-ins and of resources without a command", () => {
   assert.equal(blindnessOf({ isDropIn: false, hasCommand: true }), undefined);
   assert.equal(blindnessOf({ isDropIn: true, hasCommand: true })?.kind, "drop-in");
   assert.equal(blindnessOf({ isDropIn: false, hasCommand: false })?.kind, "no-command");

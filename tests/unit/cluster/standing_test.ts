@@ -1,4 +1,7 @@
-/** The standing requests of operators: which one counts, and how long a suspension lasts. */
+/**
+ * Tests standing requests, such as a drain or a suspension, which stay in force until an operator withdraws them: which
+ * one wins, and how long a suspension lasts.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { Engine } from "../../../core/cluster/engine.ts";
@@ -18,19 +21,19 @@ const request: fc.Arbitrary<StandingRequest> = fc.record({
 
 const key = ({ version, on, by, reason, force }: StandingRequest) => JSON.stringify([version, on, by, reason, force]);
 
-Deno.test("of two standing requests that are not alike exactly one replaces the other", () => {
+Deno.test("of two different standing requests, exactly one replaces the other", () => {
   fc.assert(fc.property(request, request, (a, b) => {
     assert.equal(Number(replaces(a, b)) + Number(replaces(b, a)), key(a) === key(b) ? 0 : 1);
   }));
 });
 
-Deno.test("standing requests that replace each other never go round in a circle", () => {
+Deno.test("the precedence of standing requests has no cycle", () => {
   fc.assert(fc.property(request, request, request, (a, b, c) => {
     if (replaces(a, b) && replaces(b, c)) assert.ok(replaces(a, c));
   }));
 });
 
-/** An engine whose memory is taken up again, as after a restart. */
+/** Returns an engine that loads this stored state, as after a restart. */
 function alone(durable: DurableState, nowMs: number): Engine {
   const spec = clusterOf("three", 1);
   return new Engine({ spec, me: "server1", incarnation: `${nowMs}`, durable, remembers: true, nowMs, seed: 1 });
@@ -42,7 +45,7 @@ function ask(engine: Engine, request: OperatorRequest, nowMs: number) {
 
 const HOUR_MS = 3_600_000;
 
-Deno.test("a suspension goes on after a restart, and at most a minute of it is counted twice", () => {
+Deno.test("a suspension continues after a restart, and at most a minute of it is counted twice", () => {
   const engine = alone(emptyDurableState(), 0);
   let written = emptyDurableState();
   const suspend = { op: "suspend", monitor: "service1", forMs: 2 * HOUR_MS, reason: "patch", by: "alice" } as const;
@@ -56,7 +59,7 @@ Deno.test("a suspension goes on after a restart, and at most a minute of it is c
   }
   const leftMs = written.standing!.suspend!["service1"]!.leftMs!;
   assert.ok(leftMs >= HOUR_MS && leftMs <= HOUR_MS + 61_000, `${leftMs} ms`);
-  // The clock of another life begins anywhere.
+  // The clock of a new incarnation has an arbitrary origin.
   const next = alone(written, 7 * HOUR_MS);
   const { suspended } = next.view().monitors.find(({ name }) => name === "service1")!;
   assert.deepEqual(suspended, { by: "alice", reason: "patch", leftMs, unheard: ["server2", "server3"] });
@@ -89,7 +92,7 @@ Deno.test("two operators at once: all servers end up with the same request, and 
   assert.ok(views.every(({ by, leftMs, unheard }) => by === "bob" && leftMs! > 88_000 && unheard.length === 0));
 });
 
-Deno.test("what is no longer in the file is forgotten, and what has no later version is refused", () => {
+Deno.test("a request about something that is no longer configured is dropped, and one whose version is at the limit is refused", () => {
   const at = (version: number) => ({ version, on: true, by: "alice" });
   const standing = { drain: { server9: at(1), server2: at(2 ** 48) }, suspend: { gone: at(1) } };
   const engine = alone({ ...emptyDurableState(), standing }, 0);

@@ -1,4 +1,4 @@
-/** The cause that scripts and notifications get for a start on another server than the last one. */
+/** Tests the cause that scripts and notifications get when a group starts on a different server than before. */
 import assert from "node:assert/strict";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";

@@ -4,7 +4,10 @@ import { clusterOf } from "../../sim/kinds.ts";
 
 const GROUPS = 6;
 
-/** Returns the most groups that start at once in a failover. With `isStrained`, the standby says so of each answer. */
+/**
+ * Returns the largest number of groups that start at once in a failover. With `isStrained`, the standby reports
+ * overload with each witness answer.
+ */
 function mostAtOnce(isStrained) {
   const world = new World(clusterOf("two-and-witness", GROUPS), 1);
   world.startAll();

@@ -1,4 +1,4 @@
-/** The state of an engine: all of it is in the tree that is copied, printed and compared. */
+/** Tests that all of an engine's state is in the tree that is copied, printed and compared. */
 import assert from "node:assert/strict";
 import { partsOf } from "../../../core/cluster/parts.ts";
 import { heartbeatOf } from "../../../core/cluster/protocol/heartbeat.ts";
@@ -12,8 +12,8 @@ import { forkTest, QUICK_KINDS } from "./fork_suite.ts";
 for (const kind of QUICK_KINDS) forkTest(kind);
 
 /**
- * The memory of each server at several moments of a history, when its clock is `offsetMs` ahead; times are relative to
- * it.
+ * Returns the state of each server at several moments of a run, with its clock `offsetMs` ahead. Times are relative to
+ * that clock.
  */
 function remembered(kind: Kind, offsetMs: (index: number) => number): string[] {
   const world = new World(clusterOf(kind, 2), 7);
@@ -22,7 +22,7 @@ function remembered(kind: Kind, offsetMs: (index: number) => number): string[] {
   const texts: string[] = [];
   const look = (forMs: number) => {
     world.run(forMs);
-    // To the microsecond: more than that is lost when offsets are added.
+    // Round to the microsecond, because adding offsets loses any finer precision.
     const time = (ms: number, server: string) => Math.round((ms - (clocks.get(server) ?? NaN)) * 1_000);
     for (const { engine } of world.machines) if (engine) texts.push(stateText(engine.state(), { time }));
   };
@@ -46,8 +46,8 @@ function remembered(kind: Kind, offsetMs: (index: number) => number): string[] {
   return texts;
 }
 
-Deno.test("times in a state are known as such, and whose clock they are on", () => {
-  // With everything that a cluster can have.
+Deno.test("every time in the state is marked as a time, with the clock that it belongs to", () => {
+  // These kinds cover every feature that a cluster can have.
   for (const kind of ["two-and-tie-breaker-and-fence", "three", "four-and-witness"] as const) {
     const texts = remembered(kind, () => 0);
     assert.ok(texts.length > 10);
@@ -55,7 +55,7 @@ Deno.test("times in a state are known as such, and whose clock they are on", () 
   }
 });
 
-Deno.test("a part of the engine takes in a heartbeat that was admitted, and no other", () => {
+Deno.test("the parts of the engine process only heartbeats that were admitted", () => {
   const [me, peer] = ["server1", "server2"];
   const start = { spec: clusterOf("two", 1), durable: emptyDurableState(), remembers: true, nowMs: 0, seed: 1 };
   const states = [me, peer].map((name) => newState({ ...start, me: name!, incarnation: name! }));

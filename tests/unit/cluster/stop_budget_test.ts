@@ -14,7 +14,7 @@ import { MAX_DETECTION_MS, MIN_DETECTION_MS, timingFor } from "../../../core/clu
 
 const stopTimes = fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }).map((ms) => timingFor(ms).stopMs);
 
-Deno.test("the parts of an emergency stop are never more than the emergency stop", () => {
+Deno.test("the steps of self-fencing never add up to more than its time", () => {
   fc.assert(fc.property(fc.integer({ min: 0, max: 1_000_000 }), (budgetMs) => {
     const { addressesMs, stopsMs, killMs, againMs, graceMs } = emergencyStopBudget(budgetMs);
     const sum = addressesMs + stopsMs + killMs + againMs + graceMs;
@@ -22,7 +22,7 @@ Deno.test("the parts of an emergency stop are never more than the emergency stop
   }));
 });
 
-Deno.test("whatever answers a failed emergency stop fits into the stop time with it", () => {
+Deno.test("self-fencing and the action that follows its failure fit into the stop time together", () => {
   fc.assert(fc.property(stopTimes, (stopMs) => {
     const budgetMs = Math.floor(stopMs * EMERGENCY_STOP_SHARE);
     for (const action of ["shutdown", "reboot"] as const) {
@@ -34,7 +34,7 @@ Deno.test("whatever answers a failed emergency stop fits into the stop time with
   }));
 });
 
-Deno.test("the parts at the fast timing are those that the documentation shows", () => {
+Deno.test("the steps at the fast timing match the documentation", () => {
   assert.deepEqual(emergencyStopBudget(1_117), {
     addressesMs: 139,
     stopsMs: 642,
@@ -55,7 +55,7 @@ Deno.test("the parts at the fast timing are those that the documentation shows",
   ]);
 });
 
-Deno.test("with the times of a group, the switch ends by its deadline, and the last resort within the stop time", () => {
+Deno.test("with a group's own timing, the dead man's switch ends by its deadline, and the last resort within the stop time", () => {
   const groups = fc.tuple(stopTimes, fc.integer({ min: 0, max: 600_000 }), fc.boolean());
   fc.assert(fc.property(groups, ([restMs, stopTimeMs, killsFirst]) => {
     const timing = { pauseMs: 100, stopMs: restMs + stopTimeMs, stopTimeMs, killsFirst };

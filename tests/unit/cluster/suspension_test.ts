@@ -1,4 +1,4 @@
-/** Which monitors a suspension silences. */
+/** Tests which monitors a suspension turns off. */
 import assert from "node:assert/strict";
 import { Engine } from "../../../core/cluster/engine.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";

@@ -5,7 +5,7 @@ import { timerTest } from "../fake_clock.ts";
 
 const TIMES = { sharesMs: 500, poolMs: 8_000, stopTimeMs: 0, killsFirst: true, overtimeMs: 100, commands: 1 };
 
-/** Fires a switch whose runs all fail after 10 ms. Returns what it does. */
+/** Fires a dead man's switch whose stop attempts all fail after 10 ms. Returns its actions. */
 function failing(report, { mayEndMachine = true, isFenced = false } = {}) {
   const log: string[] = [];
   const port = {
@@ -33,7 +33,7 @@ timerTest("a switch retries with twice the time until its deadline, and then tak
   assert.deepEqual(log, [...runs, "clean up", "down false"]);
 });
 
-timerTest("a group that the agent or the executor has fenced costs no machine", async () => {
+timerTest("a group that the agent or the executor has fenced causes no power action", async () => {
   const all = [failing({ inMs: -1, hurried: true, fenced: true }), failing({ inMs: 300 }, { isFenced: true })];
   await sleep(5_000);
   for (const { log } of all) assert.deepEqual([log.includes("power"), log.at(-1)], [false, "down false"]);
@@ -45,7 +45,7 @@ timerTest("without a last resort, a switch retries once", async () => {
   assert.deepEqual(log, ["graceful 8500", "kill 200", "clean up", "down false"]);
 });
 
-timerTest("a deadline moves only forwards, and a switch that is called off begins nothing", async () => {
+timerTest("a deadline only moves forwards, and a cancelled switch starts nothing", async () => {
   const { log, firing } = failing({ inMs: 500 });
   firing.postpone(performance.now() + 2_000);
   firing.postpone(performance.now() + 100);
@@ -56,7 +56,7 @@ timerTest("a deadline moves only forwards, and a switch that is called off begin
   assert.deepEqual([log, log.includes("power")], [before, false]);
 });
 
-Deno.test("only a switch that was suspended with its machine counts its deadline from now", () => {
+Deno.test("only a switch whose machine has slept counts its deadline from now", () => {
   const deadline = (report, mayEndMachine = true) =>
     firingDeadlineMs(TIMES, { hurried: false, fenced: false, deadlineMs: 1_000, ...report }, mayEndMachine, 900);
   assert.deepEqual([deadline({}), deadline({ deadlineMs: 1_200 }), deadline({ deadlineMs: 0 })], [1_400, 1_200, 9_400]);

@@ -5,7 +5,7 @@ import type { Event } from "../../../core/cluster/events.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { step } from "./quick_disk.ts";
 
-/** When a server that nobody answers but the tie-breaker claims, where each answer of that takes `tookMs`. */
+/** Returns when a server that reaches only the tie-breaker claims the group, if each probe takes `tookMs`. */
 function claimsAtMs(tookMs: number): number {
   const spec = clusterOf("two-and-tie-breaker", 1);
   const engine = new Engine({
@@ -26,7 +26,7 @@ function claimsAtMs(tookMs: number): number {
   const { detectionMs } = spec.timing;
   for (let ms = 0; claimed === undefined && ms < 3 * detectionMs; ms += 10) {
     at({ type: "tick" }, ms);
-    // The first question is asked while the other side still has the tie-breaker, and answered when this one has it.
+    // The first probe starts while the other side still reaches the tie-breaker, and is answered once this side does.
     const startedMs = ms - tookMs;
     if (ms >= detectionMs && ms % 100 === 0) at({ type: "tie-breaker", startedMs, reached: true, message: "" }, ms);
   }

@@ -10,13 +10,13 @@ import {
   worstConfirmationMs,
 } from "../../../core/cluster/timing.ts";
 
-Deno.test("every preset keeps both inequalities, and relaxed has the guide's numbers", () => {
+Deno.test("every preset satisfies both inequalities, and relaxed has the numbers of the EXPRESSCLUSTER guide", () => {
   for (const timing of Object.values(TIMING_PRESETS)) assert.deepEqual(checkTiming(timing), []);
   assert.equal(TIMING_PRESETS.relaxed.intervalMs, 3_000);
   assert.equal(TIMING_PRESETS.relaxed.detectionMs, 30_000);
 });
 
-Deno.test("timingFor is sound for every detection time that can be asked for", () => {
+Deno.test("timingFor returns a safe timing for every allowed detection time", () => {
   fc.assert(fc.property(fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }), (detectionMs) => {
     const timing = timingFor(detectionMs);
     assert.deepEqual(checkTiming(timing), [], JSON.stringify(timing));
@@ -34,7 +34,7 @@ Deno.test("safeDetectionMs is the smallest detection time that is accepted", () 
   }));
 });
 
-Deno.test("a lease that a healthy server would lose is refused with the interval that would do", () => {
+Deno.test("a lease that a healthy server would lose is refused, with an interval that would work", () => {
   const timing = { ...TIMING_PRESETS.fast, intervalMs: 300 };
   const [problem] = checkTiming(timing);
   assert.ok(problem?.key === "leaseMs");
@@ -44,7 +44,7 @@ Deno.test("a lease that a healthy server would lose is refused with the interval
   assert.ok(worstConfirmationMs({ intervalMs: would + 1 }) >= timing.leaseMs);
 });
 
-Deno.test("times that are no times are refused before anything is computed from them", () => {
+Deno.test("invalid times are refused before anything is computed from them", () => {
   for (const wrong of [0, -1, NaN, Infinity]) {
     assert.deepEqual(checkTiming({ ...TIMING_PRESETS.fast, stopMs: wrong }).map(({ key }) => key), ["stopMs"]);
   }

@@ -1,3 +1,7 @@
+/**
+ * Tests when a committed configuration is undone because a group that served before fails to start with it. Each server
+ * watches the affected groups until they serve.
+ */
 import assert from "node:assert/strict";
 import { afterNews, afterStep, undoOf } from "../../../core/cluster/files/undo.ts";
 
@@ -15,7 +19,7 @@ Deno.test("undo: a failure counts where the group served, or anywhere if the res
   assert.deepEqual([blamed("b", "app"), blamed("a", "disk")], [undefined, undefined]);
 });
 
-Deno.test("undo: the watch and its failure end when the group serves, or a server does not watch", () => {
+Deno.test("undo: the watch and its failure end when the group serves, or a server is not watching", () => {
   const failed = afterStep(WATCH, "a", failing("app"));
   for (const ended of [afterStep(failed, "a", state({ phase: "online", raised: 3 })), afterNews(failed, undefined)]) {
     assert.deepEqual([ended.groups, ended.failure], [[], undefined]);
@@ -23,7 +27,7 @@ Deno.test("undo: the watch and its failure end when the group serves, or a serve
   assert.ok(afterStep(failed, "a", state({ phase: "online", raised: 3, awaited: {} })).failure);
 });
 
-Deno.test("undo: changed storage bars it once its start has succeeded, on any server", () => {
+Deno.test("undo: a change of storage rules it out once its start has succeeded on any server", () => {
   const watch = { ...WATCH, storage: [{ group: "g", index: 0 }] };
   assert.equal(afterStep(watch, "a", state({ phase: "activating", raised: 1 })).bar, undefined);
   assert.equal(afterStep(watch, "a", state({ phase: "activating", raised: 2 })).bar, "storage");
@@ -31,7 +35,7 @@ Deno.test("undo: changed storage bars it once its start has succeeded, on any se
   assert.deepEqual(undoOf(barred, { generation: 2, order: [] }, {}, []), { waits: { kind: "barred", bar: "storage" } });
 });
 
-Deno.test("undo: waits until all servers of the change are heard with its generation", () => {
+Deno.test("undo: it waits until all servers of the change are reachable and report its generation", () => {
   const view = { servers: [], groups: [], votes: { quorum: true } };
   const files = (generation) => [{ server: "a", generation: 2 }, { server: "b", generation }];
   const next = (generation) => undoOf(WATCH, { generation: 2, order: ["a", "b"] }, view, files(generation));

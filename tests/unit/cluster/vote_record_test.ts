@@ -1,3 +1,6 @@
+/**
+ * Tests `learn`, which updates a voter's record of a group (holder, epoch, won, released) from another server's record.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { emptyVoteRecord, isPromisedTo, learn, type VoteRecord } from "../../../core/cluster/votes/vote_record.ts";
@@ -23,7 +26,7 @@ Deno.test("learn never lowers an epoch, and never takes a release back", () => {
   }));
 });
 
-Deno.test("learn believes a later epoch only from its winner's own mouth", () => {
+Deno.test("learn accepts a later epoch only from its winner", () => {
   fc.assert(fc.property(voteRecord, voteRecord, server, (mine, theirs, sender) => {
     const learnt = learn(mine, theirs, sender);
     if (learnt.epoch > mine.epoch) {
@@ -33,7 +36,7 @@ Deno.test("learn believes a later epoch only from its winner's own mouth", () =>
   }));
 });
 
-Deno.test("of two that claimed the same epoch the winner is believed by who has given it up, and by nobody else", () => {
+Deno.test("if two servers claimed the same epoch, only a voter that has given it up accepts the winner", () => {
   const loser: VoteRecord = { epoch: 3, holder: "server3", won: false, released: true };
   const winner: VoteRecord = { epoch: 3, holder: "server2", won: true, released: false };
   assert.deepEqual(learn(loser, winner, "server2"), winner);
@@ -43,7 +46,7 @@ Deno.test("of two that claimed the same epoch the winner is believed by who has 
   }
 });
 
-Deno.test("learn believes a release of the same epoch from anybody, and learning twice is learning once", () => {
+Deno.test("learn accepts a release of the same epoch from any server, and is idempotent", () => {
   const mine: VoteRecord = { epoch: 3, holder: "server1", won: true, released: false };
   const told = learn(mine, { ...mine, released: true }, "server3");
   assert.ok(told.released);

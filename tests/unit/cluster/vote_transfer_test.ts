@@ -1,3 +1,4 @@
+/** Tests the transfer of a leaving server's vote to another server, with lost and reordered messages and restarts. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
@@ -18,13 +19,13 @@ const spec: ClusterSpec = {
   emergencyStop: "shutdown",
 };
 
-/** One server with nothing but its votes. */
+/** A server reduced to its votes. */
 class Node {
   /** The content of its disk. */
   durable: DurableState = emptyDurableState();
   state!: EngineState;
   parts!: Parts;
-  /** It has begun to leave: it gives its votes once and takes none. */
+  /** Whether it has begun to leave. It then transfers its votes once, and accepts none. */
   gave = false;
   #lives = 0;
   #sequence = 0;
@@ -42,7 +43,7 @@ class Node {
     this.parts = partsOf(spec, this.state);
   }
 
-  /** Its disk has taken everything. */
+  /** Completes all pending disk writes. */
   sync(): void {
     const { local, disk } = this.parts;
     local.remember();
@@ -51,7 +52,7 @@ class Node {
     disk.ended(write.number);
   }
 
-  /** Votes that it says it has. */
+  /** The votes that it claims to hold. */
   get votes(): string[] {
     return this.parts.disk.votes(this.parts.voteTransfer.votes);
   }
@@ -89,7 +90,7 @@ class Node {
   }
 }
 
-/** Everything that may happen to votes on the move, in any order. */
+/** An event that can affect a vote transfer. The tests run these in any order. */
 type Act =
   | { do: "send"; from: number; to: number }
   | { do: "deliver"; pick: number; keep: boolean }
@@ -151,7 +152,7 @@ class Mesh {
     }
   }
 
-  /** Everybody hears everybody, `rounds` times. */
+  /** Delivers heartbeats between all servers, `rounds` times. */
   exchange(rounds: number): void {
     for (let round = 0; round < rounds; round++) {
       for (const from of this.nodes) {
@@ -163,7 +164,7 @@ class Mesh {
     }
   }
 
-  /** The servers that would vote with each vote now. */
+  /** For each vote, the servers that would cast it now. */
   get hands(): Map<string, string[]> {
     return new Map(
       SERVERS.map((vote) => [vote, this.nodes.filter(({ votes }) => votes.includes(vote)).map(({ name }) => name)]),
@@ -171,7 +172,7 @@ class Mesh {
   }
 }
 
-Deno.test("a vote is never in two hands, whatever becomes of the messages", () => {
+Deno.test("no vote ever has two holders, whatever happens to the messages", () => {
   fc.assert(
     fc.property(fc.array(act, { minLength: 20, maxLength: 120 }), (acts) => {
       const mesh = new Mesh();
@@ -186,7 +187,7 @@ Deno.test("a vote is never in two hands, whatever becomes of the messages", () =
   );
 });
 
-Deno.test("when everybody is back and heard, everybody has the own vote again", () => {
+Deno.test("once all servers are back and reachable, each holds its own vote again", () => {
   fc.assert(
     fc.property(fc.array(act, { minLength: 20, maxLength: 120 }), (acts) => {
       const mesh = new Mesh();
@@ -200,7 +201,7 @@ Deno.test("when everybody is back and heard, everybody has the own vote again", 
   );
 });
 
-Deno.test("a server that may have forgotten its serial number keeps its vote until it has heard everybody", () => {
+Deno.test("a server that may have lost its serial number keeps its vote until it has reached all servers", () => {
   const mesh = new Mesh();
   const [first, second, third] = mesh.nodes as [Node, Node, Node];
   assert.ok(first.parts.voteTransfer.knowsSerial);

@@ -1,9 +1,11 @@
-/** A holder that restarts asks the witness for confirmations only if its sweep takes long. */
+/**
+ * Tests that a restarted active server asks the witness to confirm its lease only if its startup cleanup takes long.
+ */
 import assert from "node:assert/strict";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
-/** Returns whether the next agent of the carrier has written to the witness after `ms` of a long sweep. */
+/** Returns whether the restarted agent has written to the witness after `ms` of a long startup cleanup. */
 function hasWritten(ms: number): boolean {
   const world = new World(clusterOf("two-and-witness", 1), 1);
   world.startAll();
@@ -17,10 +19,10 @@ function hasWritten(ms: number): boolean {
   return world.witness.record("failover1") !== before;
 }
 
-Deno.test("the first interval of a sweep costs no write to the witness", () => {
+Deno.test("the first interval of a startup cleanup causes no write to the witness", () => {
   assert.equal(hasWritten(190), false);
 });
 
-Deno.test("a longer sweep is confirmed by the witness", () => {
+Deno.test("a longer startup cleanup is confirmed by the witness", () => {
   assert.equal(hasWritten(500), true);
 });

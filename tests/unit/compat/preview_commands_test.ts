@@ -1,4 +1,4 @@
-/** The options and the JSON of the preview's commands. */
+/** Tests compatibility with the command options and JSON output of the preview release. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
@@ -13,7 +13,7 @@ async function question(words: string) {
   return JSON.parse((await simulated(argv, simulateOptions(argv), styleFor(false))).text).questions[0];
 }
 
-Deno.test("preview: simulate takes the old options, and answers them in the old words", async () => {
+Deno.test("preview: simulate accepts the old options, and answers with the old field names", async () => {
   const old = await question("--freeze=server2=1s --device all --isolate server1 --story");
   const today = await question("--hang=server2=1s --third-vote all --isolate server1 --trace");
   assert.deepEqual(old.groups, today.groups);
@@ -26,7 +26,7 @@ Deno.test("preview: simulate takes the old options, and answers them in the old 
   assert.equal(wait.text, wait.why.text);
 });
 
-Deno.test("preview: its words of the journal are still explained", () => {
+Deno.test("preview: its journal codes are still explained", () => {
   assert.equal(withPreviewWords(REASONS)["both-active"], REASONS["dual-active"]);
   assert.deepEqual(["fenced", "claim", "constructor"].map(presentWord), ["emergency-stopped", "claim", "constructor"]);
 });

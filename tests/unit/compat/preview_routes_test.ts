@@ -1,4 +1,4 @@
-/** The routes and metrics of the preview answer as they did. */
+/** Tests compatibility with the HTTP routes and metrics of the preview release. */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
@@ -12,7 +12,7 @@ import { measuredView } from "../http/measured_view.ts";
 const post = (path, { token = TOKEN, body = "" as BodyInit } = {}) =>
   new Request(`http://localhost${path}`, { method: "POST", headers: { Authorization: `Bearer ${token}` }, body });
 
-Deno.test("preview: GET /status has the old names, and sentences where today has reasons", async () => {
+Deno.test("preview: GET /status has the old field names, and messages in place of reasons", async () => {
   const line = { code: "lease-lost", level: "error", text: "Lost.", failure: { code: 5, message: "m" } };
   const tieBreakers = [{ name: "gateway", type: "ping", reached: true, message: "" }];
   const view = { ...viewOf(), tieBreakers, reasons: [line] } as unknown as AgentView;
@@ -85,7 +85,7 @@ Deno.test("preview: refusals have their old statuses", async () => {
   }
 });
 
-Deno.test("preview: a file is the body, and the rest is in the query", async () => {
+Deno.test("preview: the configuration is the request body, and the other parameters are in the query", async () => {
   const asked: unknown[] = [];
   const outcome = { generation: 1, digest: "d", reach: "live" as const, order: [], late: [], warnings: [] };
   const ask = endpointOf({
@@ -100,7 +100,7 @@ Deno.test("preview: a file is the body, and the rest is in the query", async () 
   assert.deepEqual(await (await ask(post("/preflight"))).json(), { all: false });
 });
 
-Deno.test("preview: the old metrics stand beside the new ones", async () => {
+Deno.test("preview: the old metrics are served next to the new ones", async () => {
   const view = { ...measuredView(), tieBreakers: [{ name: "gateway", reached: true }] };
   view.checks = { m: { elapsedMs: 1, verdict: { status: "normal", measurements: { tookMs: 20, rows: 3 } } } } as never;
   const lines = (await (await readFrom({ view: () => view as AgentView }, "/metrics")).text()).split("\n");
@@ -113,7 +113,7 @@ Deno.test("preview: the old metrics stand beside the new ones", async () => {
   ]);
 });
 
-Deno.test("preview: without TLS another machine reads what it could read, and does nothing else", async () => {
+Deno.test("preview: without TLS, another machine can read what it could before, and nothing more", async () => {
   const agent = agentOf({ view: viewOf });
   const app = await createApp(agent, "1", new EventFeed(agent.journal), FEATURES);
   for (const open of [true, false]) {

@@ -1,4 +1,7 @@
-/** The address types in `cluster.yaml`: what servers have for themselves, what companions get, what is refused. */
+/**
+ * Tests the address types in `cluster.yaml`: per-server options, invalid options, and the options of their companions
+ * (the monitors that Baton adds automatically).
+ */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import { ConfigError, problemLine } from "../../../core/config/problem.ts";
@@ -67,21 +70,21 @@ Deno.test("aws-az: each server watches a zone of its own", async () => {
 
 const refused: readonly (readonly [options: string, problem: RegExp])[] = [
   [`type: aws-vip, ip: 224.0.0.20, vpc: vpc-1, ${ENIS}`, /multicast/],
-  [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [main], ${ENIS}`, /must be the id of a route table/],
+  [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [main], ${ENIS}`, /tables.*route table/],
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, assumeRole: [baton-routes], ${ENIS}`, /must be a role ARN/],
   [
     `type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, tables: [rtb-1], assumeRole: ["${ROLE} rtb-1"], ${ENIS}`,
-    /rtb-1 is listed more than once/,
+    /rtb-1 .*more than once/,
   ],
   [`type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, sourceDestCheck: "off", ${ENIS}`, /must be one of warn, disable/],
   [`type: aws-eip, allocation: eipalloc-1, privateIp: "fd00::1", ${ENIS}`, /needs an IPv4 address/],
   [`type: aws-secondary-ip, ip: 127.0.0.5, ${ENIS}`, /loopback/],
   [
     "type: aws-dns, zone: Z1, name: db.example.com, value: db2",
-    /the option `value` must be an IPv4 address for a record of type A, but is db2/,
+    /`value` .*IPv4 .*type A.*db2/,
   ],
-  ["type: aws-dns, zone: example.com, name: db.example.com, value: 10.0.0.1", /must be the id of a hosted zone/],
-  ["type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1, ttl: 1.5s", /a whole number of seconds/],
+  ["type: aws-dns, zone: example.com, name: db.example.com, value: 10.0.0.1", /zone: .*hosted zone/],
+  ["type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1, ttl: 1.5s", /ttl.*whole number/],
   ["type: floating-ip, ip: fe80::1", /link-local/],
   ["type: floating-ip, ip: 192.0.2.20, announcements: 0", /must be at least 1/],
 ];

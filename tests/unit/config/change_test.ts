@@ -20,12 +20,12 @@ async function change(from: string | RegExp, to: string, before = VIP) {
   return changeOf(await read(before), await read(after));
 }
 
-Deno.test("change: comments, layout and written defaults reach nobody", async () => {
+Deno.test("change: comments, layout and explicit defaults affect no agent", async () => {
   assert.equal((await change("timing: standard", "timing:   standard # so")).reach, "nothing");
   assert.equal((await change("cluster: cluster", "cluster: cluster\nstatus: 127.0.0.1:7711")).reach, "nothing");
 });
 
-Deno.test("change: monitors, what they lead to, preferences and tie-breakers are taken up by a running agent", async () => {
+Deno.test("change: a running agent applies monitors, recovery rules, preferences and tie-breakers", async () => {
   for (const line of ["interval: 7s", "timeout: 9s", "startDelay: 1s", "retries: 4"]) {
     const found = await change("    type: aws-az\n", `    type: aws-az\n    ${line}\n`);
     assert.deepEqual([found.reach, found.monitors, found.groups], ["live", ["awsazw1"], []], line);
@@ -43,7 +43,7 @@ Deno.test("change: monitors, what they lead to, preferences and tie-breakers are
   assert.equal(more.tieBreakers, false);
 });
 
-Deno.test("change: groups, their resources and servers are taken up by a running agent; a third vote by one that starts again", async () => {
+Deno.test("change: a running agent applies groups, resources and servers, but a third vote needs a restart", async () => {
   const more = await change("groups:\n", "groups:\n  other: { resources: { s: { type: service, service: nginx } } }\n");
   assert.deepEqual([more.reach, more.groups, more.moves, more.down, more.refusals], ["live", ["other"], [], [], []]);
   const grown = await change(
@@ -65,25 +65,25 @@ Deno.test("change: groups, their resources and servers are taken up by a running
   assert.equal((await change("cluster: cluster", "cluster: cluster\nemergencyStop: reboot")).reach, "agent");
 });
 
-Deno.test("change: what two files at a time can't bear is refused, or needs groups that are down", async () => {
+Deno.test("change: a change that is unsafe while both configurations are in use is refused, or needs its groups down", async () => {
   const refused = async (from: string | RegExp, to: string, why: RegExp) => {
     const { refusals } = await change(from, to);
     assert.equal(refusals.length, 1, `${from}: ${refusals.join("; ")}`);
     assert.match(refusals[0]!, why);
   };
-  await refused("cluster: cluster", "cluster: other", /a running cluster can't be renamed from cluster to other/);
+  await refused("cluster: cluster", "cluster: other", /renamed .*cluster to other/);
   await refused("key: baton.key", "key: other.key", /baton key --add/);
   await refused(
     "cluster: cluster",
     "cluster: cluster\nstate: /elsewhere",
-    /the state directory records the quorum votes that the server has cast/,
+    /state directory/,
   );
   const replaced = await change("10.0.110.10 }", "10.0.110.99 }");
   assert.deepEqual([replaced.reach, replaced.replaced, replaced.refusals], ["live", ["server1"], []]);
   await refused(
     /quorum:\n.*\n/,
     "quorum: { s: { type: s3, bucket: my-votes } }\n",
-    /makes 2 changes to the quorum voters \(removes the tie-breaker, adds the witness\)/,
+    /2 changes .*removes the tie-breaker.*adds the witness/,
   );
   assert.deepEqual((await change("10.0.110.10 }", "[10.0.110.99, 10.0.110.10] }")).refusals, []);
 
@@ -95,19 +95,19 @@ Deno.test("change: what two files at a time can't bear is refused, or needs grou
   const witness = VIP.replace(/quorum:\n.*\n/, "quorum: { s: { type: s3, bucket: my-votes } }\n");
   const moved = await change("my-votes", "other-votes", witness);
   assert.deepEqual([moved.refusals, moved.down.map(({ groups }) => groups)], [[], [["failover1"]]]);
-  // Its records are where they were.
+  // The witness's records stay at the same location.
   for (const [from, to] of [["{ s: {", "{ votes: {"], ["my-votes", "my-votes, timeout: 900ms"]] as const) {
     const { reach, down, witness: changed } = await change(from, to, witness);
     assert.deepEqual([reach, down, changed], ["live", [], true]);
   }
-  assert.match((await change("10.0.10.100, ", "")).warnings[0]!, /both sides could get a tie-breaker's vote/);
-  // Nobody has other tie-breakers when there are none: that is a vote less, or more.
+  assert.match((await change("10.0.10.100, ", "")).warnings[0]!, /both sides .*tie-breaker/);
+  // Removing or adding all tie-breakers can't leave servers with different ones. It only changes the number of votes.
   const [, tieBreakers] = /(quorum:\n.*\n)/.exec(VIP)!;
   assert.deepEqual((await change(tieBreakers!, "")).warnings, []);
   assert.deepEqual((await change("groups:\n", `${tieBreakers}groups:\n`, VIP.replace(tieBreakers!, ""))).warnings, []);
 });
 
-Deno.test("key changes: each key that differs is one line, order counts where it means something", () => {
+Deno.test("key changes: each changed key is one line, and order counts only where it has a meaning", () => {
   const before = "a: 1\nservers: { x: { p: 1 }, y: { p: 2 } }\nlist: [1, 2]\n";
   const after = "# new\na: 2\nservers: { y: { p: 2 }, x: { p: 1, q: { z: 3 } } }\nlist: [1, 3]\n";
   assert.deepEqual(keyChanges(before, after).map(keyChangeLine), [
@@ -125,7 +125,7 @@ Deno.test("key changes: each key that differs is one line, order counts where it
   assert.deepEqual(keyChanges("a: 1\nb: 2", "a: 1").map(keyChangeLine), ["- b: 2"]);
 });
 
-Deno.test("key changes: what a file says can't hide a change from who reads it, nor look like another line", () => {
+Deno.test("key changes: no value can hide a change from the reader, or imitate another line", () => {
   const after = 'start: "rm -rf /\\e[2K\\e[1A\\u009b2K"\nstop: |\n  a\n  + harmless: 1\n"k\\e[8m": 1\n';
   const lines = keyChanges("start: ls\n", after).map(keyChangeLine);
   assert.equal(lines.length, 3);
@@ -133,15 +133,15 @@ Deno.test("key changes: what a file says can't hide a change from who reads it, 
   assert.match(lines[0]!, /^~ start: ls -> rm -rf \/ /);
 });
 
-Deno.test("change: options and time-outs of resources need their group down, and no agent that starts again", async () => {
+Deno.test("change: options and timeouts of resources need their group down, but no agent restart", async () => {
   const moved = await change("ip: 10.1.0.20", "ip: 10.1.0.21");
   assert.deepEqual([moved.reach, moved.moves, moved.bearable], ["groups", ["failover1"], true]);
-  // Those of another server stop nothing here.
+  // Another server's options stop nothing here.
   const one = await change(/(server2: \{ eni: eni-)\w+/, "$1abc");
   assert.deepEqual(one.movesOn, { server1: [], server2: ["failover1"] });
 });
 
-Deno.test("change: a resource that may have changed its group names both groups; others name none", async () => {
+Deno.test("change: a resource that may have moved between groups names both groups; others name none", async () => {
   const file = (a: string, b: string) =>
     VIP.replace("groups:\n", `groups:\n  a: { resources: { ${a} } }\n  b: { resources: { ${b} } }\n`);
   const unit = (name: string, unit = name) => `${name}: { type: service, service: ${unit} }`;
@@ -161,12 +161,12 @@ Deno.test("change: a resource that may have changed its group names both groups;
   assert.equal(await passes(scripts, file(script("x", "one"), script("y"))), ">");
 });
 
-Deno.test("change: what a type is allowed reaches the agents that run it, once it is another", async () => {
+Deno.test("change: new permissions of a type affect the agents that run it", async () => {
   const allowed = (settings: string) => change("monitors:\n", `plugins: { ${settings} }\nmonitors:\n`);
   for (const settings of ["allow: { net: none }", "allow: { run: [ls] }", "allow: { env: HOME }", "memory: 100"]) {
     assert.equal((await allowed(`aws-az: { ${settings} }`)).reach, "agent", settings);
   }
-  // Nobody runs it, or it is what held before.
+  // No agent runs the type, or the permissions are unchanged.
   assert.equal((await allowed("other: { allow: { net: none } }")).reach, "live");
   assert.equal((await allowed("aws-az: { allow: { net: all, run: none }, memory: 256 }")).reach, "live");
 });

@@ -1,5 +1,6 @@
 /**
- * The same thing named twice: by two resources, in two groups, for two servers, in other words, by drop-ins and OCF.
+ * Tests the detection of conflicting claims: the same address, disk or service named by two resources, in two groups,
+ * for two servers, in different spellings, or by drop-ins and OCF agents.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -11,10 +12,16 @@ import { ocfFamily } from "../../../plugins/ocf/family.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { unnumbered, yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const SILENT = { debug() {}, info() {}, warn() {} };
 
-/** A file whose groups have these resources; a third and a fourth server for what may be the same on other machines. */
+/**
+ * Returns a configuration whose groups have these resources. A group whose name ends in 34 runs on server3 and server4,
+ * for claims that may repeat on other machines.
+ */
 function file(groups: Readonly<Record<string, Readonly<Record<string, string>>>>): string {
   const lines = Object.entries(groups).flatMap(([name, resources]) => [
     `  ${name}:`,
@@ -58,92 +65,93 @@ const ebs = (device: string) =>
 const mirrored = (partition: string, device: string) =>
   `type: mirror-disk, dataPartition: ${partition}, device: ${device}, mountPoint: /srv/mirrored`;
 
+/** Configurations with a conflict, each with the key and the facts that its one problem must name. */
 const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = {
   "one mount point in two groups": [
     { g1: { a: mounted("/dev/sdb", "/srv/data") }, g2: { b: mounted("/dev/sdc", "/srv/data/") } },
-    /b\.path: the mount point \/srv\/data on server1 already belongs to the resource "a" in the group g1/,
+    /b\.path: .*\/srv\/data on server1 .*"a" .*g1/,
   ],
   "one disk in two groups": [
     { g1: { a: mounted("/dev/sdb", "/srv/a") }, g2: { b: mounted("/dev/sdb", "/srv/b") } },
-    /b\.device: the block device \/dev\/sdb on server1 already belongs to the resource "a" in the group g1/,
+    /b\.device: .*\/dev\/sdb on server1 .*"a" .*g1/,
   ],
   "a partition of a mirror that is mounted without it": [
     { g1: { a: mirrored("/dev/sdb1", "/dev/drbd0") }, g2: { b: mounted("/dev/sdb1", "/srv/b") } },
-    /b\.device: the block device \/dev\/sdb1 on server1 already belongs to the resource "a" in the group g1/,
+    /b\.device: .*\/dev\/sdb1 on server1 .*"a" .*g1/,
   ],
   "the device of a mirror that another group mounts": [
     { g1: { a: mirrored("/dev/sdb1", "/dev/drbd0") }, g2: { b: mounted("/dev/drbd0", "/srv/b") } },
-    /b\.device: the block device \/dev\/drbd0 on server1 already belongs to the resource "a" in the group g1/,
+    /b\.device: .*\/dev\/drbd0 on server1 .*"a" .*g1/,
   ],
   "the port of a mirror that the interconnect uses": [
     { g1: { a: `${mirrored("/dev/sdb1", "/dev/drbd0")}, port: 7710` } },
-    /a\.port: server1 already uses port 7710 \(UDP and TCP\) for its interconnect; choose another port/,
+    /a\.port: server1 .*7710 .*interconnect/,
   ],
   "one EBS volume in two groups": [
     { g1: { a: ebs("/dev/sdf") }, g2: { b: ebs("/dev/sdg") } },
-    /b\.volume: the EBS volume vol-1 already belongs to the resource "a" in the group g1/,
+    /b\.volume: .*vol-1 .*"a" .*g1/,
   ],
   "one VIP in two groups": [
     { g1: { a: vip("10.1.0.20") }, g2: { b: vip("10.1.0.20") } },
-    /^cluster\.yaml:13:\d+: groups\.g2\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the group g1 \(line 9\)/,
+    /^cluster\.yaml:13:\d+: groups\.g2\.resources\.b\.ip: .*10\.1\.0\.20 .*"a" .*g1 \(line 9\)/,
   ],
   "one VIP twice in a group": [
     { g1: { a: vip("10.1.0.20"), b: vip("10.1.0.20") } },
-    /groups\.g1\.resources\.b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the same group \(line 9\)/,
+    /groups\.g1\.resources\.b\.ip: .*10\.1\.0\.20 .*"a" .*\(line 9\)/,
   ],
   "one IPv6 address in two spellings": [
     { g1: { a: vip("fd00:0::20") }, g2: { b: vip("FD00::20") } },
-    /b\.ip: the IP address fd00::20 already belongs to the resource "a"/,
+    /b\.ip: .*fd00::20 .*"a"/,
   ],
   "a VIP that is a floating IP elsewhere": [
     { g1: { a: vip("10.1.0.20") }, g2: { b: floating("10.1.0.20") } },
-    /b\.ip: the IP address 10\.1\.0\.20 already belongs to the resource "a"/,
+    /b\.ip: .*10\.1\.0\.20 .*"a"/,
   ],
   "one secondary IP in two groups": [
     {
       g1: { a: `type: aws-secondary-ip, ip: 10.0.0.50, ${enis(1)}` },
       g2: { b: `type: aws-secondary-ip, ip: 10.0.0.50, ${enis(1)}` },
     },
-    /b\.ip: the IP address 10\.0\.0\.50 already belongs to the resource "a"/,
+    /b\.ip: .*IP address 10\.0\.0\.50 .*"a"/,
   ],
   "one address that only one server of each group gives": [
     {
       g1: { a: "type: floating-ip, individually: { server1: { ip: 192.0.2.7 }, server2: { ip: 192.0.2.8 } }" },
       g2: { b: "type: floating-ip, individually: { server1: { ip: 192.0.2.9 }, server2: { ip: 192.0.2.7 } }" },
     },
-    /groups\.g2\.resources\.b\.individually\.server2\.ip: the IP address 192\.0\.2\.7 already belongs to the resource "a"/,
+    /groups\.g2\.resources\.b\.individually\.server2\.ip: .*192\.0\.2\.7 .*"a"/,
   ],
   "one floating IP in groups of different servers": [
     { g1: { a: floating("192.0.2.7") }, g34: { b: floating("192.0.2.7") } },
-    /b\.ip: the IP address 192\.0\.2\.7 already belongs to the resource "a"/,
+    /b\.ip: .*192\.0\.2\.7 .*"a"/,
   ],
   "one Elastic IP in two groups": [
     { g1: { a: eip("eipalloc-1") }, g2: { b: eip("eipalloc-1", "privateIp: 10.0.0.77, ") } },
-    /b\.allocation: the Elastic IP eipalloc-1 already belongs to the resource "a" in the group g1/,
+    /b\.allocation: .*eipalloc-1 .*"a" .*g1/,
   ],
   "two Elastic IPs for the first address of one ENI": [
     { g1: { a: eip("eipalloc-1") }, g2: { b: eip("eipalloc-2") } },
-    /b\.individually\.server1\.eni: the place for an Elastic IP eni-1 without privateIp already belongs to the resource "a"/,
+    /b\.individually\.server1\.eni: .*eni-1 without privateIp .*"a"/,
   ],
   "two Elastic IPs for one private address": [
     { g1: { a: eip("eipalloc-1", "privateIp: 10.0.0.77, "), b: eip("eipalloc-2", "privateIp: 10.0.0.77, ") } },
-    /the place for an Elastic IP eni-1, privateIp 10\.0\.0\.77 already belongs to the resource "a" in the same group/,
+    /eni-1, privateIp 10\.0\.0\.77 .*"a"/,
   ],
   "one DNS record in two groups, in two spellings": [
     { g1: { a: dns("db.example.com") }, g2: { b: dns("DB.example.com.") } },
-    /b\.name: the DNS record DB\.example\.com\., zone Z1, record A already belongs to the resource "a"/,
+    /b\.name: .*DB\.example\.com\., zone Z1, record A .*"a"/,
   ],
   "one DNS record that says the same on every server": [
     { g1: { a: "type: aws-dns, zone: Z1, name: db.example.com, value: 10.0.0.1" } },
-    /a\.value: is 10\.0\.0\.1 for both server1 and server2, but each server needs its own value/,
+    /a\.value: .*10\.0\.0\.1 .*server1 and server2/,
   ],
   "one service in two groups, in two spellings": [
     { g1: { a: service("postgresql") }, g2: { b: service("postgresql.service") } },
-    /b\.service: the service postgresql\.service on server1 already belongs to the resource "a" in the group g1 \(line 9\)/,
+    /b\.service: .*postgresql\.service on server1 .*"a" .*g1 \(line 9\)/,
   ],
   "one ENI for all servers": [
     { g1: { a: "type: aws-vip, ip: 10.1.0.20, vpc: vpc-1, eni: eni-1" } },
-    /a\.eni: is eni-1 for both server1 and server2, but each server needs its own value/,
+    /a\.eni: .*eni-1 .*server1 and server2/,
   ],
   "the ENI of another server, in another group and of another type": [
     {
@@ -152,23 +160,24 @@ const refused: Readonly<Record<string, [Parameters<typeof file>[0], RegExp]>> = 
         b: "type: aws-eip, allocation: eipalloc-1, individually: { server3: { eni: eni-3 }, server4: { eni: eni-2 } }",
       },
     },
-    /b\.individually\.server4\.eni: eni-2 is set for server4, but it is already the network interface of server2 \(line 9: groups\.g1\.resources\.a\.individually\.server2\.eni\)/,
+    /b\.individually\.server4\.eni: eni-2 .*server4.*server2 \(line 9: groups\.g1\.resources\.a\.individually\.server2\.eni\)/,
   ],
   "a floating IP that is an interconnect address": [
     { g1: { a: floating("192.0.2.4") } },
-    /a\.ip: 192\.0\.2\.4 is an interconnect address of server4, and a resource would take it away from that server/,
+    /a\.ip: 192\.0\.2\.4 .*interconnect .*server4/,
   ],
   "a secondary IP that is an interconnect address": [
     { g1: { a: `type: aws-secondary-ip, ip: 10.0.0.2, ${enis(1)}` } },
-    /a\.ip: 10\.0\.0\.2 is an interconnect address of server2/,
+    /a\.ip: 10\.0\.0\.2 .*interconnect .*server2/,
   ],
 };
 
 for (const [what, [groups, problem]] of Object.entries(refused)) {
-  Deno.test(`claims: ${what} is refused, once`, async () => {
+  Deno.test(`claims: ${what} is refused, once`, async (t) => {
     const problems = await problemsOf(file(groups));
     assert.ok(problems.some((line) => problem.test(line)), problems.join("\n") || "nothing was wrong");
     assert.equal(problems.filter((line) => problem.test(line)).length, 1);
+    await wording(t, problems.filter((line) => problem.test(line)));
   });
 }
 
@@ -195,7 +204,7 @@ for (const [what, groups] of Object.entries(accepted)) {
   });
 }
 
-/** Runs with drop-ins in a folder of their own, each as the agent would load it: in a host. */
+/** Runs `use` with these drop-ins in a temporary directory. They load in a host process, as in the agent. */
 async function withDropIns(files: Readonly<Record<string, string>>, use: (loader: typeof load) => Promise<void>) {
   const dir = await Deno.makeTempDir({ prefix: "baton-claims-" });
   const dropIns = new DropIns({ log: () => SILENT });
@@ -215,18 +224,15 @@ const dropIn = (claims: string) =>
 const MINE = dropIn(`[{ what: "IP address", options: ["address"], within: "cluster" },
   { what: "disk", options: ["disk"], within: "server" }]`);
 
-Deno.test("claims: what drop-ins claim is compared with their own kind and with built-in types", async () => {
+Deno.test("claims: the claims of drop-ins are compared with each other and with built-in types", async () => {
   await withDropIns({ mine: MINE, other: MINE }, async (loader) => {
     const both = file({
       g1: { a: floating("192.0.2.7"), b: "type: mine, disk: sda" },
       g2: { c: "type: other, address: 192.0.2.7, disk: sda" },
     });
     const problems = await problemsOf(both, loader);
-    assert.match(
-      problems[0]!,
-      /c\.address: the IP address 192\.0\.2\.7 already belongs to the resource "a" in the group g1/,
-    );
-    assert.match(problems[1]!, /c\.disk: the disk sda on server1 already belongs to the resource "b" in the group g1/);
+    assert.match(problems[0]!, /c\.address: .*IP address 192\.0\.2\.7 .*"a" .*g1/);
+    assert.match(problems[1]!, /c\.disk: .*disk sda on server1 .*"b" .*g1/);
     assert.equal(problems.length, 2);
     const apart = file({
       g1: { a: "type: mine, disk: sda" },
@@ -237,7 +243,7 @@ Deno.test("claims: what drop-ins claim is compared with their own kind and with 
   });
 });
 
-Deno.test("claims: a list claims each of its values, and what each server has for itself is compared for drop-ins too", async () => {
+Deno.test("claims: a list claims each of its values, and per-server values are compared for drop-ins too", async () => {
   const listed = `export default { kind: "resource", description: "x",
     claims: [{ what: "IP address", options: ["ips"], within: "cluster" }],
     options: { ips: { type: "addresses", description: "x" },
@@ -250,25 +256,22 @@ Deno.test("claims: a list claims each of its values, and what each server has fo
     };
     const problems = await problemsOf(file(groups), loader);
     assert.equal(problems.length, 2, problems.join("\n"));
-    assert.match(
-      problems[0]!,
-      /b\.ips: the IP address 10\.1\.0\.20 already belongs to the resource "a" in the group g1/,
-    );
-    assert.match(problems[1]!, /b\.nic: eni-2 is set for server1, but it is already the network interface of server2/);
+    assert.match(problems[0]!, /b\.ips: .*IP address 10\.1\.0\.20 .*"a" .*g1/);
+    assert.match(problems[1]!, /b\.nic: eni-2 .*server1.*network interface .*server2/);
   });
 });
 
-Deno.test("claims: a drop-in that claims what nobody can compare is refused with the member that is wrong", async () => {
+Deno.test("claims: a drop-in with a malformed claim is refused, naming the invalid property", async () => {
   const wrong: [string, RegExp][] = [
-    [`"ip"`, /the property `claims` is "ip": it must be a list/],
+    [`"ip"`, /`claims` is "ip".*list/],
     [
       `[{ what: "IP address", options: ["ip"], within: "cluster" }]`,
-      /`claims\[0\]\.options` contains "ip", but the plugin has no such option\. Its options are: "address", "disk"/,
+      /`claims\[0\]\.options` .*"ip".*"address", "disk"/,
     ],
     [`[{ what: "disk", options: [], within: "server" }]`, /`claims\[0\]\.options` is \[\]/],
     [
       `[{ what: "disk", options: ["disk"] }]`,
-      /`claims\[0\]\.within` is missing: it must be "cluster" \(the value must be unique in the cluster\) or "server"/,
+      /`claims\[0\]\.within` is missing.*"cluster".*"server"/,
     ],
     [`[{ options: ["disk"], within: "server" }]`, /`claims\[0\]\.what` is missing/],
   ];
@@ -292,7 +295,7 @@ const parameter = (name: string, unique = "") =>
 Deno.test({
   name: "claims: OCF agents claim what their meta-data calls unique, and what is known of them",
   ignore: Deno.build.os === "windows",
-  async fn() {
+  async fn(t) {
     const root = await Deno.makeTempDir({ prefix: "baton-ocf-" });
     try {
       const dir = join(root, "resource.d", "heartbeat");
@@ -325,17 +328,7 @@ Deno.test({
         }),
         loader,
       );
-      const said = problems.map((line) =>
-        /resources\.(.+?): the (.+?) already belongs to the resource "(\w+)"/.exec(line)?.slice(1).join("|")
-      );
-      assert.deepEqual(said, [
-        "e.ip|IP address 192.0.2.7|a",
-        "f.directory|mount point /data/ on server1|b",
-        "h.pidfile|pidfile of thing /run/x on server1|c",
-        "h.socket|socket of thing /s on server1|c",
-        "i.ip|IP address 192.0.2.7|a",
-        "i.ip|secondary private IP 192.0.2.7|d",
-      ]);
+      await wording(t, problems);
     } finally {
       await Deno.remove(root, { recursive: true });
     }

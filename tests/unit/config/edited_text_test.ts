@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { editedText, valuesIn } from "../../../core/config/edited_text.ts";
 
-Deno.test("setup: what has not changed keeps its comments, and an alias changes alone", () => {
+Deno.test("setup: unchanged parts keep their comments, and a change to an alias leaves its anchor alone", () => {
   const text = "# ours\ncluster: a # its name\nold: 1\none: &same { port: 1 }\ntwo: *same\n";
   assert.equal(editedText(text, valuesIn(text)), text);
   assert.equal(

@@ -1,4 +1,4 @@
-/** The examples of the repository, with the built-in types and the drop-in beside them. */
+/** Loads the repository's example configurations, with the built-in types and the drop-in next to them. */
 import { readFile } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -18,7 +18,7 @@ export function readExample(name: string): Promise<string> {
 /** The loader that the program uses for a file in `examples`. */
 export const exampleLoader = pluginLoader({ builtIns, dropInDirs: dropInDirs(examplePath("vip.yaml")) });
 
-/** Returns one of the guide's examples without its mirror disk. */
+/** Returns one of the examples from the EXPRESSCLUSTER guide without its mirror disk. */
 export function withoutMirror(text: string): string {
   return text.replace(/^ {6}md1:.*\n(?: {8}.*\n)+/m, "");
 }

@@ -7,7 +7,7 @@ import { isValueShape, type Shape } from "../../../core/config/shape/shape.ts";
 import { exampleLoader, examplePath, readExample, withoutMirror } from "./examples.ts";
 import { fromText } from "./from_text.ts";
 
-Deno.test("examples: the VIP cluster is the guide's", async () => {
+Deno.test("examples: the VIP cluster matches the EXPRESSCLUSTER guide", async () => {
   const config = await loadConfig(examplePath("vip.yaml"), { plugins: exampleLoader, server: "server2" });
   assert.deepEqual(config.warnings, []);
   assert.equal(config.path, examplePath("vip.yaml"));
@@ -38,7 +38,7 @@ Deno.test("examples: the VIP cluster is the guide's", async () => {
   assert.deepEqual([config.quorum, config.witness?.type], [[], "s3"]);
 });
 
-Deno.test("examples: the EIP cluster is the guide's", async () => {
+Deno.test("examples: the EIP cluster matches the EXPRESSCLUSTER guide", async () => {
   const config = await loadConfig(examplePath("eip.yaml"), { plugins: exampleLoader });
   assert.deepEqual(config.warnings, []);
   const [eip] = config.groups[0]?.resources ?? [];
@@ -52,7 +52,7 @@ Deno.test("examples: the EIP cluster is the guide's", async () => {
   assert.deepEqual([config.quorum, config.witness?.type], [[], "s3"]);
 });
 
-Deno.test("examples: the guide's own votes are the same clusters, with the weaker vote and a mirror", async () => {
+Deno.test("examples: the guide's own variants are the same clusters, with a weak vote and a mirror", async () => {
   for (const name of ["vip", "eip"] as const) {
     const [sound, weak] = await Promise.all(
       [`${name}.yaml`, `guide-${name}.yaml`].map(async (file) =>
@@ -76,7 +76,7 @@ Deno.test("examples: the guide's own votes are the same clusters, with the weake
   }
 });
 
-Deno.test("examples: the file in docs/configuration.md is sound, and the reference names every key", async () => {
+Deno.test("examples: the configuration in docs/configuration.md is valid, and the reference names every key", async () => {
   const page = await Deno.readTextFile(fileURLToPath(new URL("../../../docs/configuration.md", import.meta.url)));
   const text = /```yaml\n([\s\S]*?)```/.exec(page)?.[1] ?? assert.fail("the page has no YAML");
   const config = await fromText(text, exampleLoader, { label: "configuration.md" });

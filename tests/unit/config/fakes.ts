@@ -1,4 +1,4 @@
-/** Plugins with the shapes of real ones, so that these tests say nothing about the real ones' options. */
+/** Fake plugins that resemble the real ones, so that the configuration tests do not depend on the real options. */
 import assert from "node:assert/strict";
 import type { Plugin, PluginKind } from "../../../core/plugin/contract.ts";
 import type { OptionSpecs } from "../../../core/plugin/options.ts";
@@ -129,25 +129,35 @@ export function read(text: string, options: { server?: string } = {}): Promise<C
   return fromText(text, fakeLoader, options);
 }
 
-/** The line of a problem without the number it ends with. */
+/** Returns the line of a problem without its trailing code. Asserts that `baton explain` knows the code. */
 export function unnumbered(problem: Problem): string {
   const [, line, code] = /^(.+) \(explain (\d+)\)$/.exec(problemLine(problem)) ?? assert.fail(problemLine(problem));
   assert.ok(meaningOf(Number(code)), `${line} ends with ${code}, which nobody can look up`);
   return line!;
 }
 
-/** The problems of a text, one line each, without their numbers, of which each is one that `baton explain` knows. */
-export async function problemsOf(text: string, options: { server?: string } = {}): Promise<string[]> {
+/** Returns the problems of a configuration; none if it is valid. */
+export async function problemsIn(text: string, options: { server?: string } = {}): Promise<readonly Problem[]> {
   try {
     await read(text, options);
     return [];
   } catch (error) {
-    if (error instanceof ConfigError) return error.problems.map(unnumbered);
+    if (error instanceof ConfigError) return error.problems;
     throw error;
   }
 }
 
-/** The smallest sound file; each part can be replaced. */
+/** Returns one line for each problem of a configuration, without its code. Asserts that `baton explain` knows each code. */
+export async function problemsOf(text: string, options: { server?: string } = {}): Promise<string[]> {
+  return (await problemsIn(text, options)).map(unnumbered);
+}
+
+/** Formats where a problem is, as `line:column key.path`. */
+export function placeOf({ line, column, keyPath }: Problem): string {
+  return `${line}:${column} ${keyPath}`.trim();
+}
+
+/** Returns the minimal valid configuration. Each part can be replaced. */
 export function yaml(
   parts: Partial<Record<"top" | "servers" | "quorum" | "groups" | "monitors", string>> = {},
 ): string {

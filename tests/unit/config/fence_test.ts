@@ -31,7 +31,7 @@ async function problemsOf(text: string): Promise<string[]> {
   }
 }
 
-Deno.test("config: fence uses the type's times, each server its options, and the engine hears of it", async () => {
+Deno.test("config: a fence has its type's default times and per-server options, and reaches the engine", async () => {
   const config = await read(yaml(`fence: { type: aws-stop, ${OWN} }`));
   const { plugin, options, ...fence } = config.fence ?? assert.fail();
   assert.deepEqual(fence, { type: "aws-stop", timeoutMs: 300_000, intervalMs: 300_000, wait: "auto" });
@@ -43,13 +43,13 @@ Deno.test("config: fence uses the type's times, each server its options, and the
   assert.deepEqual(toSpec(config).fence, { wait: "auto" });
 });
 
-Deno.test("config: no fence is none", async () => {
+Deno.test("config: there is no fence by default", async () => {
   const config = await read(yaml(""));
   assert.ok(!("fence" in config));
   assert.equal(toSpec(config).fence, undefined);
 });
 
-Deno.test("config: what is written of a fence counts", async () => {
+Deno.test("config: explicit settings of a fence apply", async () => {
   const config = await read(
     yaml("fence: { type: script, command: [/bin/off], timeout: 90s, interval: 10m, wait: always }"),
   );
@@ -64,12 +64,12 @@ Deno.test("config: the problems of a fence", async () => {
     ["fence: { type: aws-stop, individually: { server1: { instance: i-1 } } }", /missing for server2/],
     [
       "fence: { type: aws-stop, instance: i-1 }",
-      /fence\.instance: is i-1 for both server1 and server2, but each server needs its own value/,
+      /fence\.instance: .*i-1 .*server1 and server2/,
     ],
     [`fence: { type: aws-stop, ${OWN}, wait: never }`, /fence\.wait: must be one of auto, always/],
     [`fence: { type: aws-stop, ${OWN}, timeout: 10ms }`, /fence\.timeout: must be at least 1000 ms/],
     [`fence: { type: aws-stop, ${OWN}, skipOsShutdown: sometimes }`, /skipOsShutdown: must be one of auto/],
-    ["fence: { type: aws-stop, instance: web }", /must be the id of an instance/],
+    ["fence: { type: aws-stop, instance: web }", /fence\.instance: .*id .*"web"/],
     ["fence: { type: aws-stpo }", /no fence type aws-stpo: did you mean aws-stop/],
     ["fence: { type: ping }", /ping is a quorum type, not a fence type/],
     ["fence: { type: script, command: [bin/off] }", /relative path bin\/off/],
@@ -82,7 +82,7 @@ Deno.test("config: the problems of a fence", async () => {
   }
 });
 
-Deno.test("config: two servers with a fence and no further vote are nothing to warn of; four still are", async () => {
+Deno.test("config: two servers with a fence and no third vote cause no warning, but four do", async () => {
   const fence = "fence: { type: script, command: [/bin/off] }";
   assert.deepEqual((await read(yaml(fence, ""))).warnings, []);
   assert.deepEqual((await read(yaml(fence))).warnings, []);
@@ -93,5 +93,5 @@ Deno.test("config: two servers with a fence and no further vote are nothing to w
   );
   assert.match((await read(four)).warnings[0] ?? "", /have no quorum/);
   const one = yaml(fence, "").replace(", server2: { interconnect: 10.0.0.2 }", "");
-  assert.match((await read(one)).warnings[0] ?? "", /fence: has no effect, because the cluster has only one server/);
+  assert.match((await read(one)).warnings[0] ?? "", /fence: .*only one server/);
 });

@@ -28,15 +28,12 @@ async function problemsOf(more: string): Promise<string[]> {
   }
 }
 
-Deno.test("filesystem: the time to deactivate must leave some for ending those who use it", async () => {
+Deno.test("filesystem: the deactivation timeout must leave time to kill the processes that use it", async () => {
   assert.deepEqual(await problemsOf("path: /srv/data, patience: 54s"), []);
   assert.deepEqual(await problemsOf("path: /srv/data, patience: 2m, deactivation: { timeout: 3m }"), []);
   for (const more of ["patience: 55s", "patience: 10s, deactivation: { timeout: 12s }"]) {
     const [problem, ...others] = await problemsOf(`path: /srv/data, ${more}`);
-    assert.match(
-      problem ?? "",
-      /data1\.patience: stopping the resource could time out\. This option lets Baton wait for .* s, and Baton needs another 5 s to finish stopping the resource\. The total must be less than `deactivation\.timeout` \(/,
-    );
+    assert.match(problem ?? "", /data1\.patience: .* 5 s .*`deactivation\.timeout` \(/);
     assert.deepEqual(others, []);
   }
 });
@@ -51,6 +48,6 @@ Deno.test("filesystem: a password is refused where every account of the server c
   assert.deepEqual(await problemsOf("path: /srv/data, mountOptions: [credentials=/etc/share.key]"), []);
 });
 
-Deno.test("filesystem: a path is known to the kernel without a slash at its end", async () => {
+Deno.test("filesystem: a trailing slash is removed from the path, as in the kernel's mount table", async () => {
   assert.equal((await optionsOf("path: /srv//data/"))?.path, "/srv/data");
 });

@@ -5,6 +5,9 @@ import type { MonitorConfig } from "../../../core/config/config.ts";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { toSpec } from "../../../core/config/spec.ts";
 import { read, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const VIP = "type: aws-vip, ip: 10.1.0.20, vpc: v, eni: eni-1";
 const vipGroup = (more = "") =>
@@ -13,7 +16,7 @@ const vipGroup = (more = "") =>
       `cwd: app }, v1: { ${VIP}${more} } } } }`,
   });
 
-Deno.test("config: the smallest file has every default", async () => {
+Deno.test("config: the minimal configuration gets every default", async () => {
   const config = await read(yaml({ monitors: "monitors: { az: { type: aws-az, zone: z } }" }));
   assert.equal(config.cluster, "c");
   assert.equal(config.keyFile, "/etc/baton/baton.key");
@@ -65,7 +68,7 @@ Deno.test("config: the smallest file has every default", async () => {
   assert.deepEqual(config.warnings, []);
 });
 
-Deno.test("config: every key arrives", async () => {
+Deno.test("config: every key is read", async () => {
   const config = await read(yaml({
     top:
       "key: /k/key\nstate: var\nstatus: '[::1]:99'\ntiming: relaxed\naws: { region: us-gov-west-1, timeout: 1.5s, proxy: " +
@@ -146,7 +149,7 @@ Deno.test("config: every key arrives", async () => {
   assert.deepEqual([o.recovery.target, o.recovery.maxFailovers], [{ kind: "all-groups" }, 0]);
 });
 
-Deno.test("config: what a server has for itself lies over what all have", async () => {
+Deno.test("config: per-server options override the common ones", async () => {
   const config = await read(vipGroup(", settle: 4s, individually: { server2: { eni: eni-2, settle: 5s } }"));
   const vip = config.groups[0]?.resources[1];
   assert.deepEqual([...vip?.options ?? []], [
@@ -156,7 +159,7 @@ Deno.test("config: what a server has for itself lies over what all have", async 
   assert.equal(config.groups[0]?.resources[0]?.options.get("server1")?.cwd, "/etc/baton/app");
 });
 
-Deno.test("config: a resource brings its companion with what it knows", async () => {
+Deno.test("config: a resource adds its companion monitor, with the resource's options", async () => {
   const config = await read(vipGroup(", settle: 4s"));
   const { plugin: _, options, ...companion } = config.monitors[0] ?? assert.fail();
   assert.deepEqual(companion, {
@@ -194,7 +197,7 @@ Deno.test("config: the key monitor changes the companion", async () => {
   assert.equal(companion?.options.get("server2")?.deep, true);
 });
 
-Deno.test("config: companions are named as in the guide", () => {
+Deno.test("config: companions are named as in the EXPRESSCLUSTER guide", () => {
   assert.deepEqual(["awsvip1", "awseip12", "vip", "1"].map(companionName), ["awsvipw1", "awseipw12", "vipw", "w1"]);
 });
 
@@ -210,11 +213,11 @@ Deno.test("config: times are derived from what is written", async () => {
   });
   const shifted = await times("{ detection: 6s, lease: 4s }");
   assert.deepEqual([shifted.leaseMs, shifted.stopMs], [4_000, 1_388]);
-  // A fifth of the detection time is the least that is meant for stopping.
+  // At least a fifth of the detection time is reserved for stopping.
   assert.equal((await times("{ detection: 6s, lease: 4188ms }")).stopMs, 1_200);
 });
 
-Deno.test("config: a device is asked as often as a heartbeat is sent", async () => {
+Deno.test("config: a tie-breaker is probed at the heartbeat interval", async () => {
   for (const preset of ["fast", "standard", "relaxed"] as const) {
     const { quorum: [device] } = await read(yaml({ top: `timing: ${preset}` }));
     const { intervalMs } = TIMING_PRESETS[preset];
@@ -222,14 +225,14 @@ Deno.test("config: a device is asked as often as a heartbeat is sent", async () 
   }
 });
 
-Deno.test("config: question, answer and heartbeat of a device may take all but the last millisecond of the lease", async () => {
+Deno.test("config: a tie-breaker's interval and timeout plus one heartbeat may take all but the last millisecond of the lease", async () => {
   const { quorum: [device] } = await read(
     yaml({ quorum: "quorum: { nat: { type: ping, targets: [10.0.0.9], interval: 2500ms, timeout: 1499ms } }" }),
   );
   assert.deepEqual([device?.intervalMs, device?.timeoutMs], [2_500, 1_499]);
 });
 
-Deno.test("config: several devices count as any of them, or as all", async () => {
+Deno.test("config: several tie-breakers count as any of them, or as all", async () => {
   const quorum = "quorum: { a: { type: ping, targets: [10.0.0.8] }, b: { type: ping, targets: [10.0.0.9] } }";
   assert.equal((await read(yaml({ quorum }))).tieBreaker, "any");
   for (const tieBreaker of ["any", "all"] as const) {
@@ -239,7 +242,7 @@ Deno.test("config: several devices count as any of them, or as all", async () =>
   }
 });
 
-Deno.test("config: a type whose vote is sound is a witness", async () => {
+Deno.test("config: a type with a strong vote is a witness", async (t) => {
   const entry = "s: { type: store, bucket: b, individually: { server2: { bucket: c } } }";
   const config = await read(yaml({ quorum: `quorum: { ${entry} }` }));
   const { plugin, options, ...witness } = config.witness ?? assert.fail();
@@ -249,15 +252,10 @@ Deno.test("config: a type whose vote is sound is a witness", async () => {
   assert.deepEqual(config.quorum, []);
   const spec = toSpec(config);
   assert.deepEqual([spec.tieBreaker, spec.witness], [false, true]);
-  assert.ok(
-    describeTiming(config).includes(
-      'witness "s": one read and one write take at most 2.5 s (timeout 1.25 s each). That is fast enough: an ' +
-        "active server that relies on the witness for quorum must renew its lease every 5 s",
-    ),
-  );
+  await wording(t, describeTiming(config).filter((line) => line.startsWith('witness "s"')));
 });
 
-Deno.test("config: a witness answers within a quarter of the lease, or its type's own time when that is shorter", async () => {
+Deno.test("config: a witness's timeout is a quarter of the lease, or its type's default if that is shorter", async () => {
   const timeoutMs = async (timing: string, more = "") =>
     (await read(yaml({ top: `timing: ${timing}`, quorum: `quorum: { s: { type: store, bucket: b${more} } }` })))
       .witness?.timeoutMs;
@@ -266,7 +264,7 @@ Deno.test("config: a witness answers within a quarter of the lease, or its type'
   assert.equal(await timeoutMs("fast", ", timeout: 500ms"), 500);
 });
 
-Deno.test("config: 32 servers are as sound as two", async () => {
+Deno.test("config: 32 servers are as valid as two", async () => {
   const count = 32;
   const servers = `servers:\n${
     Array.from({ length: count }, (_, n) => `  s${n}: { interconnect: [10.0.0.${n + 1}, 10.0.1.${n + 1}] }`).join("\n")
@@ -279,37 +277,23 @@ Deno.test("config: 32 servers are as sound as two", async () => {
   assert.deepEqual(config.warnings, []);
 });
 
-Deno.test("config: a sound file may still be warned about", async () => {
+Deno.test("config: a valid configuration may still cause warnings", async (t) => {
   const server = (count: number) =>
     `servers:\n${Array.from({ length: count }, (_, n) => `  s${n}: { interconnect: 10.0.0.${n + 1} }`).join("\n")}`;
   const warnings = async (count: number, quorum?: string) =>
     (await read(yaml({ servers: server(count), ...(quorum === undefined ? {} : { quorum }) }))).warnings;
-  assert.deepEqual(await warnings(2, ""), [
-    "quorum: only the 2 servers vote, so if one server fails, the other has no quorum and can't take over; run " +
-    "`baton witness` to add a witness (a vote stored in S3, DynamoDB or etcd)",
-  ]);
-  assert.deepEqual(await warnings(4, ""), [
-    "quorum: only the 4 servers vote, so if 2 servers fail, the other 2 have no quorum and can't take over; run " +
-    "`baton witness` to add a witness (a vote stored in S3, DynamoDB or etcd)",
-  ]);
-  assert.deepEqual(await warnings(3), [
-    "quorum: a tie-breaker adds no fault tolerance to an odd number of servers (3); remove it",
-  ]);
+  await wording(t, await warnings(2, ""));
+  await wording(t, await warnings(4, ""));
+  await wording(t, await warnings(3));
   const store = "quorum: { s: { type: store, bucket: b } }";
-  assert.deepEqual(await warnings(3, store), [
-    "quorum: a witness adds no fault tolerance to an odd number of servers: quorum requires 3 of 4 votes, so the " +
-    "cluster can lose 1 of its servers with or without the witness; remove the witness",
-  ]);
+  await wording(t, await warnings(3, store));
   assert.deepEqual([await warnings(2, store), await warnings(32, store)], [[], []]);
   assert.deepEqual([await warnings(2), await warnings(3, ""), await warnings(1, "")], [[], [], []]);
   const unused = await read(yaml({
     groups: "groups: { g: { servers: [server1], resources: { a: { type: script, start: [a], stop: [b], " +
       "individually: { server2: { start: [c] } } } } } }",
   }));
-  assert.deepEqual(unused.warnings, [
-    "groups.g.resources.a.individually.server2: these options for server2 have no effect, because " +
-    "groups.g.resources.a runs only on server1",
-  ]);
+  await wording(t, unused.warnings);
 });
 
 Deno.test("config: anchors and empty optional parts are fine", async () => {
@@ -372,46 +356,7 @@ Deno.test("config: the engine gets names, orders and times", async () => {
   assert.equal(toSpec(await read(yaml({ quorum: "" }))).tieBreaker, false);
 });
 
-Deno.test("config: every derived time is printed with its formula", async () => {
+Deno.test("config: every derived time is printed with its formula", async (t) => {
   const config = await read(yaml({ monitors: "monitors: { az: { type: aws-az, zone: z, startDelay: 5s } }" }));
-  assert.deepEqual(describeTiming(config), [
-    "heartbeat interval: 1 s",
-    "lease: 5 s from the last heartbeat that a majority acknowledged",
-    "detection: 10 s without heartbeats, then a standby may take over",
-    "self-fencing: a server that loses quorum stops its groups within 9.97 s of its last acknowledged heartbeat " +
-    "(lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s); if a resource does not stop, Baton takes the " +
-    "emergencyStop action (shutdown)",
-    "safety: (lease 5 s + tolerated agent stall 1 s + time to stop 3.97 s) * 1.001 / 0.999 (margin for clock " +
-    "drift) = 9.99 s <= detection 10 s",
-    "lease renewal: the active server's lease (permission to run a group) lasts 5 s. Renewing it takes at " +
-    "most 4.05 s, even if 2 heartbeats are lost (1 s until the next heartbeat + 1 s until the other servers " +
-    "reply with their own next heartbeat + 2 s for the lost heartbeats + round trip 50 ms)",
-    'tie-breaker "nat" (a ping, TCP or HTTP check): a result takes at most 3 s (check interval 1 s + timeout ' +
-    "1 s + heartbeat interval 1 s). That is fast enough: an active server that relies on this check for " +
-    "quorum needs a result every 5 s",
-    "stop time: a server has 3.97 s to stop its groups after its lease expires. The agent tries first, for up " +
-    "to 2.9 s. If a resource is still running after that, Baton shuts down the machine (`emergencyStop: " +
-    "shutdown`), and allows 993 ms for that. The times of these steps are rounded down",
-    "stop steps: in an emergency stop, the agent has 372 ms to remove IP addresses, 1.7 s to run stop " +
-    "commands, 297 ms to kill processes, and 446 ms to retry the stop commands",
-    "stop commands after a loss of quorum: server1 may have to stop its resources with 1 stop command for 1 " +
-    "group. Launching the commands takes about 50 ms on a busy machine (50 ms each). `timing.stop` leaves 1.7" +
-    " s for them, which is enough to launch 34 commands",
-    "group g: the group tolerates 1.9 s without quorum: its 5 s lease (permission to run), minus the time " +
-    "needed to renew it. A longer outage can lead to these steps, timed from the last renewal. (1) At 5 s, " +
-    "the lease expires, and the active server gets 3.97 s to stop the group. (2) At 10 s, a standby may take " +
-    "over. To allow more time for a graceful stop, set the group's `stopTime`. That setting also raises the " +
-    "tolerated time without quorum from 1.9 s to 6.1 s",
-    "group g: if the agent on the active server dies, a standby takes over only after 10 s. This cluster does not " +
-    "meet all three conditions for a faster takeover: (1) at least three servers, or a witness (a vote stored in " +
-    "S3, DynamoDB or etcd); (2) no tie-breaker (a ping, TCP or HTTP check); (3) no `wait: always` in the fence " +
-    "section",
-    'group g: a start takes at most 6 min 16 s: resource "app" (6 attempts * timeout 60 s + retry delay 15.5 s)',
-    'group g: a stop takes at most 60 s: resource "app" (timeout 60 s)',
-    "group g: clients wait at most 7 min 18 s in a switchover: stop 60 s + voting 2.1 s + start 6 min 16 s",
-    "group g: clients wait at most 6 min 28 s if the active server fails: detection 10.1 s + voting 2.1 s + start 6 " +
-    "min 16 s",
-    "monitor az: detects a failure within (interval 60 s + timeout 10 s) * (1 + 2 retries) = 3.5 min, with a start " +
-    "delay of 5 s",
-  ]);
+  await wording(t, describeTiming(config));
 });

@@ -6,6 +6,9 @@ import { toSpec } from "../../../core/config/spec.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
 import { exampleLoader } from "./examples.ts";
 import { fromText } from "./from_text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const VIP = "vip: { type: aws-vip, ip: 10.1.0.20, vpc: v, eni: eni-1 }";
 const SCRIPT = "app: { type: script, start: [a], stop: [b] }";
@@ -18,25 +21,21 @@ async function timesOf(text: string) {
   return [leaseMs, stopMs, detectionMs];
 }
 
-Deno.test("group times: the long lease is for groups that end at once, and for those with a stop time", async () => {
+Deno.test("group times: the long lease is for groups that stop instantly, and for those with a stop time", async () => {
   assert.deepEqual(await timesOf(file(VIP)), [8_290, 680, 10_000]);
   assert.deepEqual(await timesOf(file(`${VIP}, ${SCRIPT}`)), [5_000, 3_970, 10_000]);
   assert.deepEqual(await timesOf(file(SCRIPT, "stopTime: 20s,")), [8_290, 20_680, 30_030]);
 });
 
-Deno.test("group times: a lease that the file states holds, with a stop time too", async () => {
+Deno.test("group times: an explicitly configured lease applies, also with a stop time", async () => {
   const top = "timing: { detection: 10s, lease: 5s }";
   assert.equal((await timesOf(file(VIP, "", top)))[0], 5_000);
   assert.deepEqual(await timesOf(file(SCRIPT, "stopTime: 20s,", top)), [5_000, 23_980, 30_041]);
 });
 
-Deno.test("group times: check prints them, and refuses a wait that no voter would promise", async () => {
+Deno.test("group times: check prints them, and refuses a detection time that no voter would promise", async (t) => {
   const lines = describeTiming(await read(file(SCRIPT, "stopTime: 20s,"))).join("\n");
-  assert.match(
-    lines,
-    /group g: the group tolerates 6\.1 s without quorum: its 8\.29 s lease .* timed from the last renewal\. \(1\) At 8\.29 s, the lease expires, .* gracefully, including 20 s for the stop commands\. \(2\) At 30\.03 s, a standby may take over/,
-  );
-  assert.match(lines, /if the active server fails: detection 31 s/);
+  await wording(t, lines.split("\n").filter((line) => line.startsWith("group g")));
   assert.match((await problemsOf(file(SCRIPT, "stopTime: 595s,"))).join(), /stopTime: .*set stopTime to 588s or less/);
 });
 
@@ -48,7 +47,7 @@ const FLOATING = "ip: { type: floating-ip, ip: 10.0.0.9 }";
 const MIRROR = (mode) => `data: { type: mirror-disk, dataPartition: /dev/sdf, mountPoint: /data, mode: ${mode} }`;
 const NFS = "nfs: { type: filesystem, device: '10.0.0.5:/export', path: /data }";
 
-Deno.test("group times: check promises no early release for what exists only in a cloud", async () => {
+Deno.test("group times: check promises no early release for what exists only in a cloud", async (t) => {
   const config = await read(file(VIP));
   const [group] = config.groups;
   const servers = [...config.servers, { ...config.servers[0], name: "server3" }];
@@ -56,15 +55,9 @@ Deno.test("group times: check promises no early release for what exists only in 
     const resources = [{ ...group.resources[0], plugin: await exampleLoader(type, "resource") }];
     return describeRelease({ ...config, servers, quorum: [] }, { ...group, resources });
   };
-  assert.match(
-    await said("aws-vip"),
-    /a helper process .* stops the group\. A standby takes over as soon as the stop is confirmed/,
-  );
+  await wording(t, await said("aws-vip"));
   for (const type of ["aws-eip", "aws-dns", "aws-ebs"]) {
-    assert.match(
-      await said(type),
-      /only after 10 s\. A faster takeover is not possible, because Baton needs the agent to deactivate the resource "vip"/,
-    );
+    assert.match(await said(type), /only after 10 s\. .*agent .*deactivate .*"vip"/);
   }
 });
 
@@ -90,23 +83,20 @@ Deno.test("group times: which groups pause, which have the long lease, and which
   }
 });
 
-Deno.test("group times: on Windows a service gets that warning too", async () => {
+Deno.test("group times: on Windows a service gets that warning too", async (t) => {
   const [warning] = stopTimeWarnings(await real([SERVICE, FLOATING]), true);
-  assert.match(
-    warning,
-    /^groups\.g: if the active server loses quorum, Baton must stop this group quickly, because the resource "db" can't be paused until quorum returns\. .* kill the service\. .* reboots or shuts down the server\. .* `stopTime: 30s`$/,
-  );
+  await wording(t, warning);
 });
 
 Deno.test("pausable: a script that declares it is paused, and no other type may", async () => {
   const declared = (text: string) => text.replace(" }", ", pausable: true }");
   const plain = await real([SCRIPT, FLOATING]);
   assert.equal(plain.groups[0].maxPauseMs, undefined);
-  assert.match(stopTimeWarnings(plain, false).join(), /set `pausable: true` on it instead/);
+  assert.match(stopTimeWarnings(plain, false).join(), /set `pausable: true`/);
   const config = await real([declared(SCRIPT), FLOATING]);
   assert.deepEqual([config.groups[0].maxPauseMs, stopTimeWarnings(config, false)], [60_000, []]);
   assert.equal(stopTimeWarnings(config, true).length, 1);
   for (const other of [SERVICE, FLOATING]) {
-    await assert.rejects(real([declared(other)]), /pausable: only a resource of the type script, exec or ocf/);
+    await assert.rejects(real([declared(other)]), /pausable: .*script, exec or ocf/);
   }
 });

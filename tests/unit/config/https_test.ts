@@ -1,22 +1,26 @@
 /** Where the status endpoint may listen. */
 import assert from "node:assert/strict";
-import { problemsOf, read, yaml } from "./fakes.ts";
+import { placeOf, problemsIn, read, unnumbered, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
 
-const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]>> = {
+const wording = wordingOf(import.meta);
+
+const FILES: Readonly<Record<string, readonly [text: string, ...places: string[]]>> = {
   "https without a certificate": [
     yaml({ top: "https: { listen: 0.0.0.0:7712, key: tls.key }" }),
-    "2:1: https.certificate: is missing: PEM file with this server's TLS certificate and any intermediate " +
-    "certificates; reloaded when it changes",
+    "2:1 https.certificate",
   ],
   "https at the port of something else": [
     yaml({ top: "https: { listen: 0.0.0.0:7711, certificate: tls.crt, key: tls.key }" }),
-    "2:18: https.listen: the status endpoint already uses port 7711 on that address; choose another port",
+    "2:18 https.listen",
   ],
 };
 
-for (const [name, [text, ...lines]] of Object.entries(FILES)) {
-  Deno.test(`config, https: ${name}`, async () => {
-    assert.deepEqual(await problemsOf(text), lines.map((line) => `cluster.yaml:${line}`));
+for (const [name, [text, ...places]] of Object.entries(FILES)) {
+  Deno.test(`config, https: ${name}`, async (t) => {
+    const problems = await problemsIn(text);
+    assert.deepEqual(problems.map(placeOf), places);
+    await wording(t, problems.map(unnumbered));
   });
 }
 

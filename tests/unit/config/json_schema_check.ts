@@ -1,6 +1,6 @@
 /**
- * The part of JSON Schema that the schema of `cluster.yaml` uses, as a check. It refuses keywords it does not know, so
- * that it never passes what it does not understand.
+ * A validator for the subset of JSON Schema that the schema of `cluster.yaml` uses. It throws on unknown keywords, so
+ * that it never accepts a value that it can't check.
  *
  * @module
  */

@@ -18,12 +18,12 @@ Deno.test("schema: examples/cluster.schema.json is current", async () => {
   );
 });
 
-Deno.test("schema: the examples fit", async () => {
+Deno.test("schema: the examples conform to it", async () => {
   const schema = JSON.parse(await Deno.readTextFile(FILE));
   for (const name of EXAMPLES) assert.ok(fits(schema, parse(await readExample(name))), name);
 });
 
-Deno.test("schema: it is as strict as the reader about keys, words and forms", async () => {
+Deno.test("schema: it is as strict as the parser about keys, enumerations and formats", async () => {
   const schema = await jsonSchema(FAKE_TABLE);
   const group = (resource: string) => yaml({ groups: `groups: { g: { resources: { a: { ${resource} } } } }` });
   const monitor = (text: string) => yaml({ monitors: `monitors: { m: { ${text} } }` });

@@ -4,6 +4,9 @@ import { MAX_FILE_BYTES } from "../../../core/config/document.ts";
 import { defaultStateDir, loadConfig } from "../../../core/config/load.ts";
 import { ConfigError } from "../../../core/config/problem.ts";
 import { fakeLoader, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 async function withFile(content: Uint8Array | string, use: (path: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir();
@@ -16,7 +19,7 @@ async function withFile(content: Uint8Array | string, use: (path: string) => Pro
   }
 }
 
-/** The messages of loading, with the path written as `FILE`. */
+/** Returns the error messages from loading a file, with its path replaced by `FILE`. */
 async function said(path: string): Promise<string> {
   const error = await loadConfig(path, { plugins: fakeLoader }).then(() => assert.fail("it was loaded"), (e) => e);
   assert.ok(error instanceof ConfigError, String(error));
@@ -42,30 +45,27 @@ Deno.test("config, load: all problems are in one error, a line each", async () =
   await withFile(yaml({ top: "a: 1\nb: 2" }), async (path) => {
     const lines = (await said(path)).split("\n");
     assert.equal(lines.length, 2);
-    assert.match(lines[0] ?? "", /^FILE:2:1: a: is not a known key; /);
-    assert.match(lines[1] ?? "", /^FILE:3:1: b: is not a known key; /);
+    assert.match(lines[0] ?? "", /^FILE:2:1: a: .*\(explain 301\)$/);
+    assert.match(lines[1] ?? "", /^FILE:3:1: b: .*\(explain 301\)$/);
   });
 });
 
-Deno.test("config, load: a file that can't be read is a problem of the file", async () => {
+Deno.test("config, load: a file that can't be read is a problem of the file", async (t) => {
   await withFile("", async (path) => {
     await Deno.remove(path);
-    assert.equal(await said(path), "FILE:1:1: does not exist; specify the path of cluster.yaml (explain 300)");
+    await wording(t, await said(path));
     await Deno.mkdir(path);
-    assert.equal(await said(path), "FILE:1:1: is not a regular file; specify the path of cluster.yaml (explain 300)");
+    await wording(t, await said(path));
   });
   await withFile(new Uint8Array([0x63, 0xff, 0xfe]), async (path) => {
-    assert.equal(await said(path), "FILE:1:1: is not UTF-8 text; save it as UTF-8 (explain 300)");
+    await wording(t, await said(path));
   });
   await withFile("#".repeat(MAX_FILE_BYTES + 1), async (path) => {
-    assert.equal(
-      await said(path),
-      "FILE:1:1: exceeds the size limit of 256 KiB; check that this is the path of cluster.yaml (explain 300)",
-    );
+    await wording(t, await said(path));
   });
 });
 
-Deno.test("config, load: state lies where each system keeps it", () => {
+Deno.test("config, load: the default state directory follows each system's convention", () => {
   assert.equal(defaultStateDir("linux", () => "X"), "/var/lib/baton");
   assert.ok(defaultStateDir("windows", () => "D:\\Data").startsWith("D:\\Data"));
   assert.ok(defaultStateDir("windows", () => undefined).startsWith("C:\\ProgramData"));

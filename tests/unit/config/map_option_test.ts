@@ -36,13 +36,13 @@ Deno.test("map options: values become text; the companion gets them; a server ma
   assert.deepEqual(companion.options.get("server2"), { command: ["/opt/app"], with: { queue: "b" } });
 });
 
-Deno.test("map options: nested values, lists, bad names and values that are no map are refused at their places", async () => {
+Deno.test("map options: nested values, lists, bad names and non-maps are refused at their places", async () => {
   const cases: [string, RegExp][] = [
     ["{ a: { b: 1 } }", /^cluster\.yaml:4:\d+: .*a map of keys; it must be a single value/],
     ["{ a: [1] }", /it must be a single value/],
     ["[a=1]", /must be a map/],
     ["text", /must be a map/],
-    ['{ "1 a": 1 }', /must start with a letter, followed by at most 62 letters/],
+    ['{ "1 a": 1 }', /letter.* 62 /],
     ["{ a-b: 1, a_b: 2 }", /the same environment variable BATON_OPTION_A_B/],
   ];
   for (const [given, wanted] of cases) {

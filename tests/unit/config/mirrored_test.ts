@@ -1,4 +1,6 @@
-/** Groups with mirrored data: what the engine and the companion get, and what a mirror can't do. */
+/**
+ * Tests groups with a mirror disk: what the engine and the mirror's monitor get, and which configurations are refused.
+ */
 import assert from "node:assert/strict";
 import { changeOf } from "../../../core/config/change.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -46,14 +48,8 @@ Deno.test("mirrored: the engine knows it, and the monitor runs on both servers a
 });
 
 Deno.test("mirrored: a second mirror in a group, and a third server, are refused with the reason", async () => {
-  assert.match(
-    await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])),
-    /only one mirror disk, and the resource "md1" is already one/,
-  );
-  assert.match(
-    await problemsOf(file([mirror("md1", 0)], "[server1, server2, server3]")),
-    /mirror-disk requires exactly 2 servers, one for each replica of the data, but the group has 3/,
-  );
+  assert.match(await problemsOf(file([mirror("md1", 0), mirror("md2", 1)])), /one mirror disk.*"md1"/);
+  assert.match(await problemsOf(file([mirror("md1", 0)], "[server1, server2, server3]")), /exactly 2 servers.* 3/);
 });
 
 Deno.test("mirrored: a server leaves a mirror only if the mirror stays", async () => {
@@ -64,7 +60,7 @@ Deno.test("mirrored: a server leaves a mirror only if the mirror stays", async (
   assert.deepEqual(await copies("      db: { type: service, service: db }"), []);
 });
 
-Deno.test("mirrored: security groups must allow the port of the mirror between the servers with a copy", async () => {
+Deno.test("mirrored: security groups must allow the mirror's port between the servers with a replica", async () => {
   const { groups } = await fromText(file([mirror("md1", 1)]), load);
   const eni = { subnetId: "subnet-1", securityGroupIds: ["sg-1"] } as never;
   const ends = [1, 2, 3].map((number) => ({
@@ -87,21 +83,18 @@ Deno.test("mirrored: security groups must allow the port of the mirror between t
   assert.deepEqual(find("server3", 7710), []);
 });
 
-Deno.test("mirrored: a detection time within which the mirror can't notice a loss is refused", async () => {
+Deno.test("mirrored: a detection time in which the mirror can't detect a lost peer is refused", async () => {
   const problems = (time: string) => problemsOf(`${file([mirror("md1", 0)])}\ntiming: { detection: ${time} }\n`);
-  assert.match(
-    await problems("1s"),
-    /timing: the mirror disk of failover1 needs more than 1 s to detect a failed peer; .* 1\.5 s/,
-  );
+  assert.match(await problems("1s"), /timing: .*mirror disk .*failover1 .* 1 s .* 1\.5 s/);
   assert.equal(await problems("1.5s"), "");
 });
 
-Deno.test("mirrored: each volume claims its device, and their number is the same everywhere and for ever", async () => {
+Deno.test("mirrored: each volume claims its device, and the number of volumes is the same on all servers and can't change", async () => {
   const two = (more = "") =>
     `      md1: { type: mirror-disk, dataPartition: [/dev/a, /dev/b], mountPoint: [/a, /b]${more} }`;
   assert.match(
     await problemsOf(file([two(), "  other:", "    servers: [server1, server2]", "    resources:", mirror("md2", 1)])),
-    /block device \/dev\/drbd1 on server1 already belongs to the resource "md1"/,
+    /\/dev\/drbd1 on server1 .*"md1"/,
   );
   const uneven = two(", individually: { server2: { dataPartition: /dev/a, mountPoint: /a } }");
   assert.match(await problemsOf(file([uneven])), /different numbers of volumes/);

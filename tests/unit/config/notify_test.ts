@@ -8,13 +8,13 @@ const withReceiver = (text: string) => yaml({ top: `notify: { ops: { ${text} } }
 const MAIL = 'server: "mail.example.com:587", from: a@b, to: c@d';
 
 const WRONG: Readonly<Record<string, readonly [receiver: string, problem: RegExp]>> = {
-  "no destination": ["severity: critical", /notify\.ops: has no destination; set exactly one of webhook, command/],
+  "no destination": ["severity: critical", /notify\.ops: .*no destination.*webhook, command/],
   "two destinations": [`command: [a], smtp: { ${MAIL} }`, /has command and smtp/],
   "a kind that does not exist": ["command: [a], kinds: group-dwon", /did you mean group-down\?/],
   "a token in the file": ['webhook: { url: "https://a/", token: hunter2 }', /token: is a secret/],
   "a password in the URL": ['webhook: { url: "https://u:hunter2@a/" }', /url: is a secret/],
   "the URL of Slack in the file": ['webhook: { url: "https://a/hunter2", format: slack }', /url: is a secret/],
-  "something that is no URL": ["webhook: { url: example.com }", /must be an https or http URL/],
+  "something that is no URL": ["webhook: { url: example.com }", /url: .*https or http/],
   "PagerDuty without its key": ['webhook: { url: "https://a/", format: pagerduty }', /token: is missing/],
   "a user without a password": [`smtp: { ${MAIL}, user: u }`, /password: is missing/],
   "a password without TLS": [`smtp: { ${MAIL}, user: u, password: "file:p", tls: none }`, /in plain text/],

@@ -9,7 +9,7 @@ groups:
     failover: manual
 `;
 
-Deno.test("the place of a key is where it is written; a missing one is at the nearest above, then near another", () => {
+Deno.test("the place of a key is where it is written; a missing key gets the place of its nearest parent, or else of a related key", () => {
   assert.deepEqual(placeOf(TEXT, ["groups", "web.tier", "failover"]), {
     line: 6,
     column: 5,

@@ -6,6 +6,9 @@ import type { PluginModule } from "../../../core/plugin/registry.ts";
 import type { PluginSettings } from "../../../core/plugin/settings.ts";
 import { FAKE_TABLE, yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** The settings each type is loaded with, and the warnings. */
 async function settings(plugins: string): Promise<{ of: Map<string, PluginSettings>; warnings: string[] }> {
@@ -19,7 +22,7 @@ async function settings(plugins: string): Promise<{ of: Map<string, PluginSettin
   return { of, warnings: config.warnings };
 }
 
-Deno.test("config, plugins: what is allowed reaches the loader; words stand for whole lists", async () => {
+Deno.test("config, plugins: permissions reach the loader, and keywords stand for whole lists", async () => {
   const { of } = await settings(
     "plugins: { aws-az: { allow: { net: none, run: [sh, ls], read: all, env: PATH }, memory: 300 } }",
   );
@@ -30,13 +33,13 @@ Deno.test("config, plugins: what is allowed reaches the loader; words stand for 
   });
 });
 
-Deno.test("config, plugins: nothing written is nothing allowed; what nobody uses is a warning", async () => {
+Deno.test("config, plugins: nothing is allowed by default, and settings for an unused type cause a warning", async (t) => {
   const { of, warnings } = await settings("plugins: { other: { allow: { run: [sh] } } }");
   assert.deepEqual(of.get("aws-az"), { allow: {}, memoryMb: 256, stateDir: "/var/lib/baton/plugins" });
-  assert.ok(warnings.includes("plugins.other: nothing in the configuration uses the type other"));
+  await wording(t, warnings);
 });
 
-Deno.test("config, plugins: what a type finds wrong in another process refuses the file, however late it says so", async () => {
+Deno.test("config, plugins: a problem that a type finds in another process rejects the configuration, however late it arrives", async () => {
   const late: PluginModule = async () => {
     const { default: plugin } = await FAKE_TABLE.resource.script!();
     const validate = () => new Promise<string[]>((resolve) => setTimeout(resolve, 20, ["stop: can't stop that"]));

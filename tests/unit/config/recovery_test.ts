@@ -1,58 +1,51 @@
-/** Recovery, final actions and dependencies in the file: what is refused, and what reaches the engine. */
+/**
+ * Tests recovery, final actions and dependencies in the configuration: what is refused, and what reaches the engine.
+ */
 import assert from "node:assert/strict";
 import { toSpec } from "../../../core/config/spec.ts";
-import { problemsOf, read, yaml } from "./fakes.ts";
+import { placeOf, problemsIn, read, unnumbered, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const group = (resource: string) => yaml({ groups: `groups:\n  g:\n    resources:\n      ${resource}` });
 const monitor = (text: string) => yaml({ monitors: `monitors:\n  ${text}` });
 const SCRIPT = "type: script, start: [a], stop: [b]";
 
-const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]>> = {
+const FILES: Readonly<Record<string, readonly [text: string, ...places: string[]]>> = {
   "programs of a recovery": [
     monitor(
       "m: { type: aws-az, zone: z, recovery: { target: g, reactivations: 0, script: { command: [bin/x], count: -1 }, " +
         "before: { reactivation: { command: [/x] }, failovr: {}, finalAction: { timeout: 0s } } } }",
     ),
-    "7:91: monitors.m.recovery.script.command: starts with the relative path bin/x; use an absolute path, or the " +
-    "name of a program in PATH",
-    "7:107: monitors.m.recovery.script.count: must be at least 0 (got -1)",
-    "7:137: monitors.m.recovery.before.reactivation: this script would never run, because reactivations is 0; raise " +
-    "reactivations, or remove the script",
-    "7:156: monitors.m.recovery.before.failovr: is not a known key; did you mean failover?",
-    "7:169: monitors.m.recovery.before.finalAction.command: is missing: program and arguments, run without a shell; exit " +
-    "status 0 means success",
-    '7:193: monitors.m.recovery.before.finalAction.timeout: must be at least 100 ms (got "0s")',
+    "7:91 monitors.m.recovery.script.command",
+    "7:107 monitors.m.recovery.script.count",
+    "7:137 monitors.m.recovery.before.reactivation",
+    "7:156 monitors.m.recovery.before.failovr",
+    "7:169 monitors.m.recovery.before.finalAction.command",
+    "7:193 monitors.m.recovery.before.finalAction.timeout",
   ],
   "a final action for a resource": [
     monitor(
       "m: { type: aws-az, zone: z, recovery: { target: g, finalAction: stop-resource, failoverTarget: stabel } }",
     ),
-    "7:67: monitors.m.recovery.finalAction: stop-resource requires a resource; set `target` to a resource, or use " +
-    "stop-group",
-    '7:98: monitors.m.recovery.failoverTarget: must be one of stable, priority (got "stabel"); did you mean stable?',
+    "7:67 monitors.m.recovery.finalAction",
+    "7:98 monitors.m.recovery.failoverTarget",
   ],
   "activation without an end": [
     group(`a: { ${SCRIPT}, activation: { finalAction: shutdown, onTimeout: fial } }`),
-    "8:76: groups.g.resources.a.activation.finalAction: has no effect: the final action is taken only after the last " +
-    "allowed failover, and failovers are unlimited by default; set activation.failovers",
-    '8:97: groups.g.resources.a.activation.onTimeout: must be one of fail, stop-service, shutdown, reboot (got "fial"); ' +
-    "did you mean fail?",
+    "8:76 groups.g.resources.a.activation.finalAction",
+    "8:97 groups.g.resources.a.activation.onTimeout",
   ],
-  "the last server": [
-    yaml({ top: "lastServer: kep\nmaxPowerActions: -1" }),
-    '2:13: lastServer: must be one of act, keep (got "kep"); did you mean keep?',
-    "3:18: maxPowerActions: must be at least 0 (got -1)",
-  ],
+  "the last server": [yaml({ top: "lastServer: kep\nmaxPowerActions: -1" }), "2:13 lastServer", "3:18 maxPowerActions"],
   "resources that need each other": [
     yaml({
       groups:
         `groups:\n  g:\n    resources:\n      a: { ${SCRIPT}, dependsOn: b }\n      b: { ${SCRIPT}, dependsOn: [c] }\n` +
         `      c: { ${SCRIPT}, dependsOn: [a, d] }`,
     }),
-    "8:60: groups.g.resources.a.dependsOn: forms a dependency cycle: a needs b needs c needs a; remove one of these " +
-    "dependencies",
-    "10:60: groups.g.resources.c.dependsOn: there is no resource d; did you mean a? (dependsOn can only refer to " +
-    "resources of the same group)",
+    "8:60 groups.g.resources.a.dependsOn",
+    "10:60 groups.g.resources.c.dependsOn",
   ],
   "groups that wait for each other": [
     yaml({
@@ -60,17 +53,19 @@ const FILES: Readonly<Record<string, readonly [text: string, ...lines: string[]]
         `groups:\n  g: { startAfter: [h], stopAfter: { groups: [x], at: [never] }, resources: { a: { ${SCRIPT} } } }\n` +
         `  h: { startAfter: [{ group: g, timeout: 1 }], stopAfter: h, resources: { b: { ${SCRIPT} } } }`,
     }),
-    "6:20: groups.g.startAfter: forms a dependency cycle: g waits for h waits for g; remove one of these dependencies",
-    "6:36: groups.g.stopAfter: there is no group x; did you mean g?",
-    '6:55: groups.g.stopAfter.at: must be one or more of group, server, cluster (got "never")',
-    "7:42: groups.h.startAfter.1.timeout: has no unit: use a number with a unit, such as 500ms, 5s or 2m (got 1)",
-    "7:59: groups.h.stopAfter: forms a dependency cycle: h waits for h; remove one of these dependencies",
+    "6:20 groups.g.startAfter",
+    "6:36 groups.g.stopAfter",
+    "6:55 groups.g.stopAfter.at",
+    "7:42 groups.h.startAfter.1.timeout",
+    "7:59 groups.h.stopAfter",
   ],
 };
 
-for (const [name, [text, ...lines]] of Object.entries(FILES)) {
-  Deno.test(`config, bad file: ${name}`, async () => {
-    assert.deepEqual(await problemsOf(text), lines.map((line) => `cluster.yaml:${line}`));
+for (const [name, [text, ...places]] of Object.entries(FILES)) {
+  Deno.test(`config, bad file: ${name}`, async (t) => {
+    const problems = await problemsIn(text);
+    assert.deepEqual(problems.map(placeOf), places);
+    await wording(t, problems.map(unnumbered));
   });
 }
 
@@ -105,7 +100,7 @@ Deno.test("config: a recovery with all its steps, and what the engine gets of it
   assert.equal((await read(yaml({ top: "lastServer: keep" }))).lastServer?.deactivation, "keep");
 });
 
-Deno.test("config: what failures of a resource lead to reaches the engine", async () => {
+Deno.test("config: the actions after a resource's failures reach the engine", async () => {
   const script = (more: string) =>
     yaml({ groups: `groups: { g: { resources: { app: { type: script, start: [a], stop: [b], ${more} } } } }` });
   const spec = toSpec(
@@ -127,7 +122,7 @@ Deno.test("config: what failures of a resource lead to reaches the engine", asyn
   });
 });
 
-Deno.test("config: resources come in the order of the file, moved no more than dependsOn asks for", async () => {
+Deno.test("config: resources keep their configured order, except where dependsOn requires another", async () => {
   const order = async (resources: string) => {
     const config = await read(yaml({ groups: `groups: { g: { resources: { ${resources} } } }` }));
     return config.groups[0]?.resources.map(({ name }) => name);

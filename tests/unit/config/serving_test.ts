@@ -1,4 +1,7 @@
-/** The keys that say whether a service serves: `check`, graces, `successes`, companions, and the warnings about monitors. */
+/**
+ * Tests the keys that decide whether a service counts as serving: `check`, grace periods, `successes`, companions (the
+ * monitors that Baton adds automatically), and the warnings about monitors.
+ */
 import assert from "node:assert/strict";
 import { changeOf } from "../../../core/config/change.ts";
 import { longestOutage } from "../../../core/config/longest_outage.ts";
@@ -7,6 +10,9 @@ import { toSpec } from "../../../core/config/spec.ts";
 import { exampleLoader } from "./examples.ts";
 import { yaml } from "./fakes.ts";
 import { fromText } from "./from_text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const TEXT = { type: "string", description: "its own" };
 const OWN = {
@@ -47,7 +53,7 @@ Deno.test("check: host, timing and target are filled in, and a time-out is a fai
   assert.deepEqual(config.warnings, []);
 });
 
-Deno.test("check: it makes a script visible after a freeze, whatever its target, and comes without a move", async () => {
+Deno.test("check: it makes a script observable after a freeze, whatever its target, and can be added without a move", async () => {
   const before = await read(APP);
   const after = await read(`${APP}, check: { type: tcp, port: 80, recovery: { target: g } }`);
   assert.deepEqual([before, after].map((config) => toSpec(config).groups[0].unseen), ["app", undefined]);
@@ -57,10 +63,10 @@ Deno.test("check: it makes a script visible after a freeze, whatever its target,
 Deno.test("check: mistakes are reported at their place", async () => {
   await assert.rejects(read(`${APP}, check: { type: tcp }`), /app\.check\.port: is missing/);
   await assert.rejects(read(`${APP}, check: tcp`), /app\.check: is a single value/);
-  await assert.rejects(read(`${APP}, check: { type: tcp, port: 1, timing: always }`), /timing: is not a known key/);
+  await assert.rejects(read(`${APP}, check: { type: tcp, port: 1, timing: always }`), /timing: .*known key/);
   await assert.rejects(
     read(`${APP}, check: { type: tcp, port: 1, recovery: { target: LocalServer } }`),
-    /check\.recovery\.target: the recovery target of a resource's check must be in the resource's own group/,
+    /check\.recovery\.target: .*own group/,
   );
 });
 
@@ -78,7 +84,7 @@ Deno.test("a type keeps its own options check, leftovers and successes", async (
   }
 });
 
-Deno.test("a monitor has the time-out of its target's activation as grace, unless it waits for no start", async () => {
+Deno.test("a monitor's grace period is its target's activation timeout, unless it waits for no start", async () => {
   const ip = (name, target, more = "") =>
     `${name}: { type: ip, addresses: [10.0.0.9], ${more} recovery: { target: ${target} } }`;
   const config = await read(
@@ -98,7 +104,7 @@ Deno.test("a monitor has the time-out of its target's activation as grace, unles
   assert.equal(longestOutage(config, config.groups[0]).graceMs, 95_000);
 });
 
-Deno.test("a companion can do without a grace, be turned off, and give way to the file", async () => {
+Deno.test("a companion can have no grace period, be turned off, and yield to a configured monitor", async () => {
   const unit = "type: unit, unit: db";
   assert.equal(named(await read("type: own"), "appw").graceMs, 60_000);
   assert.equal(named(await read(unit), "appw").graceMs, undefined);
@@ -111,7 +117,7 @@ Deno.test("a companion can do without a grace, be turned off, and give way to th
   await assert.rejects(read("type: own", "appw: { type: own }"), /has the same name/);
 });
 
-Deno.test("defaults that are traps for a monitor of a service get a warning that names the key", async () => {
+Deno.test("defaults that are risky for a service's monitor get a warning that names the key", async () => {
   const keys = async (monitor, group = "") =>
     (await read(APP, `m: { ${monitor} }`, group)).warnings.map((text) =>
       /^monitors\.m: .*; set `?([\w.]+)(?::| to) /.exec(text)[1]
@@ -155,12 +161,9 @@ Deno.test("no start waits for a monitor that only reports, or for one under heal
   }
 });
 
-Deno.test("check prints the time within which a broken service fails over", async () => {
+Deno.test("check prints the time within which a broken service fails over", async (t) => {
   const lines = (config) => describeRecovery(named(config, "app-check"), config.groups).join("\n");
-  assert.match(
-    lines(await checked()),
-    /within 17 s \(error detection 8 s \+ local restart attempt 9 s\); one whose checks fail immediately, within 8 s\..*\n.*in the worst case, failover takes/,
-  );
+  await wording(t, lines(await checked()));
   assert.match(lines(await checked("", "timeout: 40s")), /within 48 s .*commands$/);
   assert.equal(lines(await checked("failovers: 0")), "");
 });
@@ -188,7 +191,7 @@ Deno.test("readyOn: check needs a check of a port on this machine", async () => 
   }
 });
 
-Deno.test("events: they bring a companion forward unless the configuration sets its pace or its steps", async () => {
+Deno.test("events: they trigger a companion's check early, unless the configuration sets its interval or its recovery steps", async () => {
   const follows = async (monitor) => named(await read(`type: service, service: db${monitor}`), "appw").followsEvents;
   assert.equal(await follows(""), true);
   for (const keys of ["retries: 3", "interval: 10s", "recovery: { reactivations: 1 }"]) {

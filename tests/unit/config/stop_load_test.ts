@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { stopLoadWarnings } from "../../../core/config/stop_load.ts";
 import { read, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function file(groups: number, timing: string): string {
   const entries = Array.from(
@@ -12,45 +15,27 @@ function file(groups: number, timing: string): string {
   return yaml({ groups: `timing: ${timing}\ngroups: { ${entries.join(", ")} }` });
 }
 
-Deno.test("check counts what one server may have to stop against the stop time, and says which detection time would do", async () => {
+/** The warnings that a server has more stop commands than fit into the stop time. */
+const stopWarnings = ({ warnings }) => warnings.filter((text) => /^timing: .*\d+ stop commands/.test(text));
+
+Deno.test("check compares a server's stop commands with the stop time, and suggests a sufficient detection time", async (t) => {
   const crowded = await read(file(20, "fast"));
-  const [warning] = crowded.warnings.filter((text) => text.includes("might not stop its groups"));
-  assert.match(
-    warning ?? "none",
-    /^timing: if server1 loses quorum, it might not stop its groups in time\. It may have to run 20 stop commands for 20 groups within 642 ms after its lease \(permission to run\) expires\. That leaves 32 ms per command, .* needs about 50 ms\..*detection: 6s \}/,
-  );
-  assert.ok(
-    describeTiming(crowded).includes(
-      "stop commands after a loss of quorum: server1 may have to stop its resources with 20 stop commands for " +
-        "20 groups. Launching the commands takes about 1 s on a busy machine (50 ms each). `timing.stop` leaves " +
-        "642 ms for them, which is enough to launch 12 commands",
-    ),
-  );
-  // What is asked for is enough.
-  assert.deepEqual(
-    (await read(file(20, "{ detection: 6s }"))).warnings.filter((text) => text.includes("might not stop its groups")),
-    [],
-  );
-  assert.match((await read(file(20, "{ detection: 5s }"))).warnings.join(), /might not stop its groups.*detection: 6s/);
+  await wording(t, stopWarnings(crowded));
+  await wording(t, describeTiming(crowded).filter((line) => line.includes("20 stop commands")));
+  // The suggested detection time is enough, and a shorter one is not.
+  assert.deepEqual(stopWarnings(await read(file(20, "{ detection: 6s }"))), []);
+  assert.match(stopWarnings(await read(file(20, "{ detection: 5s }"))).join(), /detection: 6s/);
 });
 
-Deno.test("few groups, or a longer timing, are no news", async () => {
+Deno.test("few groups, or a longer timing, cause no warning", async () => {
   for (const [groups, timing] of [[12, "fast"], [34, "standard"]] as const) {
-    const { warnings } = await read(file(groups, timing));
-    assert.deepEqual(
-      warnings.filter((text) => text.includes("might not stop its groups")),
-      [],
-      `${groups} at ${timing}`,
-    );
+    assert.deepEqual(stopWarnings(await read(file(groups, timing))), [], `${groups} at ${timing}`);
   }
-  assert.match(
-    (await read(file(13, "fast"))).warnings.join(),
-    /if server1 loses quorum, .* 13 stop commands for 13 groups/,
-  );
-  assert.match((await read(file(35, "standard"))).warnings.join(), /might not stop its groups/);
+  assert.match(stopWarnings(await read(file(13, "fast"))).join(), /server1 .* 13 stop commands for 13 groups/);
+  assert.match(stopWarnings(await read(file(35, "standard"))).join(), /35 stop commands/);
 });
 
-Deno.test("the longest detection time is advised where it does, and none where it does not: only more servers help", async () => {
+Deno.test("the longest detection time is suggested if it is enough; otherwise only more servers help", async (t) => {
   const { timing: _, ...config } = await read(file(1, "fast"));
   const [group] = config.groups;
   const advice = (commands: number) => {
@@ -58,12 +43,6 @@ Deno.test("the longest detection time is advised where it does, and none where i
     const fast = { detectionMs: 3_000, intervalMs: 250, leaseMs: 1_200, pauseMs: 300, stopMs: 1_000 };
     return stopLoadWarnings({ ...config, timing: fast, groups: [{ ...group!, resources }] })[0];
   };
-  assert.match(
-    advice(2_059)!,
-    /\. To fix this, set timing: \{ detection: 600s \}, or spread the groups over more servers$/,
-  );
-  assert.match(
-    advice(2_060)!,
-    /The server that takes over would have just as many groups to stop\. To fix this, spread the groups over more servers$/,
-  );
+  await wording(t, advice(2_059)!);
+  await wording(t, advice(2_060)!);
 });

@@ -1,4 +1,4 @@
-/** A file with another vote: everything else stays as it was written. */
+/** Tests replacing the `quorum` section in the text of a configuration. Everything else must stay as it was written. */
 import assert from "node:assert/strict";
 import { withVote, witnessLines } from "../../../core/config/quorum.ts";
 
@@ -27,15 +27,16 @@ servers:
 groups: {}
 `;
 
-Deno.test("witness: the vote is replaced with the comment above it, what says how tie-breakers count goes too", () => {
+Deno.test("witness: the quorum section is replaced with its comment, and the tie-breaker keys are removed", () => {
   const after = withVote(BEFORE, VOTE)!;
-  const begin = "# The cluster.\ncluster: c # of mine\n\n# Network partition resolution: a witness,";
+  const begin = `# The cluster.\ncluster: c # of mine\n\n${VOTE.split("\n")[0]}\n`;
+  assert.match(VOTE, /^# .*witness/);
   assert.ok(after.startsWith(begin), after);
   assert.ok(after.includes(`${ENTRY}\nservers:\n  a: { interconnect: 10.0.0.1 }\n\n# Behind.\ngroups: {}\n`), after);
   assert.doesNotMatch(after, /beware|nat:|gw:|survivor|tieBreaker|Who goes on/);
 });
 
-Deno.test("witness: a file without a vote gets it behind the servers; one can be without any", () => {
+Deno.test("witness: a missing quorum section is added after the servers, and the section can be removed", () => {
   const bare = withVote(BEFORE)!;
   assert.ok(bare.startsWith("# The cluster.\ncluster: c # of mine\n\nservers:\n  a: {"), bare);
   assert.ok(
@@ -45,7 +46,7 @@ Deno.test("witness: a file without a vote gets it behind the servers; one can be
   assert.equal(withVote(withVote(bare, VOTE)!), bare);
 });
 
-Deno.test("witness: a vote at the end of the file, without a line end, and line ends of Windows", () => {
+Deno.test("witness: a quorum section at the end of the file, a missing final newline, and Windows line endings", () => {
   const last = "cluster: c\nservers: { a: { interconnect: 10.0.0.1 } }\ngroups: {}\nquorum: { nat: { type: ping } }";
   assert.ok(withVote(last, VOTE)!.endsWith(ENTRY.trimEnd()));
   const windows = withVote(BEFORE.replaceAll("\n", "\r\n"), VOTE)!;
@@ -53,12 +54,12 @@ Deno.test("witness: a vote at the end of the file, without a line end, and line 
   assert.match(windows, /groups: \{\}\r\n$/);
 });
 
-Deno.test("witness: a comment in the first line is the heading of the file, whatever comes below it", () => {
+Deno.test("witness: a comment in the first line is kept as the file's heading, whatever follows it", () => {
   const rest = "cluster: c\nservers: { a: { interconnect: 10.0.0.1 } }\n";
   assert.equal(withVote(`# Mine.\n# Tie-breakers.\nquorum: { nat: { type: ping } }\n${rest}`), `# Mine.\n${rest}`);
 });
 
-Deno.test("witness: a file that is one map in braces is left to a person", () => {
+Deno.test("witness: a file that is one flow map is left for the user to edit", () => {
   assert.equal(withVote("{ cluster: c, servers: {}, quorum: {} }", VOTE), undefined);
   assert.equal(withVote("- a", VOTE), undefined);
 });

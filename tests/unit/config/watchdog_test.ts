@@ -10,10 +10,13 @@ import {
 import { describeTiming } from "../../../core/config/describe_timing.ts";
 import { feedEveryMs, resetWithinMs, watchdogProblems } from "../../../core/config/watchdog.ts";
 import { problemsOf, read, yaml } from "./fakes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const file = (watchdog: string, timing = "standard") => yaml({ top: `timing: ${timing}\nwatchdog: ${watchdog}` });
 
-Deno.test("watchdog: left out there is none; otherwise it is required and has the usual name", async () => {
+Deno.test("watchdog: there is none by default; a configured one is required and has the usual device name", async () => {
   assert.equal("watchdog" in await read(yaml({})), false);
   assert.deepEqual((await read(file("{ timeout: 4s }"))).watchdog, {
     device: "/dev/watchdog",
@@ -27,48 +30,46 @@ Deno.test("watchdog: left out there is none; otherwise it is required and has th
   });
 });
 
-Deno.test("watchdog: check prints the sum that makes it sound", async () => {
+Deno.test("watchdog: check prints the sum that shows it to be safe", async (t) => {
   const lines = describeTiming(await read(file("{ timeout: 4s }")));
-  assert.deepEqual(lines.filter((line) => line.startsWith("watchdog")), [
-    "watchdog /dev/watchdog: resets a hung server within 9.52 s. That is in time, because a standby waits 10 " +
-    "s before taking over. The reset time is (lease 5 s + watchdog timeout 4 s + keepalive interval 500 ms) *" +
-    " 1.001 / 0.999 (margin for clock drift)",
-  ]);
+  await wording(t, lines.filter((line) => line.startsWith("watchdog")));
 });
 
-Deno.test("watchdog: what can't be sound is refused with the numbers", async () => {
+Deno.test("watchdog: an unsafe setting is refused with the numbers", async (t) => {
   const cases: [string, string, RegExp][] = [
     [
       "{ timeout: 5s }",
       "standard",
-      /watchdog\.timeout: the watchdog would reset the machine too late\. A standby may take over after 10 s, but the reset can take 10\.522 s \(.*\)\. To fix this, use a timeout of 2 s to 4 s/,
+      /watchdog\.timeout: .*too late.* 10 s.* 10\.522 s .* 2 s to 4 s/,
     ],
-    ["{ timeout: 4s }", "fast", /the watchdog would reset the machine too late.*\. To fix this, use a timeout of 1 s/],
+    ["{ timeout: 4s }", "fast", /too late.*timeout of 1 s/],
     [
       "{ timeout: 1s }",
       "standard",
-      /the watchdog could reset a healthy server: keepalives can be 1\.25 s apart \(sent every 250 ms, and timing\.pause lets the agent stall for 1 s\), but the timeout is only/,
+      /healthy server.* 1\.25 s .* 250 ms.*timing\.pause .* 1 s/,
     ],
     [
       "{ timeout: 1s }",
       "{ detection: 1500ms }",
-      /raise `timing\.detection` or lower `timing\.lease`\. Changing only the watchdog timeout is not enough/,
+      /raise `timing\.detection` .*`timing\.lease`/,
     ],
     [
       "{ timeout: 2500ms }",
       "standard",
-      /watchdog\.timeout: is 2\.5 s, but a watchdog timeout must be a whole number of seconds/,
+      /watchdog\.timeout: .*2\.5 s.*whole number/,
     ],
     ["{ device: /dev/sda, timeout: 4s }", "standard", /watchdog\.device: .*\/dev\/watchdog0/],
     ["{ device: /dev/watchdog }", "standard", /watchdog\.timeout: is missing/],
-    ["{ timeout: 4s, nowayout: true }", "standard", /nowayout: is not a known key/],
+    ["{ timeout: 4s, nowayout: true }", "standard", /nowayout: .*known key/],
   ];
   for (const [watchdog, timing, expected] of cases) {
-    assert.match((await problemsOf(file(watchdog, timing))).join("\n"), expected);
+    const problems = (await problemsOf(file(watchdog, timing))).join("\n");
+    assert.match(problems, expected);
+    await wording(t, problems);
   }
 });
 
-Deno.test("watchdog: a sound one resets before another server may begin, and forgives the pause", () => {
+Deno.test("watchdog: an accepted one resets before another server may take over, and allows for the tolerated stall", () => {
   const times = fc.record({
     detectionMs: fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }),
     seconds: fc.integer({ min: 1, max: 300 }),

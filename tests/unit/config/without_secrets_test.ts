@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { withoutSecrets } from "../../../core/config/without_secrets.ts";
 
-Deno.test("a file without secrets has everything else, and no comments", () => {
+Deno.test("a redacted configuration keeps everything but its secrets and comments", () => {
   const text = `# password of the old cluster: hunter1
 
 cluster: c # hunter2
@@ -24,6 +24,6 @@ monitors: { a: { url: "http://me:hunter10@web/up?token=hunter11" }, b: { url: "h
   assert.match(shown, /a: \{ type: exec, password: \(secret\) \}/);
 });
 
-Deno.test("nothing is shown of a file in which secrets can't be found", () => {
+Deno.test("nothing is shown of a configuration whose secrets can't be located", () => {
   assert.throws(() => withoutSecrets("a: { password: x", new Set(["password"])), /secrets can't be removed/);
 });

@@ -6,27 +6,30 @@ import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { named, reach, sourcesBelow, unnumbered, writtenOut } from "./given_codes.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const sources = await sourcesBelow("core", "plugins", "examples");
-/** The symptoms that real agents can't cause: the world of the simulator. */
+/** The sources that real agents run, which excludes the simulator and the explanations themselves. */
 const given = [...sources].filter(([path]) => !/^core\/(?:simulation|features\/whatif\/model|explain)\//.test(path));
 const numberOf = (name: string) => (FAULT_CODES as Record<string, number>)[name] ?? Number(name);
 
-Deno.test("catalogue: every number that a fault or a verdict is given has an entry", () => {
+Deno.test("catalogue: every code of a fault or verdict has an entry", () => {
   const uses = given.flatMap(([path, source]) => [...named(path, source), ...writtenOut(path, source)]);
   assert.ok(uses.length > 60 && uses.some(({ path }) => path === "examples/plugins/port443.ts"));
   const missing = uses.filter(({ name }) => meaningOf(numberOf(name)) === undefined);
   assert.deepEqual(missing, []);
 });
 
-Deno.test("catalogue: no built-in type and no part of the agent writes a number out", () => {
-  // A drop-in imports nothing, so it can't do otherwise.
+Deno.test("catalogue: no built-in type and no part of the agent uses a numeric literal as a code", () => {
+  // A drop-in imports nothing, so it has to use literals.
   const dropIn = /^(?:examples\/plugins\/|core\/features\/plugin_kit\/templates\.ts$)/;
   const bare = given.filter(([path]) => !dropIn.test(path)).flatMap((each) => writtenOut(...each));
   assert.deepEqual(bare, [], "use FAULT_CODES");
 });
 
-Deno.test("catalogue: no entry that nobody can give, and none twice", () => {
+Deno.test("catalogue: no entry is unused or duplicated", () => {
   const names = given.filter(([path]) => path !== "core/base/fault.ts").flatMap((each) => named(...each));
   const used = new Set(names.map(({ name }) => numberOf(name)));
   assert.deepEqual(CODES.map(({ code }) => code).filter((code) => !used.has(code)), []);
@@ -37,13 +40,13 @@ Deno.test("catalogue: no entry that nobody can give, and none twice", () => {
   );
 });
 
-Deno.test("catalogue: every verdict that is not normal has a number", () => {
+Deno.test("catalogue: every verdict that is not normal has a code", () => {
   const bare = given.filter(([path]) => /^(?:plugins|examples|core\/(?:agent|plugin))\//.test(path))
     .flatMap((each) => unnumbered(...each));
   assert.deepEqual(bare, []);
 });
 
-Deno.test("catalogue: the source readers see what they are for", () => {
+Deno.test("catalogue: the source scanners find what they should", () => {
   assert.equal(named("a.ts", `x(FAULT_CODES.timeout)`)[0]?.name, "timeout");
   assert.equal(writtenOut("a.ts", `throw new EtcdFault(\n  17, "x")`)[0]?.name, "17");
   assert.equal(writtenOut("a.ts", `return { status: "error", code: 6, message }`)[0]?.name, "6");
@@ -63,7 +66,7 @@ const TYPES = [
   { id: "monitor ocf", path: "plugins/ocf/monitor.ts" },
 ];
 
-Deno.test("catalogue: whom an entry names can give it, and who gives it is named", () => {
+Deno.test("catalogue: an entry lists exactly the types that can produce its code", () => {
   const wrong: string[] = [];
   const codesIn = new Map(
     [...sources].map(([file, text]) => [file, named(file, text).map(({ name }) => numberOf(name))]),
@@ -75,7 +78,7 @@ Deno.test("catalogue: whom an entry names can give it, and who gives it is named
     for (const { code, from } of CODES) {
       const gives = (files: string[]) => files.some((file) => codesIn.get(file)!.includes(code));
       const listed = from.includes("every") || from.includes(id);
-      // What it shares a file with may give a number that it never meets; its own file is proof.
+      // A shared file may produce a code that never applies to this type, so only the type's own file is proof.
       if (gives([path]) && !listed) wrong.push(`${code} is given by ${id}, which is not named`);
       if (from.includes(id) && !gives(all) && !/^monitor (?:script|exec)$/.test(id)) {
         wrong.push(`${id} can't give ${code}`);
@@ -87,7 +90,7 @@ Deno.test("catalogue: whom an entry names can give it, and who gives it is named
   assert.deepEqual(CODES.flatMap(({ from }) => from).filter((id) => !known.has(id)), []);
 });
 
-/** The functions that a type gets from its context instead of importing it. */
+/** Returns the files whose functions a type gets through its context instead of importing them. */
 function lent(files: readonly string[]): string[] {
   const text = files.map((file) => sources.get(file)).join("\n");
   const rooms: [RegExp, RegExp][] = [
@@ -100,7 +103,7 @@ function lent(files: readonly string[]): string[] {
   return [...sources.keys()].filter((path) => used.some(([, room]) => room.test(path)));
 }
 
-Deno.test("catalogue: every entry says something of everything", () => {
+Deno.test("catalogue: every entry has all its fields filled in", () => {
   const commands = new Set(COMMANDS.map(({ name }) => name));
   for (const { code, title, meaning, from, causes, commands: related } of CODES) {
     assert.ok(title !== "" && meaning.endsWith(".") && from.length > 0 && causes.length > 0, String(code));
@@ -111,7 +114,7 @@ Deno.test("catalogue: every entry says something of everything", () => {
   }
 });
 
-Deno.test("catalogue: rows of the guide and entries name each other", () => {
+Deno.test("catalogue: the entries and the rows of the EXPRESSCLUSTER guide refer to each other", () => {
   const named = CODES.flatMap(({ guide }) => guide);
   assert.deepEqual([...named].sort(), GUIDE_ROWS.map(({ id }) => id).sort());
   for (const { id, code } of GUIDE_ROWS) {
@@ -121,32 +124,32 @@ Deno.test("catalogue: rows of the guide and entries name each other", () => {
   }
 });
 
-Deno.test("a warning is explained by the number of its error", () => {
+Deno.test("a warning is explained by the code of its error", () => {
   assert.deepEqual([meaningOf(105)?.entry.code, meaningOf(105)?.warning], [5, true]);
   assert.deepEqual([meaningOf(99)?.entry.code, meaningOf(99)?.warning], [99, false]);
   assert.equal(meaningOf(205), undefined);
 });
 
-Deno.test("the cause that AWS's words show comes before those that are likelier in general", () => {
+Deno.test("the cause that AWS's message indicates comes before those that are likelier in general", async (t) => {
   const { entry } = meaningOf(5)!;
   const message = "ReplaceRoute of rtb-1 was denied: not authorized (UnauthorizedOperation)";
   const { shown, others } = causesOf(entry, { message });
-  assert.match(shown[0]!.what, /has no permission for this action/);
+  await wording(t, shown[0]!.what);
   assert.equal(shown.length + others.length, entry.causes.length);
   assert.equal(causesOf(entry).shown.length, 0);
 });
 
-Deno.test("a type is told the causes that it can meet, and a type of one's own all of them", () => {
+Deno.test("a built-in type gets only the causes that apply to it, and a drop-in gets all", async (t) => {
   const { entry } = meaningOf(5)!;
   const said = (type: string) =>
     causesOf(entry, { symptom: "connection-refused", message: "10.0.0.9:80 refuses connections", type });
   const tcp = said("tcp");
-  assert.deepEqual(tcp.shown.map(({ what }) => what), ["No program listens on this port."]);
+  await wording(t, tcp.shown.map(({ what }) => what));
   assert.ok(tcp.others.length > 0 && tcp.others.every(({ area }) => area === "network"));
   assert.ok(said("aws-vip").others.every(({ area }) => area === "aws" || area === "machine"));
   assert.ok(said("service").others.every(({ area }) => area === "machine") && said("service").others.length > 0);
   assert.equal(said("queue").others.length, entry.causes.length - 1);
-  // Nobody is left without a cause.
+  // Every type has at least one cause.
   for (const { code, from } of CODES) {
     for (const id of from) {
       const type = id.split(" ")[1];

@@ -1,6 +1,6 @@
 /**
- * Which numbers the sources can give, read from the sources: `FAULT_CODES.name` and, where nothing may be imported,
- * a plain number.
+ * Scans the source code for the fault codes that it can produce: `FAULT_CODES.name`, and numeric literals in files that
+ * may import nothing.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { blankComments, importsOf, lineAt } from "../house_source.ts";
 
 const ROOT = fileURLToPath(new URL("../../..", import.meta.url));
 
-/** A place where a number is given. */
+/** A place in the source that uses a fault code. */
 export interface Given {
   path: string;
   line: number;
@@ -18,7 +18,7 @@ export interface Given {
   name: string;
 }
 
-/** All sources below the folders, without comments, by path. */
+/** Returns all sources below the directories, without comments, by path. */
 export async function sourcesBelow(...folders: string[]): Promise<Map<string, string>> {
   const found = new Map<string, string>();
   const walk = async (folder: string) => {
@@ -41,7 +41,7 @@ export function named(path: string, source: string): Given[] {
   }));
 }
 
-/** Faults and verdicts with a number that is written out. */
+/** Returns the faults and verdicts whose code is a numeric literal. */
 export function writtenOut(path: string, source: string): Given[] {
   const patterns = [/\bnew \w*Fault\(\s*(\d+)/g, /\bcode: (\d+)\b(?!\s*:)/g];
   return patterns.flatMap((pattern) =>
@@ -49,18 +49,18 @@ export function writtenOut(path: string, source: string): Given[] {
   );
 }
 
-/** Verdicts in object literals that are not normal and have no number, as `path:line`. */
+/** Returns the verdict literals that are not normal and have no code, as `path:line`. */
 export function unnumbered(path: string, source: string): string[] {
   const found: string[] = [];
   for (const match of source.matchAll(/\bstatus: "(?:error|warning|unknown)"/g)) {
     const literal = source.slice(openingBefore(source, match.index), closingAfter(source, match.index));
-    // A declaration of a type lists words with bars between them; a verdict has a message.
+    // Skip type declarations, which list the statuses with bars. Only a verdict has a message.
     if (/\bmessage\b/.test(literal) && !/\bcode\b/.test(literal)) found.push(`${path}:${lineAt(source, match.index)}`);
   }
   return found;
 }
 
-/** The file and all files it imports to run, however far. */
+/** Returns the file and all files that it imports at run time, transitively. */
 export function reach(path: string, sources: ReadonlyMap<string, string>): Set<string> {
   const reached = new Set<string>();
   const waiting = [path];

@@ -1,24 +1,23 @@
 /**
- * Which symptoms the sources give, read from the sources: the faults and verdicts that they make, and the sentences in
- * them.
+ * Scans the source code for the faults and verdicts that it creates, with their symptoms, and for its messages.
  *
  * @module
  */
 import { lineAt } from "../house_source.ts";
 
-/** A fault or verdict that a source makes. */
+/** A fault or verdict that a source file creates. */
 export interface Made {
   /** `path:line`. */
   place: string;
-  /** The names in `FAULT_CODES`; empty when the number comes from elsewhere. */
+  /** The names in `FAULT_CODES`. Empty if the code comes from elsewhere. */
   codes: string[];
-  /** The symptoms that are written out. */
+  /** The symptoms that appear as literals. */
   symptoms: string[];
   /** False when it has no symptom, not even one that comes from elsewhere. */
   named: boolean;
 }
 
-/** All faults that the source makes, and all verdicts in object literals that are not normal. */
+/** Returns all faults that the source creates, and all verdict literals that are not normal. */
 export function madeIn(path: string, source: string): Made[] {
   const made = (start: number, text: string): Made => ({
     place: `${path}:${lineAt(source, start)}`,
@@ -36,7 +35,7 @@ export function madeIn(path: string, source: string): Made[] {
   return [...faults, ...verdicts];
 }
 
-/** The strings of a source that are sentences: three words or more. What is put into them stands there as `…`. */
+/** Returns the strings of a source that have three words or more. Interpolated values appear as `…`. */
 export function sentencesIn(source: string): string[] {
   const strings = source.matchAll(/"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\[^])*)`/g);
   return [...strings]

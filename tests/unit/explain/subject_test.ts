@@ -5,6 +5,9 @@ import { causesOf, meaningOf } from "../../../core/explain/codes.ts";
 import type { Explanation } from "../../../core/explain/explanation.ts";
 import { failuresIn } from "../../../core/explain/facts.ts";
 import { explainName, knownNames } from "../../../core/explain/subject.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const at = "2026-01-01T00:00:00.000Z";
 const NOW = Date.parse(at);
@@ -20,7 +23,10 @@ const line = (code: string, level: string, text: string, facts = {}) => ({
 const TIMED_OUT = { code: 6, message: "the read timed out" };
 const RESTS = { kind: "cools-down", forMs: 9_000, text: "failed to start it and waits 9 s" };
 
-/** A cluster in trouble: server2 is silent, the witness does not answer, the fence may not, and app1 does not start. */
+/**
+ * Returns the view of a cluster in trouble: server2 and the witness are unreachable, the fence is denied, and app1 does
+ * not start.
+ */
 function viewOf(): AgentView {
   const failure = { code: 1, symptom: "program-failed", message: "start: /opt/app ended with status 3: no licence" };
   return {
@@ -56,7 +62,7 @@ function viewOf(): AgentView {
           kind: "start-failed",
           resource: "app1",
           failure,
-          text: "Failed to start the resource app1. (1 : start: /opt/app ended with status 3: no licence)",
+          text: "app1 failed (1 : start: /opt/app ended with status 3: no licence)",
         },
         waiting: { kind: "server", server: "server1", is: RESTS, text: "server1 failed to start it and waits 9 s" },
         intent: { version: 0, run: true, by: "" },
@@ -101,7 +107,7 @@ function viewOf(): AgentView {
     reasons: [
       line("peer-silent", "warning", "server2 is silent.", { peer: "server2" }),
       line("peer-silent", "warning", "server20 is silent.", { peer: "server20" }),
-      line("activation-failed", "error", "Failed to start the resource app1. (1 : ...)", {
+      line("activation-failed", "error", "app1 failed (1 : ...)", {
         group: "web",
         resource: "app1",
       }),
@@ -116,50 +122,39 @@ const only = (name: string) => {
   return found[0]!;
 };
 
-Deno.test("a group is explained by its resources, its servers and what an operator has to do", () => {
+Deno.test("a group is explained by its resources, its servers and what an operator has to do", async (t) => {
   const { kind, state, failures, why, todo, reasons } = only("web");
-  assert.deepEqual([kind, state], [
-    "group",
-    `possibly running on another server (can't be verified); last seen on server2 at ${localClock(NOW - 13_000)}, ` +
-    "epoch 4 (rises each time a server acquires the group)",
-  ]);
+  assert.equal(kind, "group");
+  await wording(t, state.replace(localClock(NOW - 13_000), "TIME"));
   assert.deepEqual(failures.map(({ of, code }) => [of, code]), [["app1", 1]]);
-  const since = `On server1, the group has been online-failure since ${localClock(NOW - 5_000)}: Failed to start`;
-  assert.ok(why[0]!.startsWith(since), why[0]);
-  assert.ok(
-    why.includes(
-      "server1: online-failure; failed to start it and waits 9 s; 1 recorded error",
-    ),
-    why.join("\n"),
-  );
+  await wording(t, why.map((line) => line.replace(localClock(NOW - 5_000), "TIME")));
   assert.ok(todo.some((step) => step.startsWith("bring back server2 (unreachable for 12 s)")), todo.join("\n"));
   assert.deepEqual(reasons.map(({ code }) => code), ["activation-failed"]);
 });
 
 Deno.test("a resource is explained by its latest failure and the cause that its symptom shows", () => {
   const { failures, todo, is } = only("app1");
-  assert.match(is, /a resource of the type script in the group web/);
+  assert.match(is, /resource .*script .*group web/);
   const { shown } = causesOf(meaningOf(failures[0]!.code)!.entry, failures[0]!);
   assert.match(shown[0]!.what, /reported a failure/);
   assert.ok(todo.some((step) => step.includes("by hand")));
 });
 
-Deno.test("a monitor is explained by its verdict; one that does not run needs nothing", () => {
+Deno.test("a monitor is explained by its verdict; one that does not run needs nothing", async (t) => {
   const { failures, why } = only("nat1");
   assert.equal(failures[0]?.code, 6);
-  assert.ok(why.includes("Consecutive failed checks: 2."));
-  assert.ok(why.includes("Recovery so far: local restarts 1, failovers 0."));
+  await wording(t, why);
   const idle = only("idle1");
   assert.deepEqual([idle.failures, idle.todo], [[], []]);
   assert.match(idle.why[0]!, /is not running on server1/);
 });
 
-Deno.test("a monitor that an operator has forced is let go by an operator", () => {
+Deno.test("for a monitor that was forced to fail, the next step is to clear the failure", async (t) => {
   const view = viewOf();
   view.view.monitors[0]!.forcedBy = "alice";
   const [forced] = explainName(view, "nat1", NOW);
-  assert.deepEqual(forced!.todo, ["when the test is over: baton fail nat1 --clear"]);
-  assert.ok(forced!.why.some((sentence) => sentence.startsWith("alice has forced this monitor to fail")));
+  await wording(t, forced!.todo);
+  assert.ok(forced!.why.some((line) => /^alice .*forced/.test(line)));
 });
 
 Deno.test("a witness, a fence and a server are explained too", () => {
@@ -183,7 +178,7 @@ Deno.test("fencing is ready only once the check of every target has passed", () 
   assert.equal(stateWith(null, "error"), "not ready");
 });
 
-Deno.test("a server that is not understood is explained by what keeps it from that, whatever the message says", () => {
+Deno.test("a server with unusable packets is explained by the cause, whatever the message says", () => {
   const view = viewOf();
   const server2 = view.view.servers.find(({ name }) => name === "server2")!;
   for (const [cause, what] of [["key", /different keys/], ["size", /loses large packets/]] as const) {
@@ -196,14 +191,14 @@ Deno.test("a server that is not understood is explained by what keeps it from th
   }
 });
 
-Deno.test("nothing is explained that is not there, and every name is known", () => {
+Deno.test("an unknown name is not explained, and every existing name is listed", () => {
   assert.deepEqual(explainName(viewOf(), "app2", NOW), []);
   const names = knownNames(viewOf());
   assert.deepEqual(names, ["web", "app1", "nat1", "idle1", "votes", "fence", "server1", "server2"]);
   for (const name of names) assert.ok(explainName(viewOf(), name, NOW).length > 0, name);
 });
 
-Deno.test("numbers are found in the facts of a reason, however deep", () => {
+Deno.test("codes are found in the facts of a reason, at any depth", () => {
   const failure = { code: 5, message: "no such id" };
   const why = { kind: "lease-ended", group: "g", why: { kind: "stuck", why: { kind: "stop-failed", failure } } };
   assert.deepEqual(failuresIn(why), [failure]);

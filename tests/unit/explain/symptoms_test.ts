@@ -1,4 +1,4 @@
-/** Programs match on symptoms. Nothing of ours reads the sentences that our own source has written. */
+/** Tests that Baton identifies failures by their symptoms, and never parses its own messages. */
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { OUTSIDE_TEXT, symptomIn } from "../../../core/base/outside_text.ts";
@@ -9,21 +9,18 @@ import { sourcesBelow } from "./given_codes.ts";
 import { madeIn, sentencesIn } from "./given_symptoms.ts";
 
 const sources = await sourcesBelow("core", "plugins");
-/**
- * The symptoms that real agents can cause: not the world of the simulator, and not the examples for authors of
- * drop-ins.
- */
+/** The sources that real agents run, which excludes the simulator and the examples for plugin authors. */
 const real = [...sources].filter(([path]) =>
   !/^core\/(?:simulation|features\/(?:whatif\/model|plugin_kit)|explain|cli)\//.test(path)
 );
 const made = real.flatMap((each) => madeIn(...each));
 
-Deno.test("symptoms: every fault and every bad verdict of ours has one", () => {
+Deno.test("symptoms: every fault and every failing verdict in the source has one", () => {
   assert.ok(made.length > 100, String(made.length));
   assert.deepEqual(made.filter(({ named }) => !named).map(({ place }) => place), []);
 });
 
-Deno.test("symptoms: every one that is given is in the list, and is explained under its number", () => {
+Deno.test("symptoms: every one that is used is in the list, and is explained under its code", () => {
   const wrong = made.flatMap(({ place, codes, symptoms }) =>
     symptoms.flatMap((symptom) => {
       if (!(SYMPTOMS as readonly string[]).includes(symptom)) return [`${place}: ${symptom} is not in the list`];
@@ -35,7 +32,7 @@ Deno.test("symptoms: every one that is given is in the list, and is explained un
   assert.deepEqual(wrong, []);
 });
 
-Deno.test("symptoms: each in the list has a cause, and somebody gives it", () => {
+Deno.test("symptoms: every one in the list has a cause, and is used", () => {
   const explained = new Set(CODES.flatMap(({ causes }) => causes.flatMap(({ symptoms = [] }) => symptoms)));
   assert.deepEqual(SYMPTOMS.filter((symptom) => !explained.has(symptom)), []);
   const text = real.filter(([path]) => path !== "core/base/symptom.ts").map(([, source]) => source).join("\n");
@@ -44,7 +41,7 @@ Deno.test("symptoms: each in the list has a cause, and somebody gives it", () =>
   for (const symptom of SYMPTOMS) assert.equal(soundSymptom(symptom), symptom);
 });
 
-Deno.test("symptoms: no pattern for text from outside matches a sentence of our own", () => {
+Deno.test("symptoms: no pattern for external text matches one of Baton's own messages", () => {
   const ours = [...sources].filter(([path]) =>
     path !== "core/base/outside_text.ts" && !path.startsWith("core/explain/")
   )
@@ -64,7 +61,7 @@ Deno.test("symptoms: core/explain matches no text by a pattern", () => {
   assert.deepEqual(having.map(([path]) => path), []);
 });
 
-Deno.test("symptoms: text from outside shows its cause, and that of a drop-in's own word too", () => {
+Deno.test("symptoms: the cause is found from external text, and from a drop-in's own symptom", () => {
   for (const [symptom, text] of Object.entries(OUTSIDE)) assert.equal(symptomIn(text), symptom, text);
   assert.deepEqual(new Set(Object.keys(OUTSIDE)), new Set(OUTSIDE_TEXT.map(([symptom]) => symptom)));
   const { entry } = meaningOf(5)!;

@@ -1,7 +1,9 @@
-import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
 import type { GroupView } from "../../../core/cluster/view.ts";
 import { whereIs } from "../../../core/explain/where.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const NOW = Date.parse("2026-01-01T14:15:05.000Z");
 
@@ -10,20 +12,15 @@ function group(more: Partial<GroupView>): GroupView {
   return { name: "web", carrier: null, known: true, lastKnown: null, voteRecord, ...more } as GroupView;
 }
 
-Deno.test("where: nowhere is only said by who can know it", () => {
-  assert.equal(whereIs(group({ carrier: "server1" }), NOW), "on server1");
-  assert.equal(whereIs(group({}), NOW), "not active on any server");
-  assert.equal(
-    whereIs(group({ known: false, lastKnown: { server: "server2", agoMs: 90_000 } }), NOW),
-    `possibly running on another server (can't be verified); last seen on server2 at ${localClock(NOW - 90_000)}`,
-  );
+Deno.test("where: a group is called inactive only by a server that can know it", async (t) => {
   const voteRecord = { epoch: 4, holder: "server2", won: true, released: false };
-  assert.equal(
-    whereIs(group({ known: false, voteRecord }), NOW),
-    "possibly running on another server (can't be verified); last acquired by server2",
-  );
-  assert.equal(
-    whereIs(group({ known: false, voteRecord: { ...voteRecord, released: true } }), NOW),
-    "possibly running on another server (can't be verified)",
-  );
+  const groups = {
+    "active": group({ carrier: "server1" }),
+    "down": group({}),
+    "unknown, seen earlier": group({ known: false, lastKnown: { server: "server2", agoMs: 90_000 } }),
+    "unknown, acquired": group({ known: false, voteRecord }),
+    "unknown, released": group({ known: false, voteRecord: { ...voteRecord, released: true } }),
+  };
+  const lines = Object.entries(groups).map(([label, view]) => `${label}: ${whereIs(view, NOW)}`);
+  await wording(t, lines.map((line) => line.replace(localClock(NOW - 90_000), "TIME")));
 });

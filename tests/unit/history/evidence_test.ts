@@ -1,4 +1,7 @@
-/** An outage counts from its first evidence, and each second of it has its cause. From the recorder to the story. */
+/**
+ * Tests, from the recorder to the outage report, that an outage counts from its first evidence and that each second of
+ * it is attributed to a cause.
+ */
 import assert from "node:assert/strict";
 import { subjectOf } from "../../../core/features/history/check_evidence.ts";
 import { recordsIn } from "../../../core/features/history/record_schema.ts";
@@ -43,7 +46,7 @@ class Server {
     return this;
   }
 
-  /** A check passes, or fails with this line of the journal. */
+  /** Records a check that passes, or one that fails with this journal event. */
   checks(second: number, monitor: string, line?: "monitor-failed" | "monitor-error", more: object = {}): this {
     this.#second = second;
     const verdict = { status: line ? "error" : "normal", message: "", ...more } as const;
@@ -53,7 +56,7 @@ class Server {
     return this;
   }
 
-  /** An order that takes one second. */
+  /** Records an activation or deactivation that takes one second. */
   does(second: number, action: "activate" | "deactivate", cause: string): this {
     this.#second = second;
     this.#recorder.ordered({ do: action, ...OF_GROUP, resource: "db", cause, attempt: 1 } as never);
@@ -95,7 +98,7 @@ Deno.test("evidence: a wrong route is an outage, however it is fixed", () => {
   assert.equal(repaired.booked, "detection 8, repair 1");
 });
 
-Deno.test("evidence: the first check that failed dates the outage, also if something else stops the group", () => {
+Deno.test("evidence: the first failed check dates the outage, even if something else stops the group", () => {
   const failing = () => new Server().checks(100, "up", "monitor-failed");
   assert.deepEqual(failing().restarts(105).says(107, "online").outages, [8]);
   const other = failing().says(105, "service-fails", { monitor: "db", passedAgoMs: 1_000, failedAgoMs: 0 });
@@ -117,7 +120,7 @@ Deno.test("evidence: failures that say nothing about clients date no outage", ()
   ) assert.deepEqual(server.restarts(150).says(152, "online").outages, [2]);
 });
 
-Deno.test("evidence: an administrator's restart is booked to the administrator", () => {
+Deno.test("evidence: an administrator's restart is attributed to the administrator", () => {
   const waits = () => new Server().says(100, "maintenance-wait", WORK);
   const ends = (outcome: string) => waits().says(110, "maintenance-over", { resource: "db", outcome });
   assert.equal(waits().booked, "administrator 101");
@@ -126,7 +129,7 @@ Deno.test("evidence: an administrator's restart is booked to the administrator",
   assert.deepEqual(ends("failed").checks(110, "up", "monitor-failed").checks(111, "up").outages, [12]);
 });
 
-Deno.test("evidence: a wait is not booked to the stop or the start that follows it", () => {
+Deno.test("evidence: a wait is not attributed to the stop or the start that follows it", () => {
   const server = new Server().says(100, "service-fails", { monitor: "up", passedAgoMs: 1_000, failedAgoMs: 0 })
     .says(104, "recovery-script-ended", { monitor: "up" }).restarts(104)
     .says(106, "monitor-not-yet", { monitor: "up", failure });
@@ -142,7 +145,7 @@ Deno.test("evidence: a group that was stopped waits for the administrator, not f
   assert.equal(server.booked, "stop 1, administrator 59, start 1");
 });
 
-Deno.test("evidence: the story says so if the check still fails at its end", () => {
+Deno.test("evidence: the outage report says so if the check still fails at its end", () => {
   const server = new Server().checks(100, "up", "monitor-failed").restarts(101)
     .says(110, "service-kept", { monitor: "up", because: "unrecovered", failedOn: ["a"], failure }).says(110, "online");
   assert.equal(server.story.because.at(-1)!.kind, "service-kept");

@@ -1,13 +1,19 @@
-/** Stories of pauses, over the histories of simulated clusters. */
+/** Tests the outage reports of pauses, using the histories of simulated clusters. */
 import assert from "node:assert/strict";
 import { tellStory } from "../../../core/features/history/story/story.ts";
 import { toldStory } from "../../../core/features/history/story/text.ts";
 import { BEGIN_MS, Recorded } from "./recorded.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const FILE = ["cluster witness timing=standard long-leases", "group db max-pause=30s", "start all", "run 20s"];
 const outage = (time: string) => ["cut server1 server2", "witness all off", `run ${time}`, "heal", "run 30s"];
 
-/** Returns the latest story, and how long the group was really without service since its latest pause began. */
+/**
+ * Runs the commands and returns the latest outage report. Asserts that it matches the real outage since the latest
+ * pause began.
+ */
 function after(...commands: string[]) {
   const cluster = new Recorded();
   cluster.play(...FILE, ...commands);
@@ -20,7 +26,7 @@ function after(...commands: string[]) {
   return { ...told, story, phases: story.phases.map(({ text }) => text).join("\n") };
 }
 
-Deno.test("story: each pause is an outage that ends with its resume", () => {
+Deno.test("outage report: each pause is an outage that ends with its resume", () => {
   const { story, phases, earlier, now } = after(...outage("20s"), ...outage("15s"));
   assert.match(story.title, /^db was paused on server1 and resumed there\./);
   assert.match(story.beginning.at(-1)!, /^Pausing db/);
@@ -29,16 +35,13 @@ Deno.test("story: each pause is an outage that ends with its resume", () => {
   assert.deepEqual(now.map(({ server, epoch }) => [server, epoch]), [["server1", 1]]);
 });
 
-Deno.test("story: a pause that ends with a kill counts from the pause", () => {
+Deno.test("outage report: a pause that ends with a kill counts from the pause", async (t) => {
   const { story, phases } = after(...outage("60s"));
   assert.equal(story.resumed, undefined);
-  assert.match(
-    phases,
-    /Baton is killing the processes of db, which it had suspended when quorum was lost.*maxPause[^]*started app1/,
-  );
+  await wording(t, phases);
 });
 
-Deno.test("story: a takeover from a paused server is a failover", () => {
+Deno.test("outage report: a takeover from a paused server is a failover", () => {
   const { story } = after(
     ...outage("15s"),
     ...outage("25s"),

@@ -6,19 +6,19 @@ import type { HistoryRecord } from "../../../core/features/history/story/record.
 import type { World } from "../../../core/simulation/world.ts";
 import { Stage } from "../../scenarios/stage.ts";
 
-/** The wall clock of the first server when the world begins, in milliseconds since 1970. */
+/** The wall clock of the first server at the start of the simulation, in milliseconds since 1970. */
 export const BEGIN_MS = 1_800_000_000_000;
-/** How much further the wall clock of each next server is, in milliseconds. */
+/** How far each server's wall clock is ahead of the previous server's, in milliseconds. */
 export const APART_MS = 3_600_000;
 
-/** A time for which clients were served, in the time of the world. `toMs`: Infinity if it has not ended. */
+/** A period in which clients were served, in simulated time. `toMs` is Infinity if it has not ended. */
 export interface Service {
   server: string;
   fromMs: number;
   toMs: number;
 }
 
-/** Such a cluster. */
+/** A simulated cluster with recorded histories, and with the true periods of service to compare them with. */
 export class Recorded extends SimulatedHistory {
   /** Group -> when it was really served. */
   readonly services = new Map<string, Service[]>();
@@ -31,12 +31,12 @@ export class Recorded extends SimulatedHistory {
     super((index) => BEGIN_MS + index * APART_MS);
   }
 
-  /** Carries out commands of a scenario. */
+  /** Executes scenario commands. */
   play(...commands: string[]): void {
     for (const command of commands) this.#stage.perform(command);
   }
 
-  /** Returns what the servers have written, without those that can't be asked. */
+  /** Returns the records of all servers except these. */
   without(...servers: string[]): HistoryRecord[] {
     return this.records.filter(({ server }) => !servers.includes(server));
   }

@@ -1,4 +1,4 @@
-/** The records of a server about the others: only what its engine believes. */
+/** Tests that a server records about its peers only what its engine has accepted. */
 import assert from "node:assert/strict";
 import { Recorded } from "./recorded.ts";
 
@@ -10,7 +10,7 @@ Deno.test("recorder: heartbeats that the engine refuses leave no record, and hid
   const heartbeat = engine!.state().peers.get("server2")!.heartbeat!;
   const groups = { failover1: { ...heartbeat.groups.failover1!, status: "online-failure" as const } };
   const count = cluster.records.length;
-  // A packet of an earlier life, and one that confirms what was never sent.
+  // A packet from an earlier incarnation, and one that acknowledges a heartbeat that was never sent.
   engine!.step({ type: "heartbeat", heartbeat: { ...heartbeat, incarnation: "earlier", acks: {}, groups } }, clockMs);
   const acks = { server1: { incarnation, sentMs: sentMs + 1e6, taken: true } };
   engine!.step({ type: "heartbeat", heartbeat: { ...heartbeat, sequence: 1e12, acks, groups } }, clockMs);
@@ -29,7 +29,7 @@ Deno.test("recorder: heartbeats that the engine refuses leave no record, and hid
   assert.ok(about().includes("online"));
 });
 
-Deno.test("recorder: the outcome of an order has its failure, and only then", () => {
+Deno.test("recorder: the outcome of a command includes a failure only if it failed", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2,server3", "group failover1");
   cluster.play("fail activation server1 vip1 1 times", "start all", "run 5s");
@@ -38,7 +38,7 @@ Deno.test("recorder: the outcome of an order has its failure, and only then", ()
   assert.equal(failed.filter(Boolean).length, 1);
 });
 
-Deno.test("recorder: an order has one outcome, also if its answer comes twice", () => {
+Deno.test("recorder: a command has one outcome, even if its result arrives twice", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s");
   const count = cluster.records.length;

@@ -1,4 +1,6 @@
-/** Stories of an agent's restart under a running group, with and without the records of its server. */
+/**
+ * Tests the outage reports for an agent's restart under a running group, with and without the records of its server.
+ */
 import assert from "node:assert/strict";
 import { changesOf } from "../../../core/features/history/story/story.ts";
 import { Recorded } from "./recorded.ts";
@@ -14,7 +16,7 @@ function assertOutages(count: number, ...commands: string[]): void {
     assert.equal(told.length, count, JSON.stringify(told));
     for (const [index, { outageMs }] of told.entries()) {
       const realMs = served[index + 1]!.fromMs - served[index]!.toMs;
-      // The story counts from when the switch fires. A simulated service goes on until its stop has ended.
+      // The report counts from when the dead man's switch fires, but a simulated service runs until its stop has ended.
       assert.ok(
         outageMs! >= realMs && outageMs! <= realMs + cluster.world!.spec.timing.stopMs,
         `told ${outageMs} ms of ${realMs}`,
@@ -25,16 +27,16 @@ function assertOutages(count: number, ...commands: string[]): void {
 
 const RESTART = ["restart-agent server1 2s", "run 30s"];
 
-Deno.test("story: a restart of the agent is no outage", () => {
+Deno.test("outage report: a restart of the agent is no outage", () => {
   assertOutages(0, "restart-agent server1 8s", "run 6s");
   assertOutages(0, ...RESTART, ...RESTART);
 });
 
-Deno.test("story: an outage after a restart of the agent does not count from that restart", () => {
+Deno.test("outage report: an outage after a restart of the agent does not count from that restart", () => {
   assertOutages(1, ...RESTART, ...RESTART, "kill server1", "run 30s");
 });
 
-Deno.test("story: if the agent does not return, the outage begins when its switch fires", () => {
+Deno.test("outage report: if the agent does not return, the outage begins when its dead man's switch fires", () => {
   assertOutages(1, "restart-agent server1 60s", "run 30s");
   assertOutages(1, ...RESTART, "restart-agent server1 60s", "run 90s");
 });

@@ -2,6 +2,9 @@
 import assert from "node:assert/strict";
 import { changesOf, tellStory } from "../../../core/features/history/story/story.ts";
 import { toldStory } from "../../../core/features/history/story/text.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const ONLINE = { kind: "online", tookMs: 0 };
 const STOPS = { kind: "deactivating", again: true, why: { kind: "never-active" } };
@@ -12,7 +15,7 @@ const fails = (passedAgoMs: number | null, failedAgoMs: number) => ({
 });
 const answers = (again: boolean, agoMs = 0) => ({ kind: "service-answers", again, agoMs });
 
-/** Returns the latest story and all outages of one server with these lines, each at its second. */
+/** Returns the latest outage report and all outages of one server with these journal events, each at its second. */
 function told(...lines: [number, object][]) {
   const records = [[1, ONLINE] as const, ...lines].map(([second, reason], index) => ({
     server: "a",
@@ -40,9 +43,10 @@ Deno.test("serving: a check that passes only after the group is online ends the 
   assert.deepEqual(told([100, STOPS], [101, ONLINE], [113, answers(false)]).outages, [13_000]);
 });
 
-Deno.test("serving: a service that fails and comes back by itself has had an outage", () => {
+Deno.test("serving: a service that fails and recovers by itself has had an outage", async (t) => {
   const open = told([100, fails(2_000, 1_000)]);
-  assert.deepEqual([open.story.to, open.story.title], [null, "g has failed on a, and is not known to have recovered."]);
+  assert.equal(open.story.to, null);
+  await wording(t, open.story.title);
   const twice = told([100, fails(2_000, 1_000)], [110, answers(true, 2_000)], [200, fails(1_000, 0)], [
     205,
     answers(true),

@@ -1,4 +1,7 @@
-/** Stories over the histories of simulated clusters. In these, a resource takes 10 ms, and a packet 1 ms. */
+/**
+ * Tests outage reports, using the histories of simulated clusters. In these, a resource takes 10 ms to start or stop,
+ * and a packet takes 1 ms.
+ */
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import { type Story, tellStory } from "../../../core/features/history/story/story.ts";
@@ -6,6 +9,9 @@ import { storyTitle } from "../../../core/sentences/outage.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const FILE = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 15s"];
 
@@ -31,7 +37,7 @@ function lengths({ phases }: Story): string[] {
   );
 }
 
-Deno.test("story: an operator moves a group; both servers tell their part", () => {
+Deno.test("outage report: a move by an operator combines the records of both servers", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "move failover1 server2", "run 3s");
   const story = storyOf(cluster);
@@ -42,19 +48,15 @@ Deno.test("story: an operator moves a group; both servers tell their part", () =
     "start server2 vip1 10",
     "start server2 app1 10",
   ]);
-  assert.equal(storyTitle(story), "failover1 moved from server1 to server2. Clients were without it for 0.04 s.");
-  assert.deepEqual(beginningText(story), [
-    "alice moves failover1 to server2.",
-    "Stopping failover1: alice moved the group to server2.",
-  ]);
+  await wording(t, [storyTitle(story), ...beginningText(story)]);
   assert.ok(Math.abs(story.began!.ms - (BEGIN_MS + APART_MS + 15_000)) < 5, "in the time of server2");
-  // Any server tells the same story, in its own time.
+  // Every server gives the same report, on its own clock.
   const other = storyOf(cluster, "server1");
   assert.deepEqual(other.phases.map(({ kind }) => kind), story.phases.map(({ kind }) => kind));
   assert.ok(Math.abs(other.began!.ms - (BEGIN_MS + 15_000)) < 5, "in the time of server1");
 });
 
-Deno.test("story: clients are served until something is taken from them", () => {
+Deno.test("outage report: clients count as served until a resource is taken from them", () => {
   const cluster = new Recorded();
   cluster.lasting.add("app1");
   cluster.play(...FILE, "move failover1 server2", "run 3s");
@@ -67,7 +69,7 @@ Deno.test("story: clients are served until something is taken from them", () => 
   ]);
   assert.ok(Math.abs(moved.began!.ms - (BEGIN_MS + APART_MS + 15_010)) < 5);
 
-  // The order waits for what only a change in a cloud takes away.
+  // The stop waits for an address that only a change in the cloud removes.
   cluster.lasting.add("any");
   cluster.play("run 10s", "cut server1 server2", "tie-breaker server2 off", "run 5s");
   const records = cluster.records;
@@ -79,7 +81,7 @@ Deno.test("story: clients are served until something is taken from them", () => 
   assert.ok(Math.abs(outageMs! + began!.cutOffMs - 3_050) < 150, `${outageMs} and ${began!.cutOffMs}`);
 });
 
-Deno.test("story: while an agent stands still, its switch stops the group; what it writes afterwards is late", () => {
+Deno.test("outage report: while an agent hangs, its dead man's switch stops the group, and the agent's later records do not date the outage", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE);
   cluster.world!.machine("server1").hang(14_000);
@@ -89,10 +91,7 @@ Deno.test("story: while an agent stands still, its switch stops the group; what 
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server, story.began?.how], ["server1", "server2", "switch"]);
   assert.ok(story.outageMs! >= really && story.outageMs! < 3_000, `${story.outageMs} told, ${really} really`);
-  assert.match(storyTitle(story), /moved from server1 to server2\. The outage lasted at most \d/);
-  assert.deepEqual(beginningText(story), [
-    "The agent on server1 hung, so its dead man's switch (a helper process) stopped failover1.",
-  ]);
+  await wording(t, [storyTitle(story), ...beginningText(story)]);
 
   const alone = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.ok(alone.outageMs! >= really, `${alone.outageMs} told by server2 alone, ${really} really`);
@@ -103,7 +102,7 @@ Deno.test("story: while an agent stands still, its switch stops the group; what 
   assert.deepEqual([back.from?.server, back.to?.server], ["server2", "server1"], "server2 alone tells the move");
 });
 
-Deno.test("story: a drill is told as one, no matter which server wrote it down; what happens later is not", () => {
+Deno.test("outage report: a drill is marked as one, whichever server recorded it, and later events are not", async (t) => {
   const drill = {
     kind: "drill",
     group: "failover1",
@@ -118,10 +117,7 @@ Deno.test("story: a drill is told as one, no matter which server wrote it down; 
   cluster.play("kill server1", "run 5s");
   const killed = storyOf({ ...cluster, records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual(killed.drill, { by: "ann", how: "agent", result: null });
-  assert.match(
-    storyTitle(killed),
-    /^failover1 moved from server1 to server2, in a drill by ann\. The outage lasted between/,
-  );
+  await wording(t, storyTitle(killed));
   cluster.play("start server1", "run 20s", "move failover1 server1", "run 3s");
   assert.equal(storyOf(cluster).drill, null, "an operator moves it back");
 
@@ -129,13 +125,10 @@ Deno.test("story: a drill is told as one, no matter which server wrote it down; 
   cluster.play("move failover1 server2", "run 3s");
   const moved = storyOf(cluster);
   assert.equal(moved.drill?.how, "move");
-  assert.deepEqual(beginningText(moved).slice(0, 2), [
-    "ann started a failover drill of failover1: the group is moved away from server1.",
-    "alice moves failover1 to server2.",
-  ]);
+  await wording(t, beginningText(moved).slice(0, 2));
 });
 
-Deno.test("story: a drill has the result that was measured, and not that of a later one", () => {
+Deno.test("outage report: a drill has its own measured result, not that of a later drill", async (t) => {
   const part = { group: "failover1", by: "ann", how: "move", carrier: "server1" } as const;
   const result = { ...part, probed: true, outageMs: 210, promisedMs: 60_000, limitMs: 60_000 } as const;
   const cluster = new Recorded();
@@ -147,18 +140,14 @@ Deno.test("story: a drill has the result that was measured, and not that of a la
   recorder.reason(info({ kind: "drill-ended", ...result }));
   const measured = storyOf(cluster).drill!.result!;
   assert.equal(measured.outageMs, 210);
-  assert.equal(
-    sentenceOf(measured),
-    "The drill of failover1 by ann passed: the probe failed for 0.21 s. To pass, the service must be back " +
-      "within 60 s (the worst case that baton check calculates).",
-  );
+  await wording(t, sentenceOf(measured));
 
   recorder.reason(info({ kind: "drill", ...part, carrier: "server2", forMs: null }));
   cluster.play("move failover1 server1", "run 3s");
   assert.equal(storyOf(cluster).drill?.result, null, "the second one has no result");
 });
 
-Deno.test("story: a drain moves a group", () => {
+Deno.test("outage report: a drain moves a group", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, 'drain server1 "kernel"', "run 3s");
   assert.deepEqual(beginningText(storyOf(cluster)), [
@@ -168,7 +157,7 @@ Deno.test("story: a drain moves a group", () => {
   ]);
 });
 
-Deno.test("story: the agent of the carrier is killed, and can't be asked", () => {
+Deno.test("outage report: the active server's agent is killed, and its history is unavailable", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "kill server1");
   cluster.recorders.get("server2")!.connectionClosed("server1");
@@ -185,12 +174,12 @@ Deno.test("story: the agent of the carrier is killed, and can't be asked", () =>
   );
 });
 
-Deno.test("story: a killed agent has not stopped its group, also if its last heartbeat and the release share a step", () => {
+Deno.test("outage report: a killed agent has not stopped its group, even if its last heartbeat and the release share a step", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
   const { engine } = cluster.world.machine("server2");
   const step = engine.step;
-  // A busy agent lets heartbeats wait for the next event that is urgent.
+  // A busy agent queues heartbeats until the next urgent event.
   const waiting = [];
   engine.step = (event, nowMs) => {
     if (event.type === "release") return step(event, nowMs, waiting.splice(0));
@@ -206,7 +195,7 @@ Deno.test("story: a killed agent has not stopped its group, also if its last hea
   assert.equal(storyOf({ records: cluster.without("server1"), world: cluster.world }).began.how, "agent-ended");
 });
 
-Deno.test("story: a killed agent ended before its switch's release, however late its closed connection is noticed", () => {
+Deno.test("outage report: a killed agent ended before its switch's release, however late its closed connection is noticed", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "releases", "start all", "run 15s");
   cluster.play("kill server1", "run 750ms");
@@ -218,33 +207,27 @@ Deno.test("story: a killed agent ended before its switch's release, however late
   assert.deepEqual(story.phases.slice(0, 2).map(({ reason }) => reason.kind), ["peer-died", "won"]);
 });
 
-Deno.test("story: a machine that lost its power ended before its next heartbeat; nobody knows it until it is back", () => {
+Deno.test("outage report: a power loss is dated before the next heartbeat was due, and is confirmed only when the server returns", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "run 130ms", "crash server1", "run 5s");
   const [first, second] = cluster.services.get("failover1")!;
   const reallyMs = second!.fromMs - first!.toMs;
   const intervalMs = cluster.world!.spec.timing.intervalMs;
-  const title = (story: Story) => / The outage lasted (.*)\.$/.exec(storyTitle(story))![1]!;
 
   const away = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.deepEqual([away.began!.how, away.began!.laterMs], ["silent", intervalMs]);
   assert.ok(reallyMs <= away.outageMs! && reallyMs >= away.outageMs! - intervalMs, `${away.outageMs}, ${reallyMs}`);
-  assert.match(
-    title(away),
-    /^between \d\.\d\d s and \d\.\d\d s\. This estimate assumes that server1 stopped serving clients when it became unreachable\. The real outage may have been shorter$/,
-  );
+  await wording(t, storyTitle(away));
 
   cluster.play("start server1", "run 20s");
   const back = storyOf(cluster);
   assert.equal(back.began!.how, "ended");
-  assert.match(title(back), /^between \d\.\d\d s and \d\.\d\d s$/);
+  await wording(t, storyTitle(back));
   assert.ok(reallyMs <= back.outageMs! && reallyMs >= back.outageMs! - back.began!.laterMs!);
-  assert.deepEqual(beginningText(back), [
-    "server1 was last seen at this time. Then its agent was killed or crashed, or the machine went down.",
-  ]);
+  await wording(t, beginningText(back));
 });
 
-Deno.test("story: the server that was killed comes back, and the story stays the same", () => {
+Deno.test("outage report: it stays the same when the killed server returns", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "kill server1");
   cluster.recorders.get("server2")!.connectionClosed("server1");
@@ -256,23 +239,20 @@ Deno.test("story: the server that was killed comes back, and the story stays the
   }
 });
 
-Deno.test("story: an agent that is back before anybody misses it", () => {
+Deno.test("outage report: an agent that returns within the detection time", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "kill server1", "run 1s", "start server1", "run 20s");
   const story = storyOf(cluster);
   assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server1"]);
-  assert.match(storyTitle(story), /^failover1 went down on server1 and came back there. The outage lasted between/);
+  await wording(t, storyTitle(story));
 });
 
-Deno.test("story: a carrier that is cut off stops by itself; its own history shortens the outage", () => {
+Deno.test("outage report: an isolated active server self-fences, and its own history shortens the outage", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server1 off", "run 5s");
   const known = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(known.began!.how, "silent");
-  assert.match(
-    storyTitle(known),
-    /The outage lasted between 2\.\d\d s and 3\.\d\d s\. This estimate assumes that server1 stopped serving clients when it became unreachable\. The real outage may have been shorter\.$/,
-  );
+  await wording(t, storyTitle(known));
   const whole = storyOf(cluster);
   assert.equal(whole.began!.how, "stopped");
   assert.deepEqual(lengths(whole).map((text) => text.replace(/ \d+$/, "")), [
@@ -283,34 +263,24 @@ Deno.test("story: a carrier that is cut off stops by itself; its own history sho
     "start server2 app1",
   ]);
   assert.ok(whole.outageMs! < known.outageMs! - 900);
-  // Nobody knows whether clients could reach it meanwhile. Both figures are told.
-  assert.match(
-    storyTitle(whole),
-    /without it for 2\.0\d s\. However, server1 lost contact with the cluster before the group went down\. Clients may have lost access at that earlier time, so the real outage may have lasted up to 3\.\d\d s\.$/,
-  );
+  // It is unknown whether clients could reach the server meanwhile, so the report gives both figures.
+  await wording(t, storyTitle(whole));
   assert.ok(Math.abs(whole.outageMs! + whole.began!.cutOffMs - known.outageMs!) < 5);
 });
 
-Deno.test("story: a group that came online without its service serves nobody", () => {
+Deno.test("outage report: a group that came online without its service serves no clients", async (t) => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2 tie-breaker", "group failover1 retries=0 activation-failovers=0");
   cluster.play("start all", "run 15s", "fail activation server2 app1 9 times", "move failover1 server2", "run 5s");
-  assert.equal(
-    storyTitle(storyOf(cluster)),
-    "failover1 moved from server1 to server2. The group is online, but its resource app1 did not start, " +
-      "so clients may not be served.",
-  );
+  await wording(t, storyTitle(storyOf(cluster)));
 });
 
-Deno.test("story: two carriers that find each other stop for no other reason; an error of a monitor is told once", () => {
+Deno.test("outage report: a split brain is the only cause of its stop, and a monitor's error is listed once", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "tolerate", "cut server1 server2", "run 8s", "mend server1 server2", "run 3s");
   const story = storyOf(cluster);
-  assert.match(beginningText(story).at(-1)!, /^Split brain: failover1 is active on two servers/);
-  assert.equal(
-    phaseText(story.phases[0]!, story),
-    `${story.phases[0]!.server} stopped failover1 immediately (self-fencing).`,
-  );
+  assert.match(beginningText(story).at(-1)!, /^Split brain: failover1 /);
+  await wording(t, phaseText(story.phases[0]!, story));
 
   const failing = new Recorded();
   failing.play(FILE[0]!, FILE[1]!, "monitor app1w target=failover1 reactivations=0 failovers=1 retries=1");
@@ -320,17 +290,17 @@ Deno.test("story: two carriers that find each other stop for no other reason; an
   assert.match(because[0]!, /^Monitor app1w detected an error/);
 });
 
-Deno.test("story: what is over is no cause any more", () => {
+Deno.test("outage report: a fault that is over is not listed as a cause", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2,server3", "group failover1", "start all", "run 15s");
   cluster.play("cut server1 server2", "run 5s", "mend server1 server2", "run 5s");
   cluster.play("cut server1 server2", "cut server1 server3", "run 8s", "heal", "run 5s");
   const [first, ...more] = beginningText(storyOf(cluster));
-  assert.match(first!, /^Emergency stop \(self-fencing\) of failover1/);
+  assert.match(first!, /self-fencing.* failover1/);
   assert.deepEqual(more, []);
 });
 
-Deno.test("story: a machine that was suspended served nobody meanwhile", () => {
+Deno.test("outage report: a machine that slept served no clients meanwhile", () => {
   for (const arbiter of ["server1,server2 tie-breaker", "server1,server2,server3"]) {
     const cluster = new Recorded();
     cluster.play(`cluster servers=${arbiter}`, "group failover1", "start all", "run 15s", "tolerate");
@@ -339,13 +309,13 @@ Deno.test("story: a machine that was suspended served nobody meanwhile", () => {
       const story = storyOf(cluster, reference);
       assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server2"], reference);
       assert.deepEqual(beginningText(story), ["The machine of server1 was suspended for 20 s."]);
-      // Its last second before belongs to no lease that anybody has to wait for.
+      // The last second before the sleep is not part of any lease that a server must wait for.
       assert.ok(Math.abs(story.outageMs! - 2_900) < 200, `${story.outageMs} ms by the clock of ${reference}`);
     }
   }
 });
 
-Deno.test("story: a server that only the witness still heard lived until its last write there", () => {
+Deno.test("outage report: a server that reached only the witness was alive until its last write there", () => {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2 witness", "group failover1", "start all", "run 15s");
   cluster.play("cut server1 server2", "run 10s", "kill server1", "run 10s");
@@ -356,7 +326,7 @@ Deno.test("story: a server that only the witness still heard lived until its las
   assert.ok(outageMs! > reallyMs && outageMs! < reallyMs + 1_000, `${outageMs} told, ${reallyMs} really`);
 });
 
-Deno.test("story: connections that a network closed before do not begin the outage", () => {
+Deno.test("outage report: connections that the network closed earlier do not begin the outage", () => {
   const cluster = new Recorded();
   cluster.play(...FILE);
   cluster.recorders.get("server2")!.connectionClosed("server1");
@@ -367,23 +337,20 @@ Deno.test("story: connections that a network closed before do not begin the outa
   assert.ok(Math.abs(began!.ms - (BEGIN_MS + APART_MS + 35_000)) < 5);
 });
 
-Deno.test("story: a silent server may still carry; nobody takes it for down who can ask it", () => {
+Deno.test("outage report: an unreachable server may still be active, and its own history shows no outage", async (t) => {
   const cluster = new Recorded();
-  // Only the carrier reaches the tie-breaker.
+  // Only the active server reaches the tie-breaker.
   cluster.play(...FILE, "cut server1 server2", "tie-breaker server2 off", "run 10s");
   const alone = storyOf({ records: cluster.without("server1"), world: cluster.world });
-  assert.equal(
-    storyTitle(alone),
-    "It is not known whether failover1 is running: it last ran on server1, which has been unreachable since.",
-  );
+  await wording(t, storyTitle(alone));
   assert.equal(storyTitle(storyOf(cluster)).split(".")[0], "failover1 came online on server1");
-  // When it is heard again, that was no outage.
+  // Once the server is reachable again, it is clear that there was no outage.
   cluster.play("mend server1 server2", "run 1s");
   const again = storyOf({ records: cluster.without("server1"), world: cluster.world });
   assert.equal(storyTitle(again).split(".")[0], "failover1 came online on server1");
 });
 
-Deno.test("story: all servers lose their power; the last sign of life of the carrier begins the outage", () => {
+Deno.test("outage report: if all servers lose power, the outage begins at the active server's last liveness record", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "crash server2");
   cluster.keepAlive("server1");
@@ -394,21 +361,18 @@ Deno.test("story: all servers lose their power; the last sign of life of the car
   assert.equal(phases[0]!.kind, "agent-start");
 });
 
-Deno.test("story: it goes on while no server has the group", () => {
+Deno.test("outage report: an outage continues while no server runs the group", async (t) => {
   const cluster = new Recorded();
   cluster.play(...FILE, "stop failover1", "run 60s");
   const story = storyOf(cluster);
   assert.equal(story.to, null);
-  assert.equal(storyTitle(story, true), "failover1 is down; it last ran on server1. It has not come online since.");
-  assert.equal(
-    storyTitle(story),
-    "failover1 went down on server1. It is not known whether another server has taken over.",
-  );
+  await wording(t, storyTitle(story, true));
+  await wording(t, storyTitle(story));
   assert.match(lengths(story).at(-1)!, /^waiting server2 59\d\d\d$/);
-  assert.deepEqual(beginningText(story), ["alice stops failover1.", "Stopping failover1: alice stopped the group."]);
+  await wording(t, beginningText(story));
 });
 
-Deno.test("story: a time selects an earlier one", () => {
+Deno.test("outage report: a time selects an earlier outage", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "move failover1 server2", "run 30s", "move failover1 server1", "run 30s");
   const at = (seconds: number) =>
@@ -423,7 +387,7 @@ Deno.test("story: a time selects an earlier one", () => {
   assert.deepEqual(now.map(({ group, server }) => `${group} ${server}`), ["failover1 server1"]);
 });
 
-Deno.test("story: a frozen group that goes on without its agent is no outage; its server's death after the thaw is one", () => {
+Deno.test("outage report: a frozen group that runs without its agent is no outage, but its server's death after the thaw is", () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "freeze failover1", "run 1s", "leave server1", "run 10s");
   const { from } = storyOf(cluster);

@@ -18,7 +18,7 @@ const order = (records: HistoryRecord[], reference: string) =>
     event.type === "reason" && event.reason.kind === "key-unusable" ? [event.reason.message] : []
   );
 
-Deno.test("timeline: measured clocks give the order, whatever the wall clocks say", () => {
+Deno.test("timeline: measured clock offsets decide the order, whatever the wall clocks say", () => {
   const records = [
     record("a", "a1", 100, 1_000_100, said("first")),
     record("a", "a1", 300, 1_000_300, said("third")),
@@ -36,7 +36,7 @@ Deno.test("timeline: measured clocks give the order, whatever the wall clocks sa
   assert.equal(timeline.at("c1", 1), undefined);
 });
 
-Deno.test("timeline: a server that nobody has measured keeps the times of its own wall clock", () => {
+Deno.test("timeline: a server whose offset was never measured keeps the times of its own wall clock", () => {
   const records = [
     record("a", "a1", 100, 1_000_100, said("first")),
     record("b", "b1", 7, 1_000_200, said("second")),
@@ -45,7 +45,7 @@ Deno.test("timeline: a server that nobody has measured keeps the times of its ow
   assert.deepEqual(timelineOf(records, "a").clocks, [{ server: "b", aheadMs: 0, measured: false }]);
 });
 
-Deno.test("timeline: a life that nobody has measured has the wall clock of one that somebody has", () => {
+Deno.test("timeline: an incarnation whose offset was never measured uses the wall clock offset of one that was", () => {
   const records = [
     record("a", "a1", 100, 1_000_100, said("first")),
     record("a", "a1", 250, 1_000_250, { type: "clock", peer: "b", incarnation: "b1", aheadMs: 5_000, errorMs: 1 }),
@@ -56,7 +56,7 @@ Deno.test("timeline: a life that nobody has measured has the wall clock of one t
   assert.equal(timelineOf(records, "a").at("b2", 7), 1_000_900);
 });
 
-Deno.test("timeline: the lives of one server follow each other by its wall clock", () => {
+Deno.test("timeline: the incarnations of one server are ordered by its wall clock", () => {
   const records = [
     record("a", "a2", 10, 1_005_000, said("second")),
     record("a", "a1", 900_000, 1_000_000, said("first")),
@@ -69,7 +69,7 @@ Deno.test("a query means the same time on a server whose wall clock is an hour b
   assert.deepEqual(inTimeOf(10_000_000 - 3_600_000, asked), { fromMs: 5_400_000, limit: 5 });
 });
 
-Deno.test("peer clocks: the fastest heartbeat counts, and a change is told again", () => {
+Deno.test("peer clocks: the fastest heartbeat counts, and a change is reported again", () => {
   const told: [string, number, number][] = [];
   const clocks = new PeerClocks((peer, { aheadMs, errorMs }) =>
     told.push([peer, Math.round(aheadMs), Math.round(errorMs)])
@@ -81,7 +81,7 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is told again
         from: "b",
         incarnation: "b1",
         sentMs: nowMs - travelMs + aheadMs,
-        // It answers what was sent 20 ms before.
+        // It acknowledges a heartbeat that was sent 20 ms before.
         acks: { a: { incarnation: "a1", sentMs: nowMs - travelMs - 20, taken: true } },
       },
       me,
@@ -95,7 +95,7 @@ Deno.test("peer clocks: the fastest heartbeat counts, and a change is told again
   assert.deepEqual(told.slice(1).map(([peer, aheadMs]) => [peer, aheadMs]), [["b", 719]]);
 });
 
-Deno.test("timeline: an agent that died before anybody measured it is placed by the arrival of a heartbeat", () => {
+Deno.test("timeline: an agent that died before its offset was measured is placed by the arrival of a heartbeat", () => {
   const told = {
     type: "peer-group",
     peer: "b",

@@ -1,3 +1,4 @@
+/** Tests the supervision of a host, the separate process in which drop-in plugins run. */
 import assert from "node:assert/strict";
 import { HostSupervisor } from "../../../core/drop_ins/host_supervisor.ts";
 import { Flow } from "../../../core/drop_ins/frames.ts";
@@ -5,7 +6,7 @@ import type { HostProcess } from "../../../core/drop_ins/host_process.ts";
 
 const fakeHost = () => ({ close: () => Promise.resolve() }) as unknown as HostProcess;
 
-Deno.test("cell: one host for all who ask at once, and another after it was dropped", async () => {
+Deno.test("host supervisor: concurrent callers share one host process, and get a new one after it was dropped", async () => {
   let started = 0;
   const cell = new HostSupervisor("key", () => {
     started += 1;
@@ -20,7 +21,7 @@ Deno.test("cell: one host for all who ask at once, and another after it was drop
   assert.equal(started, 2);
 });
 
-Deno.test("cell: the pause before a new host doubles with each failure in a row, up to the longest", () => {
+Deno.test("host supervisor: the delay before a new host doubles with each consecutive failure, up to a limit", () => {
   const cell = new HostSupervisor("key", () => Promise.resolve(fakeHost()), 1_000);
   const pauses = Array.from({ length: 6 }, () => {
     cell.failed("it fell");
@@ -32,7 +33,7 @@ Deno.test("cell: the pause before a new host doubles with each failure in a row,
   assert.equal(cell.pauseMs, 0);
 });
 
-Deno.test("cell: while it pauses it says why and how long", async () => {
+Deno.test("host supervisor: during the delay it reports the reason and the remaining time", async () => {
   const cell = new HostSupervisor("key", () => Promise.resolve(fakeHost()));
   cell.failed("it fell");
   cell.failed("it fell over");
@@ -41,7 +42,7 @@ Deno.test("cell: while it pauses it says why and how long", async () => {
   await assert.rejects(cell.host(), /the agent is stopping/);
 });
 
-Deno.test("flow: no more than its limit in a stretch of time", () => {
+Deno.test("flow: no more than the limit passes in a time window", () => {
   const flow = new Flow(10, 60_000);
   assert.deepEqual([flow.take(6), flow.take(4), flow.take(1)], [true, true, false]);
 });

@@ -16,7 +16,7 @@ const PLUGIN: MonitorPlugin = {
 const declare = (more: Partial<MonitorPlugin> = {}) =>
   JSON.parse(JSON.stringify(declarationOf({ ...PLUGIN, ...more }, "/"))) as Declaration;
 
-Deno.test("declaration: everything but the functions survives being text; no regular expression reaches the agent", () => {
+Deno.test("declaration: everything but the functions survives serialization, and no regular expression reaches the agent", () => {
   const declaration = declare();
   assert.deepEqual(declaration.functions, ["check"]);
   assert.deepEqual(declaration.fallback, { wait: 2_000 });
@@ -60,7 +60,7 @@ for (const [what, change, why] of cases) {
   });
 }
 
-Deno.test("declaration: what a resource claims comes over, and a version that claims otherwise can't be used", () => {
+Deno.test("declaration: a resource's claims are transferred, and a version with different claims can't be used", () => {
   const claims = [{ what: "user", options: ["name"], within: "server" }];
   const claiming = declare({ claims } as never);
   assert.deepEqual(claiming.claims, claims);
@@ -68,6 +68,6 @@ Deno.test("declaration: what a resource claims comes over, and a version that cl
   assert.match(incompatibility(claiming, declare())!, /`claims` is now missing instead of \[/);
 });
 
-Deno.test("declaration: a function less is told", () => {
+Deno.test("declaration: a removed function is reported", () => {
   assert.match(incompatibility(declare({ validate: () => [] }), declare())!, /the function `validate` was removed/);
 });

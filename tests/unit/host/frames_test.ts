@@ -14,7 +14,7 @@ function concat(parts: Uint8Array[]): Uint8Array {
   return Uint8Array.from(parts.flatMap((part) => [...part]));
 }
 
-Deno.test("frames: messages come out as they went in, whatever is written between them and however it is cut", () => {
+Deno.test("frames: messages are decoded unchanged, whatever is written between them and however the stream is split", () => {
   fc.assert(fc.property(
     fc.array(fc.tuple(fc.uint8Array({ maxLength: 40 }), fc.jsonValue()), { maxLength: 8 }),
     fc.uint8Array({ maxLength: 20 }),
@@ -24,23 +24,23 @@ Deno.test("frames: messages come out as they went in, whatever is written betwee
       const reader = new FrameReader(HEAD, (bytes) => stray.push(...bytes));
       const bytes = concat([...pairs.flatMap(([noise, value]) => [noise, encodeFrame(value, HEAD)]), end]);
       const read = cut(bytes, places).flatMap((chunk) => [...reader.add(chunk)]);
-      // As JSON has it: there is no minus zero.
+      // Compare after a JSON round trip, which loses negative zero.
       assert.deepEqual(read, pairs.map(([, value]) => JSON.parse(JSON.stringify(value))));
       const noise = [...pairs.flatMap(([bytes]) => [...bytes]), ...end];
-      // What may be the beginning of a head is kept back at the end.
+      // Trailing bytes that could begin a frame header are held back.
       assert.deepEqual(stray, noise.slice(0, stray.length));
       assert.ok(noise.length - stray.length < HEAD.length);
     },
   ));
 });
 
-Deno.test("frames: without a head every byte belongs to a message", () => {
+Deno.test("frames: without a header, every byte belongs to a message", () => {
   const reader = new FrameReader(new Uint8Array(0), () => assert.fail("nothing can be stray"));
   const bytes = concat([encodeFrame({ a: 1 }), encodeFrame("b")]);
   assert.deepEqual(cut(bytes, [3, 9]).flatMap((chunk) => [...reader.add(chunk)]), [{ a: 1 }, "b"]);
 });
 
-Deno.test("frames: what is too long is neither written nor read", () => {
+Deno.test("frames: an oversized message is neither written nor read", () => {
   assert.throws(() => encodeFrame("x".repeat(MAX_FRAME_BYTES)), RangeError);
   const head = new Uint8Array(20);
   head.set(HEAD);

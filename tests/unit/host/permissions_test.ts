@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { decisiveVariable, mayRun, permissionKey, permissionsOf } from "../../../core/drop_ins/permissions.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
 
-Deno.test("permissions: by default the network, its own folders, and nothing else", () => {
+Deno.test("permissions: by default the network and the drop-in's own directories, and nothing else", () => {
   assert.deepEqual(permissionsOf({}, ["/etc/b/plugins/a.ts", "/etc/b/plugins/c.ts"], "/var/a", "/tmp/s"), {
     net: true,
     run: false,
@@ -12,7 +12,7 @@ Deno.test("permissions: by default the network, its own folders, and nothing els
   });
 });
 
-Deno.test("permissions: what is allowed, and an empty list allows nothing", () => {
+Deno.test("permissions: configured permissions apply, and an empty list allows nothing", () => {
   const { net, run, read, env } = permissionsOf(
     { net: [], run: ["sh"], read: ["/etc/x"], env: true },
     ["/p/a.ts"],
@@ -24,14 +24,14 @@ Deno.test("permissions: what is allowed, and an empty list allows nothing", () =
   assert.deepEqual(permissionsOf({ read: false }, ["/p/a.ts"], undefined, "/s").read, ["/p", "/s"]);
 });
 
-Deno.test("permissions: only the very name of a program counts", () => {
+Deno.test("permissions: only the exact name of a program counts", () => {
   assert.equal(mayRun(["sh"], "sh"), true);
   assert.equal(mayRun(["sh"], "/bin/sh"), false);
   assert.equal(mayRun(true, "anything"), true);
   assert.equal(mayRun(false, "sh"), false);
 });
 
-Deno.test("permissions: variables that make one program another are for those who may start any", () => {
+Deno.test("permissions: variables that can subvert a program are allowed only to drop-ins that may run any program", () => {
   for (const name of ["PATH", "Path", "LD_PRELOAD", "LD_AUDIT", "DYLD_INSERT_LIBRARIES", "BASH_ENV"]) {
     assert.equal(decisiveVariable(["sh"], { QUEUE: "orders", [name]: "/x" }), name);
     assert.equal(decisiveVariable(true, { [name]: "/x" }), undefined);
@@ -39,7 +39,7 @@ Deno.test("permissions: variables that make one program another are for those wh
   assert.equal(decisiveVariable(["sh"], { PATHS: "/x", OLD_PATH: "/x" }), undefined);
 });
 
-Deno.test("permissions: who lies in another folder or may do something else is kept apart", () => {
+Deno.test("permissions: drop-ins in different directories or with different permissions get separate hosts", () => {
   const key = permissionKey(DEFAULT_SETTINGS, "/p/a.ts");
   assert.equal(permissionKey(DEFAULT_SETTINGS, "/p/b.ts"), key);
   assert.equal(permissionKey({ allow: { net: true, run: false }, memoryMb: 256 }, "/p/b.ts"), key);

@@ -1,9 +1,14 @@
+/** Tests the agent's proxy for a drop-in plugin, which validates every result from the plugin's host process. */
 import assert from "node:assert/strict";
 import type { Declaration } from "../../../core/drop_ins/declaration.ts";
 import { proxyOf } from "../../../core/drop_ins/proxy.ts";
 import { errorOf, failureOf } from "../../../core/drop_ins/failure.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
+import { errorMessage } from "../error_message.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** The result of a drop-in's function after this answer of its host. */
 async function answered(method: string, answer: unknown, ...args: unknown[]): Promise<unknown> {
@@ -13,15 +18,12 @@ async function answered(method: string, answer: unknown, ...args: unknown[]): Pr
   return await own!({}, ...args);
 }
 
-Deno.test("proxy: a verdict loses what does not belong to it", async () => {
+Deno.test("proxy: unknown and invalid fields are removed from a verdict", async (t) => {
   const verdict = { status: "error", code: 7, message: "m".repeat(9_000), measurements: { aMs: 1, b: "2" }, more: 1 };
-  const left = ' (Baton ignored invalid metrics from this check: "b" is not a finite number)';
-  assert.deepEqual(await answered("check", verdict), {
-    status: "error",
-    code: 7,
-    message: "m".repeat(2_000 - left.length) + left,
-    measurements: { aMs: 1 },
-  });
+  const { message, ...rest } = await answered("check", verdict) as { message: string };
+  assert.deepEqual(rest, { status: "error", code: 7, measurements: { aMs: 1 } });
+  assert.equal(message.length, 2_000);
+  await wording(t, message.replace(/^m+/, "m..."));
   const many = Object.fromEntries(Array.from({ length: 99 }, (_, index) => [`n${index}`, index]));
   const { measurements } = await answered("probe", { status: "normal", message: "", measurements: many }) as {
     measurements: object;
@@ -29,7 +31,7 @@ Deno.test("proxy: a verdict loses what does not belong to it", async () => {
   assert.equal(Object.keys(measurements).length, 32);
 });
 
-Deno.test("proxy: what is said is one line that does nothing to a terminal or a journal", async () => {
+Deno.test("proxy: a message becomes one line without control characters", async () => {
   const message = "down\r\nwarning: \u001b[31mred\u001b]0;title\u0007 \u202eback";
   const said = { status: "error", code: 1, message, measurements: { "a\nb": 1 } };
   const verdict = {
@@ -42,26 +44,26 @@ Deno.test("proxy: what is said is one line that does nothing to a terminal or a 
   assert.equal(errorOf(failureOf(new Error("one\ntwo"))).message, "one two");
 });
 
-const wrong: [string, unknown, RegExp][] = [
-  ["check", { status: "fine", message: "" }, /returned must have a valid status and a message/],
-  ["check", null, /returned must have a valid status and a message/],
-  ["ready", undefined, /returned must have a valid status and a message/],
-  ["stop", undefined, /must return a string with evidence/],
-  ["guard", [["ip", 7]], /must return an array of at most 64 commands/],
-  ["guard", [[]], /must return an array of at most 64 commands/],
-  ["kill", "rm", /kill\(\) in the plugin "mine" must return an array/],
-  ["read", { version: 1 }, /must return null or a record with version and text/],
-  ["write", {}, /must return "conflict" or the new version of the record/],
-  ["preflight", [{ status: "ok" }], /a finding without/],
+const wrong: [method: string, answer: unknown][] = [
+  ["check", { status: "fine", message: "" }],
+  ["check", null],
+  ["ready", undefined],
+  ["stop", undefined],
+  ["guard", [["ip", 7]]],
+  ["guard", [[]]],
+  ["kill", "rm"],
+  ["read", { version: 1 }],
+  ["write", {}],
+  ["preflight", [{ status: "ok" }]],
 ];
 
-for (const [method, answer, message] of wrong) {
-  Deno.test(`proxy: ${method} that answers ${JSON.stringify(answer)} is refused`, async () => {
-    await assert.rejects(answered(method, answer), message);
+for (const [method, answer] of wrong) {
+  Deno.test(`proxy: ${method} that answers ${JSON.stringify(answer)} is refused`, async (t) => {
+    await wording(t, await errorMessage(answered(method, answer)));
   });
 }
 
-Deno.test("proxy: sound answers pass", async () => {
+Deno.test("proxy: valid answers pass", async () => {
   assert.deepEqual(await answered("guard", [["ip", "x"]]), [["ip", "x"]]);
   assert.equal(await answered("read", null), null);
   assert.deepEqual(await answered("read", { version: "1", text: "t", more: 1 }), { version: "1", text: "t" });
@@ -69,7 +71,7 @@ Deno.test("proxy: sound answers pass", async () => {
   assert.equal(await answered("stop", "off"), "off");
 });
 
-Deno.test("failures: an error is the same one on the other side", () => {
+Deno.test("failures: an error arrives unchanged in the other process", () => {
   const fault = errorOf(
     failureOf(new Fault(7, "no", { symptom: "silent", remedy: "do", uncertain: true })),
   ) as Fault;
@@ -83,7 +85,7 @@ Deno.test("failures: an error is the same one on the other side", () => {
   assert.deepEqual(error.place, { file: "f", line: 2, column: 3 });
 });
 
-Deno.test("failures: what was thrown may be anything", () => {
+Deno.test("failures: any thrown value can be transferred", () => {
   assert.equal(failureOf("text").message, "text");
   assert.equal(failureOf(undefined).message, "undefined");
   const hostile = {

@@ -1,14 +1,14 @@
 import assert from "node:assert/strict";
 import { SpawnQueue } from "../../../core/drop_ins/spawn_queue.ts";
 
-/** The effect of a program's start on the thread. */
+/** Blocks the thread, as spawning a program does. */
 function holdUp(ms: number): void {
   for (const untilMs = performance.now() + ms; performance.now() < untilMs;);
 }
 
 const FOREVER = new AbortController().signal;
 
-Deno.test("turns: however much wants to begin at once, the event loop turns in between", async () => {
+Deno.test("spawn queue: the event loop runs between spawns, however many are queued", async () => {
   const turns = new SpawnQueue();
   const lane = {};
   let begun = 0;
@@ -22,11 +22,11 @@ Deno.test("turns: however much wants to begin at once, the event loop turns in b
   await turns.idle();
   clearInterval(timer);
   assert.equal(begun, 12);
-  // The timer had its chance between all of them; on a busy machine it may have missed a few.
+  // The timer could run between any two spawns. On a busy machine it may have missed a few.
   assert.ok(new Set(seen).size >= 8, `the loop turned after ${[...new Set(seen)].join(", ")} starts`);
 });
 
-Deno.test("turns: a lane that wants much does not make another wait for all of it", async () => {
+Deno.test("spawn queue: a lane with many spawns does not make another lane wait for all of them", async () => {
   const turns = new SpawnQueue();
   const [greedy, modest] = [{}, {}];
   const order: string[] = [];
@@ -41,7 +41,7 @@ Deno.test("turns: a lane that wants much does not make another wait for all of i
   assert.ok(order.indexOf("modest") <= 2, order.join(" "));
 });
 
-Deno.test("turns: who is not wanted any more neither begins nor holds up the next", async () => {
+Deno.test("spawn queue: a cancelled spawn neither starts nor delays the next", async () => {
   const turns = new SpawnQueue();
   const abort = new AbortController();
   await turns.next({}, FOREVER);

@@ -12,7 +12,7 @@ function accessTo(more: { open?: boolean } = {}) {
   return { access, reasons };
 }
 
-Deno.test("access: on this machine anybody may read, and the agent's own token operates", () => {
+Deno.test("access: on the local machine anyone may read, and the agent's own token may operate", () => {
   const { access } = accessTo();
   const rights = [undefined, "Bearer own", `Bearer ${view}`, `bearer  ${operate}`, "Bearer wrong", "own", "Basic own"]
     .map((header) => access.local(header, "127.0.0.1").right);
@@ -32,7 +32,7 @@ Deno.test("access: from other machines everything needs a token of its own", () 
   assert.deepEqual(answers, [["none", 401], ["none", 401], ["view", 403], ["operate", 403]]);
 });
 
-Deno.test("access: after ten wrong tokens an address is not heard for a minute, and the journal says so once", () => {
+Deno.test("access: after ten wrong tokens an address is blocked for a minute, and the journal says so once", () => {
   const { access, reasons } = accessTo();
   const wrong = () => access.remote("Bearer wrong", "10.0.0.9").denial();
   assert.deepEqual(Array.from({ length: 13 }, () => wrong().status), [...Array(11).fill(401), 429, 429]);
@@ -46,7 +46,7 @@ Deno.test("access: after ten wrong tokens an address is not heard for a minute, 
   assert.equal(access.local("Bearer own", "127.0.0.1").right, "operate", "nobody here keeps the operator out");
 });
 
-Deno.test("wrong tokens: an address of IPv6 counts with its network, and only so many addresses are remembered", () => {
+Deno.test("wrong tokens: an IPv6 address counts with its network, and only a limited number of addresses is remembered", () => {
   const wrong = new WrongTokens();
   for (let count = 0; count <= MAX_WRONG; count++) wrong.add(`2001:db8:1:2::${count}`, 0);
   const blocked = ["2001:db8:1:2:3:4:5:6", "2001:db8:1:3::1", "2001:db8::1"].map((address) => wrong.blocks(address, 1));
@@ -56,7 +56,7 @@ Deno.test("wrong tokens: an address of IPv6 counts with its network, and only so
   assert.equal(wrong.blocks("2001:db8:1:2::1", 1), false, "the oldest is forgotten");
 });
 
-Deno.test("tokens: only one that was created gives a right, and a missing hash is no token", () => {
+Deno.test("tokens: only a token that was created grants access, and a missing hash matches none", () => {
   assert.equal(rightOf(view, { view: hashOf(view) }), "view");
   assert.equal(rightOf(view, { operate: hashOf(operate) }), undefined);
   assert.equal(rightOf("", {}), undefined);

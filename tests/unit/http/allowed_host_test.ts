@@ -3,7 +3,7 @@ import { allowedHost, hostNames } from "../../../core/http/exchange.ts";
 
 const NAMES = hostNames(["Server1", "db.example.internal."]);
 
-Deno.test("host: addresses, localhost and names of the file are answered, with and without a port", () => {
+Deno.test("host: addresses, localhost and configured names are accepted, with and without a port", () => {
   const good = ["127.0.0.1", "10.0.0.1:7711", "[::1]", "[::1]:7711", "localhost", "LOCALHOST:7711", "server1:1"];
   for (const host of [...good, "server1.", "db.example.internal:7711", "[fe80::1]:80"]) {
     assert.equal(allowedHost(host, NAMES), true, host);
@@ -14,7 +14,7 @@ Deno.test("host: addresses, localhost and names of the file are answered, with a
   assert.deepEqual([allowedHost(longest, long), allowedHost(longer, long)], [true, false]);
 });
 
-Deno.test("host: a name that somebody else can own is not, in any spelling", () => {
+Deno.test("host: a name that a third party could own is refused, in any spelling", () => {
   const bad = [
     "evil.example",
     "evil.example:7711",

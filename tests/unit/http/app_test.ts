@@ -35,7 +35,7 @@ Deno.test("the status is the whole view with the version", async () => {
   assert.deepEqual(body, { verdict: "ok", version: "1.2.3", ...JSON.parse(JSON.stringify(viewOf())) });
 });
 
-Deno.test("the state is what the engine remembers, for operators only", async () => {
+Deno.test("the state route returns the engine's state, to operators only", async () => {
   const answer = endpointOf({ engineState: () => ({ local: { me: "server1\u001b[2J" } }) });
   const ask = (headers: HeadersInit) => answer(new Request("http://localhost/api/v1/state", { headers }));
   for (const headers of [new Headers(), new Headers({ Authorization: "Bearer wrong" })]) {
@@ -48,7 +48,7 @@ Deno.test("the state is what the engine remembers, for operators only", async ()
   assert.ok(!me.includes("\u001b"));
 });
 
-Deno.test("the history is what was asked for, for operators only", async () => {
+Deno.test("the history route returns the requested records, to operators only", async () => {
   const asked: unknown[] = [];
   const joined = { server: "server1", nowMs: 1, records: [], missing: [] };
   const history = {
@@ -78,7 +78,7 @@ Deno.test("/ is the text of the status, and /api lists the routes", async () => 
   assert.match(body, /^POST \/api\/v1\/operations\/move: /m);
 });
 
-Deno.test("/healthz is 200 with a majority in sight and 503 without one, or on the way out; /readyz at any critical problem", async () => {
+Deno.test("/healthz is 200 with quorum, and 503 without it or during a shutdown; /readyz is 503 with any critical problem", async () => {
   const cases: [view: AgentView, healthy: string, ready: string][] = [
     [viewOf(), "healthy", "ready"],
     [viewOf({ quorum: false }), "no-majority", "no-majority"],
@@ -126,7 +126,7 @@ Deno.test("operations without the token are refused and do not reach the agent",
   assert.deepEqual(requests, []);
 });
 
-Deno.test("what there is not is 404; another method of what there is is 405, names the right ones and changes nothing", async () => {
+Deno.test("an unknown path is 404; a wrong method is 405, lists the allowed ones and changes nothing", async () => {
   const { requests, call, operate } = endpoint();
   assert.match(
     (await call("/nothing")).body.error,
@@ -150,7 +150,7 @@ Deno.test("what there is not is 404; another method of what there is is 405, nam
   assert.deepEqual(requests, []);
 });
 
-Deno.test("a view that fails is an answer with 500", async () => {
+Deno.test("an error while building the view is a 500", async () => {
   const view = () => {
     throw new Error("oh no");
   };
@@ -164,7 +164,7 @@ Deno.test("each run has a token of its own, which only its account can read", as
     const path = tokenPath(dir);
     assert.equal(path, join(dir, "operator.token"));
     const first = await writeToken(dir);
-    // One that somebody made readable is replaced, not written into.
+    // A token file that was made readable is replaced, not overwritten in place.
     if (Deno.build.os !== "windows") await Deno.chmod(path, 0o644);
     const second = await writeToken(dir);
     assert.notEqual(first, second);

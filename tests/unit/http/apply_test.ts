@@ -2,6 +2,9 @@ import type { ApplyRequest } from "../../../core/features/apply/apply_request.ts
 import assert from "node:assert/strict";
 import { type ApplyOutcome, ApplyRefused } from "../../../core/features/apply/coordinator.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const OUTCOME: ApplyOutcome = { generation: 3, digest: "d", reach: "agent", order: ["a"], late: [], warnings: [] };
 
@@ -19,7 +22,7 @@ async function post(
 
 const never = () => assert.fail("it was applied");
 
-Deno.test("apply: the file and what was asked for reach the agent, and its outcome comes back", async () => {
+Deno.test("apply: the configuration and the options reach the agent, and its outcome is returned", async () => {
   const requests: ApplyRequest[] = [];
   const asked = { file: "cluster: ü\n", without: ["b", "c"], mayMove: true, by: "ann\n" };
   const { status, answer } = await post(JSON.stringify(asked), (request) => {
@@ -30,29 +33,28 @@ Deno.test("apply: the file and what was asked for reach the agent, and its outco
   assert.deepEqual(requests, [{ text: "cluster: ü\n", without: ["b", "c"], mayMove: true, by: "ann" }]);
 });
 
-Deno.test("apply: without the token, or with a wrong body, it is refused before anybody looks at it", async () => {
+Deno.test("apply: a request without the token, or with an invalid body, is refused before it reaches the agent", async (t) => {
   const refused = await post("{}", never, "wrong");
   assert.deepEqual([refused.status, refused.headers.get("WWW-Authenticate")], [401, "Bearer"]);
-  const wrong: [body: string | Uint8Array<ArrayBuffer>, error: RegExp][] = [
-    [Uint8Array.of(0x22, 0xff, 0x22), /^the request body is not valid UTF-8 JSON \(explain 311\)$/],
-    ["cluster: c", /^the request body is not valid UTF-8 JSON/],
-    ["[]", /^the request body is not a JSON object/],
-    ["", /^the request parameter file is missing: the text of the new cluster\.yaml/],
-    ['{"file": 1}', /^the request parameter file is invalid: the text/],
-    [
-      '{"file": "", "hurry": true}',
-      /^the request body has an unknown field "hurry"; the allowed fields are file, without, gone, dropIns, dryRun, mayMove, force, ifChangedSince, reason, by/,
-    ],
-    ['{"__proto__": {"file": "x"}}', /^the request body has an unknown field "__proto__"/],
+  const wrong: (string | Uint8Array<ArrayBuffer>)[] = [
+    Uint8Array.of(0x22, 0xff, 0x22),
+    "cluster: c",
+    "[]",
+    "",
+    '{"file": 1}',
+    '{"file": "", "hurry": true}',
+    '{"__proto__": {"file": "x"}}',
   ];
-  for (const [body, error] of wrong) {
+  const errors: string[] = [];
+  for (const body of wrong) {
     const { status, answer } = await post(body, never);
     assert.equal(status, 400);
-    assert.match(answer.error!, error);
+    errors.push(`${body}: ${answer.error}`);
   }
+  await wording(t, errors);
 });
 
-Deno.test("apply: a refusal is an answer of its own", async () => {
+Deno.test("apply: a refusal has its own response", async () => {
   const { status, answer } = await post(
     '{"file":"x"}',
     () => Promise.reject(new ApplyRefused({ kind: "failed", message: "server2: no" })),

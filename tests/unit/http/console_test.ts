@@ -22,7 +22,7 @@ function loggedIn() {
   return { clock, access, sessions, token, cookie, proof, headers, right, logIn };
 }
 
-Deno.test("console: the cookie alone reads, and only with its proof it operates", () => {
+Deno.test("console: the cookie alone allows reading, and operating needs its proof too", () => {
   const { cookie, token, proof, right } = loggedIn();
   assert.match(cookie, /^baton-7712=\w{64}; .*HttpOnly; SameSite=Strict; Secure$/);
   assert.ok(!cookie.includes(token));
@@ -33,7 +33,7 @@ Deno.test("console: the cookie alone reads, and only with its proof it operates"
   assert.deepEqual(rights.map(right), ["view", "view", "operate", "none"]);
 });
 
-Deno.test("console: a session ends with its token, its time and a logout, and not by the logins of readers", () => {
+Deno.test("console: a session ends with its token, its expiry or a logout, but not through the logins of readers", () => {
   const [revoked, late, left, crowded] = [loggedIn(), loggedIn(), loggedIn(), loggedIn()];
   revoked.access.hashes = {};
   late.clock.ms = 13 * 3_600_000;
@@ -44,7 +44,7 @@ Deno.test("console: a session ends with its token, its time and a logout, and no
   }
 });
 
-Deno.test("console: anybody gets its files, with a policy; nobody gets its data or a session with a wrong token", async () => {
+Deno.test("console: its files are public and have a content security policy; a wrong token gets no data and no session", async () => {
   const ask = (path: string, init: RequestInit = {}) =>
     endpointOf({})(new Request(`http://localhost${path}`, { headers: { Authorization: "Bearer wrong" }, ...init }));
   const page = await ask("/console");
@@ -60,7 +60,7 @@ Deno.test("console: anybody gets its files, with a policy; nobody gets its data 
   assert.equal((await ask("/", { headers: { Accept: "text/html" } })).headers.get("Location"), "/console");
 });
 
-Deno.test("console: the parts of a search have each line once, although one server writes ten times as much", () => {
+Deno.test("console: the pages of a search have each line once, even if one server writes ten times as much", () => {
   const record = (server: string, wallMs: number): HistoryRecord => {
     const reason = { kind: "receiver-works", receiver: `r${wallMs % 3}`, code: "notify", level: "info" } as const;
     return { server, incarnation: server, number: wallMs, atMs: wallMs, wallMs, event: { type: "reason", reason } };

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { endpointOf, TOKEN } from "./endpoint.ts";
 
-Deno.test("drill: the answer names its servers, or what is in its way", async () => {
+Deno.test("drill: the response names the servers involved, or what prevents the drill", async () => {
   const why = { kind: "not-online", group: "orders" };
   const cases = [
     [() => Promise.resolve({ carrier: "server1" }), 200, /"carrier": ?"server1"/],

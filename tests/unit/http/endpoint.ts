@@ -1,4 +1,4 @@
-/** The endpoint without its socket, for an agent that can do what a test gives it. */
+/** A test fixture: the HTTP API without a socket, backed by a fake agent. */
 import assert from "node:assert/strict";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
@@ -11,12 +11,12 @@ import type { PassedRequest } from "../../../core/operations/operation.ts";
 
 export const TOKEN = "f".repeat(64);
 
-/** A journal that nobody reads, and whose lines `record` gets. */
+/** Returns a write-only journal that passes its lines to `record`. */
 export function journalOf(record: StatusSource["journal"]["record"]): StatusSource["journal"] {
   return { record, recent: () => [], onLine: () => {} };
 }
 
-/** Operations that `take` gets. It returns why a request is refused. */
+/** Returns operations that are handled by `take`, which returns the reason if it refuses a request. */
 export function operationsOf(
   take: (request: PassedRequest, on?: string) => Why | undefined,
 ): StatusSource["operations"] {
@@ -30,7 +30,7 @@ export function operationsOf(
   };
 }
 
-/** An agent; what is not given may not be asked. */
+/** Returns a fake agent. Calling a method that `agent` does not provide fails the test. */
 export function agentOf(agent: Partial<StatusSource>): StatusSource {
   const never = () => assert.fail("nobody may ask this");
   const journal = journalOf(() => {});
@@ -50,7 +50,7 @@ export function agentOf(agent: Partial<StatusSource>): StatusSource {
   };
 }
 
-/** Answers requests of this machine. */
+/** Returns a handler that treats requests as coming from the local machine. */
 export function endpointOf(agent: Partial<StatusSource>, token = TOKEN): (request: Request) => Promise<Response> {
   const source = agentOf(agent);
   const app = createApp(source, "1.2.3", new EventFeed(source.journal), FEATURES);

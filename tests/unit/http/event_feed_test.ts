@@ -3,7 +3,7 @@ import type { JournalLine, JournalListener } from "../../../core/agent/journal.t
 import { EventFeed } from "../../../core/http/event_feed.ts";
 import { timerTest } from "../fake_clock.ts";
 
-/** A feed, the function that adds lines to its journal, and clients as the texts that they get. */
+/** Returns an event feed, a function that adds lines to its journal, and clients that collect the text they receive. */
 function feedOf(before = 0) {
   let add: JournalListener = () => {};
   const line = (n: number) => ({ text: `line ${n}` }) as unknown as JournalLine;
@@ -21,7 +21,7 @@ function feedOf(before = 0) {
 const textsIn = (events: string) => [...events.matchAll(/"text":"([^"]*)"/g)].map(([, text]) => text);
 const idIn = (events: string) => [...events.matchAll(/^id: (.*)$/gm)].at(-1)![1]!;
 
-timerTest("events: a client gets what comes after it, in one piece if it comes at once", async () => {
+timerTest("events: a client gets the lines after it connects, and simultaneous lines in one piece", async () => {
   const { open, tell } = feedOf(2);
   const client = await open();
   const other = await open();
@@ -33,7 +33,7 @@ timerTest("events: a client gets what comes after it, in one piece if it comes a
   await Promise.all([client.close(), other.close()]);
 });
 
-timerTest("events: a client that was away gets what it has missed; one that was away too long is told so", async () => {
+timerTest("events: a client that reconnects gets what it has missed, or a notice if it was away too long", async () => {
   const { open, tell } = feedOf();
   const client = await open();
   tell(1);
@@ -66,7 +66,7 @@ timerTest("events: a slow client has no queue, and misses nothing", async () => 
   await client.close();
 });
 
-timerTest("events: all streams end at once, also those that nobody has read yet, and leave no timers", async () => {
+timerTest("events: all streams end at once, even unread ones, and leave no timers", async () => {
   const { feed, open, tell } = feedOf();
   const client = await open();
   tell(1);
@@ -105,7 +105,7 @@ timerTest("events: nothing piles up for a client that has stopped reading", asyn
   await Promise.all([slow.close(), quick.close()]);
 });
 
-timerTest("events: other work gets its turn before all of many clients are served", async () => {
+timerTest("events: other work can run while many clients are being served", async () => {
   const { feed, open, tell } = feedOf();
   const clients = await Promise.all(Array.from({ length: 1_000 }, () => open()));
   let served = 0;

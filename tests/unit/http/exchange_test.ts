@@ -24,7 +24,7 @@ function requestOf(method: string, text = "", authorization = "Bearer t"): HttpR
   };
 }
 
-Deno.test("exchange: what fails is answered, whether its request had a body or not", async () => {
+Deno.test("exchange: a failing request gets a response, with or without a body", async () => {
   for (const [method, text] of [["GET", ""], ["POST", "text"]] as const) {
     for (const authorization of ["Bearer t", "Bearer wrong"]) {
       const response = await exchange(requestOf(method, text, authorization), "127.0.0.1", to, () => {});
@@ -33,7 +33,7 @@ Deno.test("exchange: what fails is answered, whether its request had a body or n
   }
 });
 
-Deno.test("exchange: a method that no request can have is refused, and is no failure", async () => {
+Deno.test("exchange: an invalid method is refused, and is no internal error", async () => {
   for (const method of ["TRACE", "CONNECT", "TRACK"]) {
     const response = await exchange(requestOf(method), "127.0.0.1", to, () => {});
     assert.deepEqual([response.status, response.headers.get("Allow")], [405, "GET, HEAD, POST"]);
@@ -41,7 +41,7 @@ Deno.test("exchange: a method that no request can have is refused, and is no fai
   }
 });
 
-Deno.test("exchange: a token that is removed while a body comes gives no right any more", async () => {
+Deno.test("exchange: a token that is revoked while the body arrives no longer grants access", async () => {
   const access = new Access({ token: "t", open: true, record: () => {} });
   const token = newToken("operate");
   access.hashes = { operate: hashOf(token) };

@@ -2,7 +2,7 @@ import type { AgentView } from "../../../core/agent/agent.ts";
 import type { DropInState } from "../../../core/drop_ins/drop_in.ts";
 import { viewOf } from "./agent_view.ts";
 
-/** A status with what the metrics look at. */
+/** Returns a status with every field that the metrics read. */
 export function measuredView(): AgentView {
   const agent = viewOf();
   const [group] = agent.view.groups;

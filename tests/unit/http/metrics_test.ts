@@ -47,11 +47,11 @@ Deno.test("metrics: what checks measured, and the state of the cluster, in the t
       'baton_drop_in_failures_total{type="port443"} 2',
     ]
   ) assert.ok(lines.includes(line), `${line}\nis not in\n${text}`);
-  // Nobody has asked the device, and nobody has checked: that is no number.
+  // A tie-breaker or monitor that has not run yet has no sample.
   assert.ok(!text.includes("baton_tie_breaker_reached") && !text.includes("idlew1"));
 });
 
-Deno.test("metrics: every sample stands under its name's HELP and TYPE, once", async () => {
+Deno.test("metrics: every sample appears once, under the HELP and TYPE of its name", async () => {
   const lines = (await (await readFrom({ view: measuredView }, "/metrics")).text()).trimEnd().split("\n");
   const seen = new Set<string>();
   let current = "";

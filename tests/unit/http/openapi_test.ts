@@ -7,12 +7,12 @@ const ROUTES = await allRoutes(FEATURES);
 
 const committed = () => Deno.readTextFile(new URL("../../../docs/openapi.json", import.meta.url));
 
-Deno.test("the OpenAPI document in docs is that of the routes", async () => {
+Deno.test("the OpenAPI document in docs matches the routes", async () => {
   const wanted = `${JSON.stringify(openApi(ROUTES), null, 2)}\n`;
   assert.equal(await committed(), wanted, "run: deno task baton schema --api > docs/openapi.json");
 });
 
-Deno.test("every route has a name of its own, and everything in the document a description", async () => {
+Deno.test("every route has a unique name, and everything in the document has a description", async () => {
   const ids = ROUTES.map(({ id }) => id);
   assert.deepEqual(ids, [...new Set(ids)]);
   const { paths } = JSON.parse(await committed());

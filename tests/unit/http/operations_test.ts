@@ -6,6 +6,9 @@ import type { StatusSource } from "../../../core/http/source.ts";
 import type { PassedRequest } from "../../../core/operations/operation.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function endpoint(more: Partial<StatusSource["operations"]> = {}) {
   const asked: (readonly [PassedRequest, string | undefined])[] = [];
@@ -19,7 +22,7 @@ function endpoint(more: Partial<StatusSource["operations"]> = {}) {
   return { asked, operate };
 }
 
-Deno.test("operations: each becomes the request of its author", async () => {
+Deno.test("operations: each route creates the matching request, with its author", async () => {
   const { asked, operate } = endpoint();
   const by = "alice";
   const bodies: [string, Record<string, unknown>, PassedRequest][] = [
@@ -54,7 +57,7 @@ Deno.test("operations: each becomes the request of its author", async () => {
   }
 });
 
-Deno.test("operations: who asked, and why, stays readable in any language, without control characters", async () => {
+Deno.test("operations: the author and the reason stay readable in any language, without control characters", async () => {
   const { asked, operate } = endpoint();
   const texts: [given: string | undefined, by: string, reason?: string][] = [
     ["José", "José", "José"],
@@ -62,7 +65,7 @@ Deno.test("operations: who asked, and why, stays readable in any language, witho
     ["👩‍💻 zoe", "👩‍💻 zoe", "👩‍💻 zoe"],
     ["\x1b[2Jzoe\n\u202e", "[2Jzoe", "[2Jzoe"],
     ["x".repeat(200), "x".repeat(64), "x".repeat(200)],
-    // The limit would cut this sign into halves.
+    // The length limit would split this character.
     [`${"x".repeat(63)}🙂`, "x".repeat(63), `${"x".repeat(63)}🙂`],
     ["\n", "operator"],
     [undefined, "operator"],
@@ -74,56 +77,42 @@ Deno.test("operations: who asked, and why, stays readable in any language, witho
   }
 });
 
-Deno.test("operations: what can't be understood is refused before anybody is asked", async () => {
+Deno.test("operations: an invalid request is refused before it reaches the agent", async (t) => {
   const { asked, operate } = endpoint();
-  const wrong: [string, unknown, number, RegExp][] = [
-    ["fly", {}, 404, /^unknown path .*fly; /],
-    ["constructor", {}, 404, /^unknown path /],
-    ["stop", null, 400, /not a JSON object/],
-    ["stop", {}, 400, /^the request parameter group is missing: the name of the group/],
-    ["move", { group: "g" }, 400, /^the request parameter to is missing: the server to move the group to/],
-    [
-      "stop",
-      { group: "g", gruop: "h" },
-      400,
-      /unknown field "gruop"; the allowed fields are group, dryRun, on, reason, by/,
-    ],
-    [
-      "suspend",
-      { monitor: "m", forMs: -1 },
-      400,
-      /^the request parameter forMs is too small \(at least 1\): the duration of the suspension, in milliseconds/,
-    ],
-    [
-      "drain",
-      { server: "s", reason: "x".repeat(201) },
-      400,
-      /^the request parameter reason is too long \(at most 200 characters\)/,
-    ],
+  const wrong: [name: string, body: unknown, status: number][] = [
+    ["fly", {}, 404],
+    ["constructor", {}, 404],
+    ["stop", null, 400],
+    ["stop", {}, 400],
+    ["move", { group: "g" }, 400],
+    ["stop", { group: "g", gruop: "h" }, 400],
+    ["suspend", { monitor: "m", forMs: -1 }, 400],
+    ["drain", { server: "s", reason: "x".repeat(201) }, 400],
   ];
-  for (const [name, body, status, error] of wrong) {
+  const errors: string[] = [];
+  for (const [name, body, status] of wrong) {
     const answer = await operate(name, body);
     assert.equal(answer.status, status, name);
-    assert.match(answer.body.error, error);
+    errors.push(`${name}: ${answer.body.error}`);
   }
+  await wording(t, errors);
   assert.deepEqual(asked, []);
 });
 
-Deno.test("operations: a refusal is 409 with its sentence, and with the same as data", async () => {
+Deno.test("operations: a refusal is 409, with its message and its reason as data", async (t) => {
   const why: Why = { kind: "target-not-ready", group: "failover1", server: "server2", is: { kind: "left" } };
   const refuses = endpoint({ carryOut: () => Promise.resolve({ on: "server1", refused: why }) });
   const { status, body } = await refuses.operate("move", { group: "failover1", to: "server2" });
   assert.equal(status, 409);
-  assert.deepEqual(body, {
-    error: "failover1 can't move to server2, which has left the cluster gracefully. (explain 313)",
-    why,
-  });
+  const { error, ...rest } = body;
+  assert.deepEqual(rest, { why });
+  await wording(t, error);
   const silent = endpoint({ carryOut: () => Promise.reject(new Error("no response from server2")) });
   const answer = await silent.operate("undrain", { server: "s", on: "server2" });
   assert.deepEqual([answer.status, answer.body], [409, { error: "no response from server2 (explain 313)" }]);
 });
 
-Deno.test("operations: a dry run asks for nothing", async () => {
+Deno.test("operations: a dry run submits no request", async () => {
   const { asked, operate } = endpoint();
   const { body } = await operate("move", { group: "g", to: "s", dryRun: true });
   assert.deepEqual(body, { accepted: false, took: { startMs: 5, stopMs: null } });
@@ -140,7 +129,7 @@ Deno.test("operations: a dry run asks for nothing", async () => {
   assert.deepEqual(asked, []);
 });
 
-Deno.test("the journal has who asked for what, from where, and what came of it", async () => {
+Deno.test("the journal records who requested what, from where, and the outcome", async (t) => {
   const reasons: Reason[] = [];
   const journal = journalOf((told) => void reasons.push(...told));
   const refusals: (Why | undefined)[] = [undefined, { kind: "nothing-waits" }];
@@ -161,16 +150,6 @@ Deno.test("the journal has who asked for what, from where, and what came of it",
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST" }));
   const headers = { Authorization: `Bearer ${TOKEN}` };
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST", headers, body: "[" }));
-  assert.deepEqual(reasons.map(sentenceOf), [
-    'ann at 127.0.0.1 requested the operation "move" (group web, to server2) with this server\'s local token.',
-    'operator at 127.0.0.1 requested the operation "confirm-stopped" (server server2) with this server\'s local ' +
-    "token, which was refused: You do not need to run baton confirm-stopped: no group is waiting for the specified " +
-    "server to be powered off, and cluster.yaml configures no fencing.",
-    'operator at 127.0.0.1 requested the operation "apply" (file of 1000 characters, without a,b) with this ' +
-    "server's local token, which was refused: server2: no.",
-    'A client at 127.0.0.1 requested the operation "move" with no token, and was denied.',
-    'operator at 127.0.0.1 requested the operation "move" with this server\'s local token, which was refused: the ' +
-    "request body is not valid UTF-8 JSON.",
-  ]);
+  await wording(t, reasons.map(sentenceOf));
   assert.equal(reasons[0]!.group, "web");
 });

@@ -3,12 +3,12 @@ import { hashesPath, isToken, newToken, readHashes } from "../../../core/http/to
 import { MAX_WRONG, WrongTokens } from "../../../core/http/access.ts";
 import { inFolder } from "../agent/helpers.ts";
 
-Deno.test("tokens: a token names its own right", () => {
+Deno.test("tokens: a token names its own permission", () => {
   const texts = [newToken("view"), newToken("operate"), "baton-view-1"];
   assert.deepEqual(texts.map((text) => isToken(text, "view")), [true, false, false]);
 });
 
-Deno.test("tokens: clients of IPv4 at a socket of IPv6 don't block each other", () => {
+Deno.test("tokens: IPv4 clients on an IPv6 socket don't block each other", () => {
   const wrong = new WrongTokens();
   for (let count = 0; count <= MAX_WRONG; count++) wrong.add("::ffff:10.0.0.1", 0);
   assert.deepEqual([wrong.blocks("::ffff:10.0.0.1", 1), wrong.blocks("::ffff:10.0.0.2", 1)], [true, false]);

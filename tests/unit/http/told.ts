@@ -3,7 +3,7 @@ import type { Told } from "../../../core/features/history/story/story.ts";
 /** When the outage of {@linkcode toldOf} began, in milliseconds since 1970. */
 export const BEGAN_MS: number = Date.parse("2026-01-01T14:02:03.400Z");
 
-/** A story as an agent finds it: the agent of server1 was killed, and server2 took web. */
+/** Returns a sample outage report: the agent on server1 was killed, and server2 took over web. */
 export function toldOf(): Told {
   return {
     reference: "server2",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { watch } from "../../../core/http/serve.ts";
 
-Deno.test("watched files: a change and a problem are told once, and a problem again after it was over", async () => {
+Deno.test("watched files: a change and a problem are reported once, and a problem again if it recurs", async () => {
   const reads = ["a", "gone", "gone", "b", "b", "gone", "b"];
   const told: string[] = [];
   const done = new AbortController();

@@ -5,6 +5,9 @@ import type { WhyAnswer } from "../../../core/features/history/why_route.ts";
 import { viewOf } from "./agent_view.ts";
 import { endpointOf, TOKEN } from "./endpoint.ts";
 import { toldOf } from "./told.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function endpoint(told: Told = { ...toldOf(), earlier: [toldOf().story!] }) {
   const asked: WantedStory[] = [];
@@ -23,26 +26,21 @@ function endpoint(told: Told = { ...toldOf(), earlier: [toldOf().story!] }) {
   return { asked, ask };
 }
 
-Deno.test("why: who may read gets the story as data, with its sentences", async () => {
+Deno.test("why: a reader gets the outage report as data, with its messages", async (t) => {
   const { asked, ask } = endpoint();
   const answer = await ask("?group=web&at=1767276123400");
   assert.equal(answer.status, 200);
   const why: WhyAnswer = await answer.json();
   assert.deepEqual(asked, [{ group: "web", atMs: 1_767_276_123_400 }]);
   const { title, beginning, phases, outageMs } = why.story!;
-  assert.equal(title, "web moved from server1 to server2, in a drill by ann. Clients were without it for 3.00 s.");
-  assert.match(beginning.join(), /^The agent on server1 exited unexpectedly/);
-  assert.deepEqual(phases.map(({ text }) => text), [
-    "server2 received no heartbeat from server1 and declared it down.",
-    "server2 started app1.",
-  ]);
+  await wording(t, [title, ...beginning, ...phases.map(({ text }) => text)]);
   assert.equal(phases.reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0), outageMs);
   assert.match(why.earlier[0]!.title, /^web moved from server1 to server2/);
   assert.deepEqual([why.missing, why.present], [[{ server: "server1", why: "no answer" }], null]);
   assert.equal((await ask("?at=yesterday")).status, 400);
 });
 
-Deno.test("why: without an end, it has what keeps the group down now", async () => {
+Deno.test("why: for an ongoing outage, the response says what keeps the group down", async () => {
   const told = toldOf();
   const { ask } = endpoint({ ...told, story: { ...told.story!, to: null, servedMs: null, outageMs: null } });
   const { present }: WhyAnswer = await (await ask()).json();
@@ -50,7 +48,7 @@ Deno.test("why: without an end, it has what keeps the group down now", async () 
   assert.equal((await endpoint({ ...told, story: null }).ask()).status, 200);
 });
 
-Deno.test("why: readers can't keep all servers busy, and an operator is heard all the same", async () => {
+Deno.test("why: readers can't keep all servers busy, and an operator is served regardless", async () => {
   const { asked, ask } = endpoint();
   const statuses = await Promise.all(Array.from({ length: 100 }, async () => (await ask()).status));
   assert.ok(asked.length >= 5 && asked.length < 10, `${asked.length}`);

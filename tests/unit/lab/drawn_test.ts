@@ -1,3 +1,4 @@
+/** Tests the random faults of the network lab, and its calculation of when the cluster was able to serve. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { COVERED_PAUSE_MS, RECOVERY_MS } from "../../lab/bounds.ts";
@@ -15,7 +16,7 @@ const cut = (from: string, to: string, fromMs: number, toMs: number) => ({
 const able = (broken: Parameters<typeof longestAbleMs>[2], candidates = SERVERS) =>
   longestAbleMs(candidates, VOTERS, broken, { fromMs: 100, toMs: 1_100 });
 
-Deno.test("drawn faults: a seed and a number are one fault, another seed or number is another", () => {
+Deno.test("random faults: the same seed and number give the same fault, and others give another", () => {
   fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
     assert.deepEqual(draw(seed, number), draw(seed, number));
   }));
@@ -26,7 +27,7 @@ Deno.test("drawn faults: a seed and a number are one fault, another seed or numb
   assert.equal(texts.size, 1_000);
 });
 
-Deno.test("drawn faults: within their limits, the second while the first lasts, never both on the same thing", () => {
+Deno.test("random faults: they stay within their limits, a second one overlaps the first, and the two never share a target", () => {
   fc.assert(fc.property(fc.nat(), fc.nat({ max: 10_000 }), (seed, number) => {
     const { strikes } = draw(seed, number);
     const [first, second] = strikes;
@@ -42,7 +43,7 @@ Deno.test("drawn faults: within their limits, the second while the first lasts, 
   }));
 });
 
-Deno.test("drawn faults: two hundred have every kind, one way and both ways, alone and together", () => {
+Deno.test("random faults: two hundred cover every kind, one-way and two-way, alone and combined", () => {
   const all = Array.from({ length: 200 }, (_, number) => draw(1, number));
   const strikes = all.flatMap(({ strikes }) => [...strikes]);
   assert.deepEqual(
@@ -67,10 +68,10 @@ Deno.test("ability: one of two voters is enough, none is not", () => {
   assert.equal(able([cut("a", "b", 0, 2_000), cut("w", "a", 0, 2_000)], ["b"]), 1_000);
 });
 
-Deno.test("ability: counts from the mending, and one server has to be able without a break", () => {
+Deno.test("ability: it counts from the repair, and one server must be able to run the group without a break", () => {
   assert.equal(able([host("a", 0, 400), host("w", 0, 400)]), 700);
   assert.equal(able([host("w", 0, 2_000), host("a", 500, 600)]), 500);
-  // One after the other is not one.
+  // Two servers in succession do not count as one.
   assert.equal(able([host("a", 0, 600), host("b", 600, 2_000)]), 500);
   assert.equal(able([host("w", 300, Infinity), host("a", 300, Infinity)]), 200);
   assert.equal(able([host("w", 5_000, 6_000), host("a", 0, 50)]), 1_000);

@@ -1,3 +1,4 @@
+/** Tests how the network lab measures outages, and how its ledger of client requests detects a split brain. */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import type { Answer } from "../../lab/client.ts";
@@ -13,7 +14,7 @@ const answer = (number: number, who: string, epoch: number, givenMs = number): A
 });
 const lengths = (found: ReturnType<typeof outagesOf>) => found.map(lengthMs);
 
-Deno.test("outages: from the answer before to the answer after, and up to the end", () => {
+Deno.test("outages: one lasts from the previous answer to the next answer, or to the end of the run", () => {
   const found = outagesOf([10, 20, 30, 800, 810], [], 25, 1_500, 300);
   assert.deepEqual(found, [{ fromMs: 30, toMs: 800, blindMs: 0 }, { fromMs: 810, toMs: 1_500, blindMs: 0 }]);
   assert.deepEqual(outagesOf([10, 500], [], 400, 600, 300), [{ fromMs: 10, toMs: 500, blindMs: 0 }]);
@@ -21,7 +22,7 @@ Deno.test("outages: from the answer before to the answer after, and up to the en
   assert.deepEqual(outagesOf([], [], 0, 310, 300), [{ fromMs: 0, toMs: 310, blindMs: 0 }]);
 });
 
-Deno.test("outages: what the lab did not see does not count, and never twice", () => {
+Deno.test("outages: time that the lab did not observe is excluded, and only once", () => {
   const blind = [{ fromMs: 100, toMs: 400 }, { fromMs: 200, toMs: 500 }];
   assert.deepEqual(outagesOf([50, 550], blind, 0, 560, 300), []);
   assert.deepEqual(lengths(outagesOf([50, 900], blind, 0, 910, 300)), [450]);
@@ -43,7 +44,7 @@ Deno.test("outages: percentiles are lengths that occurred", () => {
   }));
 });
 
-Deno.test("ledger: one carrier after the other is fine, in whatever order the client reads", () => {
+Deno.test("ledger: one active server after the other is fine, in whatever order the client reads", () => {
   const ledger = new Ledger();
   assert.deepEqual(ledger.inOrder([answer(2, "a", 1), answer(1, "a", 1)]), []);
   assert.deepEqual(ledger.inOrder([answer(4, "b", 2), answer(3, "a", 1), answer(5, "b", 2)]), []);
@@ -51,7 +52,7 @@ Deno.test("ledger: one carrier after the other is fine, in whatever order the cl
   assert.equal(ledger.acknowledged, 7);
 });
 
-Deno.test("ledger: two in turn, one epoch for two, and an epoch that comes back are found", () => {
+Deno.test("ledger: two alternating servers, one epoch for two servers, and a recurring epoch are detected", () => {
   const turn = new Ledger().inOrder([answer(1, "a", 1), answer(2, "b", 2), answer(3, "a", 1)]);
   assert.match(turn[0]!, /number 3 was acknowledged by a under epoch 1 after 2 by b under epoch 2/);
   assert.equal(new Ledger().inOrder([answer(1, "a", 1), answer(2, "b", 1)]).length, 1);
@@ -61,7 +62,7 @@ Deno.test("ledger: two in turn, one epoch for two, and an epoch that comes back 
   assert.equal(portions.inOrder([answer(2, "a", 2)]).length, 1);
 });
 
-Deno.test("ledger: an acknowledgement without a line, of another server's line, and a number counted twice are found", () => {
+Deno.test("ledger: an acknowledgement without a line or of another server's line, and a duplicate number, are detected", () => {
   const line = (server: string, epoch: number, number: number) => ({ server, epoch, number });
   assert.deepEqual(new Ledger().onDisk([answer(1, "a", 1)], [line("a", 1, 1), line("a", 1, 2)]), []);
   assert.match(new Ledger().onDisk([answer(1, "a", 1)], [])[0]!, /in no log/);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { EQUIVALENT } from "../../mutation/equivalent.ts";
 import { MUTANTS } from "../../sim/mutants.ts";
 
-Deno.test("every deliberate fault of the engine fits the source in one place", async () => {
+Deno.test("every deliberate fault of the engine matches exactly one place in the source", async () => {
   const misfits: string[] = [];
   for (const { name, file, from } of MUTANTS) {
     const source = await Deno.readTextFile(new URL(`../../../core/cluster/${file}`, import.meta.url));
@@ -12,7 +12,7 @@ Deno.test("every deliberate fault of the engine fits the source in one place", a
   assert.deepEqual(misfits, []);
 });
 
-Deno.test("every fault that is listed as changing nothing names a line of the source", async () => {
+Deno.test("every mutant that is listed as equivalent names a line of the source", async () => {
   for (const { file, from } of EQUIVALENT) {
     const source = await Deno.readTextFile(new URL(`../../../${file}`, import.meta.url));
     assert.ok(source.split("\n").some((line) => line.trim() === from), `${file} has no line ${from}`);

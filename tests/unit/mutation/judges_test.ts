@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import { Judges } from "../../mutation/judges.ts";
 
-Deno.test("mutants: a file is judged by the tests that reach it, first by those about the same, then by the nearest", async () => {
+Deno.test("mutants: a file is tested by the tests that reach it, first by those on the same topic, then by the nearest", async () => {
   const sources: Record<string, string> = {
     "core/room/cup_shelf.ts": "export const a = 1;",
     "core/room/other.ts": 'export { a } from "./cup_shelf.ts";',

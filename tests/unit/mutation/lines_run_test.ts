@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { LinesRun } from "../../mutation/lines_run.ts";
 
-/** The lines of a file that were run, with what the report counts in each, and its source. */
+/** Returns the covered lines of a file, given each line's count in the coverage report and its source. */
 function runOf(...lines: [count: number | null, source: string][]): number[] {
   const report = lines.flatMap(([count], index) => count === null ? [] : [`DA:${index + 1},${count}`]);
   const lcov = ["SF:/copy/core/a.ts", "FN:1,f", ...report, "end_of_record", ""].join("\n");
@@ -9,12 +9,12 @@ function runOf(...lines: [count: number | null, source: string][]): number[] {
   return lines.map((_, index) => index + 1).filter((line) => run.includes("core/a.ts", line));
 }
 
-Deno.test("mutants: a line is run when the report says so, or is silent, and not in a file that was not loaded", () => {
+Deno.test("mutants: a line is covered if the report says so or omits it, but not in a file that was never loaded", () => {
   assert.deepEqual(runOf([3, "const a = b();"], [0, "c();"], [null, ""], [10, "d();"]), [1, 3, 4]);
   assert.ok(!new LinesRun("", "/copy", () => "").includes("core/a.ts", 1));
 });
 
-Deno.test("mutants: a line whose condition was looked at is run, however seldom it was true", () => {
+Deno.test("mutants: a line whose condition was evaluated is covered, however seldom it was true", () => {
   assert.deepEqual(
     runOf(
       [1, "const answer = await ask();"],

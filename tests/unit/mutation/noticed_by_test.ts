@@ -5,7 +5,7 @@ import { judgeIn, NoticedBy } from "../../mutation/noticed_by.ts";
 const MUTANT: Mutant = { file: "core/a.ts", line: 1, what: "turned round", from: "a < b", to: "a > b" };
 const FILE = "tests/unit/a/b_test.ts";
 
-Deno.test("the test that has noticed a fault is found again when the line has moved, not when it has changed", async () => {
+Deno.test("the test that killed a mutant is found again if the line has moved, but not if it has changed", async () => {
   const path = await Deno.makeTempFile();
   try {
     await Deno.writeTextFile(path, "{}");
@@ -20,7 +20,7 @@ Deno.test("the test that has noticed a fault is found again when the line has mo
   }
 });
 
-Deno.test("a line of the runner narrows a run down to a file and a test, as far as it names them", () => {
+Deno.test("a line of the test runner's output narrows a run to a file and a test, as far as it names them", () => {
   const files = [FILE, "tests/unit/a/c_test.ts"];
   assert.deepEqual(judgeIn(`a => b: c => ./${FILE}:4:6`, files), { files: [FILE], name: "a => b: c" });
   assert.deepEqual(judgeIn(`one ... its step => ./${FILE}:4:6`, files), { files: [FILE], name: "one" });

@@ -54,7 +54,7 @@ Deno.test("mutants: a fault changes one line and no other", () => {
   }
 });
 
-Deno.test("mutants: what does not compile, or compiles to the same, is none", () => {
+Deno.test("mutants: a change that does not compile, or compiles to the same code, is no mutant", () => {
   const fault = { line: 3, what: "line left out", from: "  left: number;", to: "" };
   assert.equal(matters(SOURCE, fault), false);
   assert.equal(matters(SOURCE, { ...fault, line: 7, to: "  if (" }), false);

@@ -11,7 +11,7 @@ const mutant = (line: number): Mutant => ({
   to: "a > b",
 });
 
-Deno.test("a run goes on from the results of the one before, also if that ended in the middle of a line", async () => {
+Deno.test("a run resumes from the results of the previous run, even if those end in the middle of a line", async () => {
   const dir = await Deno.makeTempDir();
   try {
     const path = join(dir, "results");

@@ -1,11 +1,11 @@
-/** The names of events, over the journals of simulated clusters. */
+/** Tests the kinds of notification events, using the journals of simulated clusters. */
 import assert from "node:assert/strict";
 import type { JournalLine } from "../../../core/agent/journal.ts";
 import { reasonIn } from "../../../core/features/history/story/serving.ts";
 import { Events } from "../../../core/features/notify/events.ts";
 import { Recorded } from "../history/recorded.ts";
 
-/** Returns the kinds of the events that server2 tells after `commands`. server1 carried the group before. */
+/** Returns the kinds of the events that server2 reports after `commands`. server1 ran the group before. */
 function kindsAfter(commands: string[], askedToLeave = false): string[] {
   const cluster = new Recorded();
   cluster.play(

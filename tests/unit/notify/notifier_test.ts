@@ -1,4 +1,4 @@
-/** A notifier that ends with its agent, and the next one with its memory. */
+/** Tests notifications across a restart of the agent: the next notifier continues from the stored state. */
 import assert from "node:assert/strict";
 import { withLogQuote } from "../../../core/base/log_quote.ts";
 import { farewellMs } from "../../../core/agent/ending.ts";
@@ -92,7 +92,7 @@ timerTest("notifier: the next agent delivers an event, and no later one does aga
   }
 });
 
-timerTest("notifier: a failover is told although the next agent completes it", async () => {
+timerTest("notifier: a failover is notified even if the next agent completes it", async () => {
   await using server = new Server();
   await server.start();
   server.line(WON);
@@ -103,23 +103,26 @@ timerTest("notifier: a failover is told although the next agent completes it", a
   assert.deepEqual(server.told, ["event failover"]);
 });
 
-timerTest("notifier: a problem is not over before the next agent has looked, and its end is told", async () => {
-  await using server = new Server();
-  server.monitor({ status: "error", failures: 1 });
-  await server.start();
-  await sleep(10_000);
-  server.monitor({ status: "offline", failures: 0 });
-  await server.start();
-  await sleep(120_000);
-  assert.deepEqual(server.told, ["firing monitor-error"]);
-  const { seen } = server.notifier.answer({ name: "ops", ledger: null }, "server2")!;
-  assert.deepEqual(seen, ["monitor-error/monitor/tcp1/failover1"], "so no other server tells its end");
-  server.monitor({ status: "normal" });
-  await sleep(5_000);
-  assert.deepEqual(server.told, ["firing monitor-error", "resolved monitor-error"]);
-});
+timerTest(
+  "notifier: a problem is not resolved before the next agent has checked, and its end is notified",
+  async () => {
+    await using server = new Server();
+    server.monitor({ status: "error", failures: 1 });
+    await server.start();
+    await sleep(10_000);
+    server.monitor({ status: "offline", failures: 0 });
+    await server.start();
+    await sleep(120_000);
+    assert.deepEqual(server.told, ["firing monitor-error"]);
+    const { seen } = server.notifier.answer({ name: "ops", ledger: null }, "server2")!;
+    assert.deepEqual(seen, ["monitor-error/monitor/tcp1/failover1"], "so no other server tells its end");
+    server.monitor({ status: "normal" });
+    await sleep(5_000);
+    assert.deepEqual(server.told, ["firing monitor-error", "resolved monitor-error"]);
+  },
+);
 
-timerTest("notifier: a final action is told at once, and by the last server with its new problems", async () => {
+timerTest("notifier: a final action is notified at once, and by the last server with its new problems", async () => {
   for (const last of [false, true]) {
     await using server = new Server();
     await server.start();
@@ -134,7 +137,7 @@ timerTest("notifier: a final action is told at once, and by the last server with
   }
 });
 
-timerTest("notifier: a final action that could not be told is told after the reboot", async () => {
+timerTest("notifier: a final action that could not be notified is notified after the reboot", async () => {
   await using server = new Server();
   await server.start();
   server.works = false;
@@ -146,14 +149,14 @@ timerTest("notifier: a final action that could not be told is told after the reb
   assert.deepEqual(server.told, ["event final-action"]);
 });
 
-Deno.test("notifier: a memory of another format or shape is refused with the reason", async () => {
+Deno.test("notifier: stored state of another format or shape is refused with the reason", async () => {
   const recall = (text: string) =>
     new StoredMemory({ read: () => Promise.resolve(text), replace: () => Promise.resolve() }).recall();
-  await assert.rejects(recall('{"format":2}'), /the file has format version 2, but this release reads only version 1/);
+  await assert.rejects(recall('{"format":2}'), /version 2\b.*version 1\b/);
   await assert.rejects(recall('{"format":1,"arrivals":[],"receivers":7}'), /the field receivers is invalid/);
 });
 
-Deno.test("farewell: it never delays an end on which another server may count", () => {
+Deno.test("last notification: it never delays a shutdown that another server may rely on", () => {
   const waitMs = (leftMs: number, ...groups: object[]) =>
     farewellMs(
       groups.map((one) => ({ name: "g", phase: "offline", lost: false, frozen: false, ...one })),

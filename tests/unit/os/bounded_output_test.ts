@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { BoundedOutput } from "../../../core/os/exec.ts";
 
-Deno.test("output that is in the pipe is read, also if this process stands still for the whole grace", async () => {
+Deno.test("output in the pipe is read, even if this process stalls for the whole grace period", async () => {
   const parts = ["all ", "of ", "it"];
   // As with a pipe, each read takes a turn of the event loop.
   const pull = async (pipe: ReadableStreamDefaultController<Uint8Array>) => {
@@ -16,7 +16,7 @@ Deno.test("output that is in the pipe is read, also if this process stands still
   assert.deepEqual([await ended, output.text()], [true, "all of it"]);
 });
 
-Deno.test("output that stays open is given up", async () => {
+Deno.test("output that stays open is abandoned", async () => {
   const output = new BoundedOutput(new ReadableStream());
   assert.equal(await output.ended(20), false);
   await output.close();

@@ -15,7 +15,7 @@ const OWN = {
   "ProgramFiles(x86)": "C:\\P",
 };
 
-Deno.test("a drop-in gets what programs need and what is meant for it, and nothing else of the agent's", () => {
+Deno.test("a drop-in gets the variables that programs need and those meant for it, and no others of the agent", () => {
   const common = { PATH: "/bin", HOME: "/root", LC_ALL: "C", TZ: "UTC" };
   assert.deepEqual(commonEnvironment({ PATH: "/opt", BATON_X: "1" }, OWN, "linux"), {
     ...common,
@@ -29,7 +29,7 @@ Deno.test("a drop-in gets what programs need and what is meant for it, and nothi
   });
 });
 
-Deno.test("a script gets the variables of the unit, without Baton's secrets and its line to systemd", () => {
+Deno.test("a script gets the unit's variables, without Baton's secrets and its systemd notification socket", () => {
   const { AWS_SECRET_ACCESS_KEY: _key, NOTIFY_SOCKET: _socket, ...unit } = OWN;
   const own = { ...OWN, BATON_TOKEN: "t", AWS_SESSION_TOKEN: "t", OTEL_EXPORTER_OTLP_HEADERS: "t", BATON_MARK: "m" };
   assert.deepEqual(childEnvironment({ PATH: "/opt" }, own, "linux"), { ...unit, PATH: "/opt" });

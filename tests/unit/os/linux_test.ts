@@ -75,7 +75,7 @@ Deno.test("linux: values are arguments of their own, and can't be taken for opti
   assert.equal(commands.ping("10.0.0.1", 2_001)[5], "3");
 });
 
-Deno.test("linux: several ways to turn the machine off, each harder than the one before", () => {
+Deno.test("linux: there are several ways to power off, each more forceful than the previous one", () => {
   const message = "--message=the lease ended\nlong ago";
   assert.deepEqual(linuxPowerLines("shutdown", "the lease ended\nlong ago"), [
     ["systemctl", "--force", "--no-wall", message, "poweroff"],
@@ -96,7 +96,7 @@ Deno.test("linux: who answered for an address, from ip -j neigh", () => {
   assert.equal(parseNeighbour("[]"), null);
 });
 
-Deno.test("linux: how far the detection of duplicates is, from ip -j addr", () => {
+Deno.test("linux: the state of duplicate address detection, from ip -j addr", () => {
   const addr = (flags: string) =>
     parseDetection(`[{"ifname":"eth0","addr_info":[{"local":"fd00::20","prefixlen":128${flags}},{}]}]`);
   assert.equal(addr(`,"tentative":true`), "in progress");
@@ -106,7 +106,7 @@ Deno.test("linux: how far the detection of duplicates is, from ip -j addr", () =
   assert.equal(parseDetection(""), "missing");
 });
 
-Deno.test("linux: detection is left out in a VPC and asked for elsewhere; questions name the interface", () => {
+Deno.test("linux: duplicate address detection is skipped in a VPC and requested elsewhere; queries name the interface", () => {
   assert.deepEqual(commands.addAddress("eth0", "fd00::20", true).slice(3), [
     "fd00::20/128",
     "dev",

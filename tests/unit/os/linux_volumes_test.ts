@@ -76,7 +76,7 @@ Deno.test("linux: finds what is mounted of a disk, also of its partitions and of
   });
 });
 
-Deno.test("linux: a file system whose disk was taken away does not count as one that answers", async () => {
+Deno.test("linux: a file system whose disk was removed does not count as responsive", async () => {
   await inFolder(async (root) => {
     const signal = new AbortController().signal;
     const mount = { path: root, device: "/dev/nvme1n1", number: "259:1", fsType: "ext4", readOnly: false };
@@ -85,7 +85,7 @@ Deno.test("linux: a file system whose disk was taken away does not count as one 
     for (const number of ["259:0", "259:1"]) await Deno.mkdir(join(links, number), { recursive: true });
     await volumes.ask(mount, signal);
     await Deno.remove(join(links, "259:1"));
-    await assert.rejects(volumes.ask(mount, signal), /\/dev\/nvme1n1 no longer exists, but is still mounted at/);
+    await assert.rejects(volumes.ask(mount, signal), /\/dev\/nvme1n1 .*still mounted/);
     // A container may see no devices at all.
     await Deno.remove(links, { recursive: true });
     await volumes.ask(mount, signal);
@@ -104,7 +104,7 @@ Deno.test("linux: finds a disk by a label with blanks, as udev writes it", async
   });
 });
 
-Deno.test("linux: a disk is in use for as long as the kernel has its file system, also after it left the table", async () => {
+Deno.test("linux: a disk is in use while the kernel holds its file system, even after it has left the mount table", async () => {
   await inFolder(async (root) => {
     const volumes = new LinuxVolumes(root);
     // No process of this machine has a disk of that number.
@@ -112,7 +112,7 @@ Deno.test("linux: a disk is in use for as long as the kernel has its file system
     assert.deepEqual(await users(), []);
     for (const place of ["sys/fs/ext4/baton1", "sys/fs/xfs/baton1", "sys/fs/btrfs/1234-abcd/devices/baton1"]) {
       await Deno.mkdir(join(root, place), { recursive: true });
-      assert.deepEqual(await users(), ["the kernel, which is still flushing writes"], place);
+      assert.deepEqual((await users()).map((user) => /kernel/.test(user)), [true], place);
       await Deno.remove(join(root, place));
     }
     assert.deepEqual(await users(), []);

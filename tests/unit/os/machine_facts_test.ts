@@ -15,7 +15,7 @@ interface Files {
   [path: string]: string;
 }
 
-/** A machine with these files; `links` are from a name to what it stands for. */
+/** Runs `work` on a fake machine with these files. `links` maps each symbolic link to its target. */
 async function on(
   files: Files,
   links: Files,
@@ -60,7 +60,7 @@ Deno.test({
 
 Deno.test({
   name:
-    "machine facts: what the hypervisor and the installation say is a fingerprint, and what nobody filled in is nothing",
+    "machine facts: the ids of the hypervisor and the installation become fingerprints, and placeholders are ignored",
   ignore: skip,
   fn: async () => {
     const uuid = "sys/class/dmi/id/product_uuid";
@@ -80,7 +80,7 @@ Deno.test({
 
 Deno.test({
   name:
-    "machine facts: the disks under a folder, behind partitions, logical volumes and file systems with numbers of their own",
+    "machine facts: the disks under a directory are found through partitions, logical volumes and virtual device numbers",
   ignore: skip,
   fn: () =>
     on(
@@ -112,7 +112,7 @@ Deno.test({
     ),
 });
 
-Deno.test("the mount of a folder is the nearest, and the latest at its place", () => {
+Deno.test("the mount of a directory is the nearest one, and the latest at that mount point", () => {
   const twice = `${MOUNTS}40 22 259:7 / / rw - ext4 /dev/nvme9n1 rw\n`;
   assert.equal(mountOf("/home", twice)?.number, "259:7");
   assert.equal(mountOf("/var/lib/baton", twice)?.source, "/dev/nvme1n1");

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { programBegun, startingFor, watchPrograms } from "../../../core/os/programs.ts";
 import { turnToStart } from "../../../core/os/spawn_pacing.ts";
 
-Deno.test("programs: a switch hears of those of its group, and of those that no other switch hears of", async () => {
+Deno.test("programs: a dead man's switch is notified of its group's programs, and of those that no other switch covers", async () => {
   const heard: string[] = [];
   const watch = (mark: string) =>
     watchPrograms({ mark, begun: (pid) => heard.push(`${mark}+${pid}`), ended: (pid) => heard.push(`${mark}-${pid}`) });

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { parseUnits, type Unit } from "../../../core/os/linux/unit_family.ts";
 import { quoteLog } from "../../../core/os/linux/unit_journal.ts";
 import { jobOf, packageWorkOf, runOf, startedAtUptimeMs } from "../../../core/os/linux/unit_work.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** A unit that only groups its part `a`, which has these properties. */
 function family(part: string): Unit[] {
@@ -9,18 +12,20 @@ function family(part: string): Unit[] {
   return parseUnits(`${top}  Id=a ${part}`.replaceAll(" ", "\n"));
 }
 
-Deno.test("unit work: a requested job on a part is work, an automatic restart is not", () => {
-  for (
-    const [part, expected] of [
-      ["ActiveState=deactivating Job=7 NRestarts=1", "systemd is stopping a"],
-      ["ActiveState=activating Job=7 NRestarts=0", "systemd is starting a"],
-      ["ActiveState=inactive Job=7", "systemd has queued a job for a"],
-      ["ActiveState=deactivating", undefined],
-      ["ActiveState=activating Job=7 NRestarts=1", undefined],
-      ["ActiveState=activating Job=7 SubState=auto-restart", undefined],
-      ["ActiveState=activating Job=7 Type=oneshot", undefined],
-    ] as const
-  ) assert.equal(jobOf(family(part)), expected, part);
+Deno.test("unit work: a requested job on a part is work, an automatic restart is not", async (t) => {
+  const working = [
+    "ActiveState=deactivating Job=7 NRestarts=1",
+    "ActiveState=activating Job=7 NRestarts=0",
+    "ActiveState=inactive Job=7",
+  ];
+  await wording(t, working.map((part) => `${part}: ${jobOf(family(part)) ?? assert.fail(part)}`));
+  const idle = [
+    "ActiveState=deactivating",
+    "ActiveState=activating Job=7 NRestarts=1",
+    "ActiveState=activating Job=7 SubState=auto-restart",
+    "ActiveState=activating Job=7 Type=oneshot",
+  ];
+  for (const part of idle) assert.equal(jobOf(family(part)), undefined, part);
   assert.equal(startedAtUptimeMs(family("ActiveEnterTimestampMonotonic=7000000")), 7_000);
   assert.notEqual(runOf(family("InvocationID=1")), runOf(family("InvocationID=2")));
 });

@@ -1,4 +1,4 @@
-/** The pure parts of Windows. `tests/windows` has the rest. */
+/** Tests the pure parts of the Windows support. `tests/windows` has the rest. */
 import assert from "node:assert/strict";
 import { readerIn, writerIn } from "../../../core/base/windows_rights.ts";
 import { ipIn, newAddressRow, socketAddress } from "../../../core/os/windows/addresses.ts";
@@ -8,7 +8,7 @@ import { parseRights, type Rights } from "../../../core/win32/security.ts";
 
 const hex = (text: string) => Uint8Array.fromHex(text.replace(/\s/g, ""));
 
-Deno.test("windows: a new address is a host address for ever that is no source address, byte by byte", () => {
+Deno.test("windows: a new address is a permanent host address that is skipped as a source, byte by byte", () => {
   const rest = (prefix: string, detection: string) =>
     `00000000 0000000000000000 07000000 01000000 01000000 ffffffff ffffffff ${prefix} 01 0000 ${detection}000000` +
     "00".repeat(12);
@@ -52,7 +52,7 @@ Deno.test("windows: a security descriptor names the owner and those who are allo
   assert.match(writerIn("x", parseRights(hex(head("00"))), "above", SELF)!.who, /Everyone/);
 });
 
-Deno.test("windows: users may add to a folder above, and change nothing that the agent reads", () => {
+Deno.test("windows: users may add files to a parent directory, but change nothing that the agent reads", () => {
   const rights = (mask: number, inheritedOnly = false, account = USERS): Rights => ({
     owner: ADMINISTRATORS,
     allowed: [{ account, mask, inheritedOnly }],

@@ -1,4 +1,4 @@
-/** The unmount of Windows, with the kernel's functions played. Wine has no volumes to dismount. */
+/** Tests unmounting on Windows against fake kernel functions, because Wine has no volumes to dismount. */
 import assert from "node:assert/strict";
 import { unmountVolume, VOLUME_CONTROLS } from "../../../core/os/windows/unmount.ts";
 import { fromWide, wide } from "../../../core/win32/library.ts";

@@ -30,7 +30,7 @@ function elf(segments: [number, number][], sections: [number, number, number][],
 
 const HEADERS = 64 + 2 * 56 + 2 * 64;
 
-Deno.test("an ELF file ends behind the last of its tables, segments and sections, whatever was appended", () => {
+Deno.test("an ELF file ends after the last of its tables, segments and sections, whatever was appended", () => {
   const place = fc.tuple(fc.nat(5_000), fc.nat(5_000));
   fc.assert(fc.property(place, place, place, fc.nat(1_000), (one, two, section, appended) => {
     const end = Math.max(HEADERS, ...[one, two, section].map(([offset, size]) => offset + size));
@@ -40,7 +40,7 @@ Deno.test("an ELF file ends behind the last of its tables, segments and sections
   }));
 });
 
-Deno.test("what is no whole ELF file has no end", () => {
+Deno.test("an incomplete or invalid ELF file has no end offset", () => {
   for (const bytes of [new Uint8Array(0), new Uint8Array(200), new TextEncoder().encode("#!/bin/sh\n".repeat(20))]) {
     assert.equal(elfEnd(bytes), undefined);
   }

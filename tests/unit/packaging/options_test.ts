@@ -21,7 +21,7 @@ Deno.test("targets are named, once each", () => {
   ]);
 });
 
-Deno.test("help is no build", () => assert.equal(readBuildOptions(["--help"]), undefined));
+Deno.test("--help starts no build", () => assert.equal(readBuildOptions(["--help"]), undefined));
 
 const refused: [string[], RegExp][] = [
   [["--target", "linux"], /^--target linux: use one of linux-x64, linux-arm64, windows-x64$/],
@@ -36,7 +36,7 @@ for (const [args, message] of refused) {
   });
 }
 
-Deno.test("the cache lies where the user's caches lie", () => {
+Deno.test("the cache is in the user's cache directory", () => {
   const at = (env: Record<string, string>) => cacheFolder((name) => env[name]);
   assert.equal(at({ XDG_CACHE_HOME: "/x", HOME: "/h" }), "/x/baton-build");
   assert.equal(at({ XDG_CACHE_HOME: "", HOME: "/h" }), "/h/.cache/baton-build");

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parseOption, parseOptions } from "../../../core/plugin/option_values.ts";
 import type { OptionSpec } from "../../../core/plugin/options.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const CONTEXT = { baseDir: "/etc/baton" };
 const spec = (type: OptionSpec["type"], more: Partial<OptionSpec> = {}): OptionSpec => ({
@@ -42,50 +45,38 @@ for (const [declared, value, expected] of good) {
   });
 }
 
-const bad: [OptionSpec, unknown, string][] = [
-  [spec("address"), "10.1.0.20/32", "must be an address without a prefix length; write 10.1.0.20 instead"],
-  [spec("address"), "FD00::20/128", "must be an address without a prefix length; write fd00::20 instead"],
-  [spec("address"), "10.1.0", 'is not an IP address such as 10.1.0.20 or fd00::20 (got "10.1.0")'],
-  [spec("string"), 443, "must be a string: put quotes around it (got 443)"],
-  [spec("string"), "", "is empty: set a value or remove the option"],
-  [spec("string"), "a\0b", "contains a NUL character, which no program accepts: remove it"],
-  [spec("integer"), 1.5, "must be a whole number (got 1.5)"],
-  [spec("integer"), "1", 'must be a whole number (got "1")'],
-  [spec("number"), Infinity, "must be a number (got null)"],
-  [spec("boolean"), "yes", 'must be true or false (got "yes")'],
-  [spec("duration"), 5, "has no unit: use a number with a unit, such as 500ms, 5s or 2m (got 5)"],
-  [spec("duration"), "soon", 'is not a duration: use a number with a unit, such as 500ms, 5s or 2m (got "soon")'],
-  [spec("duration", { min: 100 }), "50ms", 'must be at least 100 ms (got "50ms")'],
-  [spec("integer", { max: 65_535 }), 70_000, "must be at most 65535 (got 70000)"],
-  [
-    spec("endpoint"),
-    "fd00::1:443",
-    'must have the form host:port, such as 10.0.0.1:443 or [fd00::1]:443 (got "fd00::1:443")',
-  ],
-  [spec("endpoint"), "host:70000", 'has an invalid port: it must be from 1 to 65535 (got "host:70000")'],
-  [
-    spec("endpoint"),
-    "[10.0.0.1]:1",
-    'must have an IPv6 address between the brackets, as in [fd00::1]:443 (got "[10.0.0.1]:1")',
-  ],
-  [spec("strings"), "a", "must be a list: write [A, B], or one value per line with a leading dash"],
-  [spec("strings"), [], "is an empty list: specify at least one value"],
-  [
-    spec("addresses"),
-    ["10.0.0.1", "x"],
-    'list entry 2 is not an IP address such as 10.1.0.20 or fd00::20 (got "x")',
-  ],
-  [spec("string", { oneOf: ["a", "b"] }), "c", 'must be one of a, b (got "c")'],
-  [
-    spec("string", { pattern: { test: /^vpc-/, expected: "the id of a VPC" } }),
-    "x",
-    'must be the id of a VPC (got "x")',
-  ],
-  [spec("string", { secret: true, oneOf: ["a"] }), "hunter2", "must be one of a"],
+const bad: [OptionSpec, unknown][] = [
+  [spec("address"), "10.1.0.20/32"],
+  [spec("address"), "FD00::20/128"],
+  [spec("address"), "10.1.0"],
+  [spec("string"), 443],
+  [spec("string"), ""],
+  [spec("string"), "a\0b"],
+  [spec("integer"), 1.5],
+  [spec("integer"), "1"],
+  [spec("number"), Infinity],
+  [spec("boolean"), "yes"],
+  [spec("duration"), 5],
+  [spec("duration"), "soon"],
+  [spec("duration", { min: 100 }), "50ms"],
+  [spec("integer", { max: 65_535 }), 70_000],
+  [spec("endpoint"), "fd00::1:443"],
+  [spec("endpoint"), "host:70000"],
+  [spec("endpoint"), "[10.0.0.1]:1"],
+  [spec("strings"), "a"],
+  [spec("strings"), []],
+  [spec("addresses"), ["10.0.0.1", "x"]],
+  [spec("string", { oneOf: ["a", "b"] }), "c"],
+  [spec("string", { pattern: { test: /^vpc-/, expected: "the id of a VPC" } }), "x"],
+  [spec("string", { secret: true, oneOf: ["a"] }), "hunter2"],
 ];
-for (const [declared, value, problem] of bad) {
-  Deno.test(`option ${declared.type}: ${JSON.stringify(value)} is refused with what would be right`, () =>
-    assert.deepEqual(parseOption(declared, value, CONTEXT), { ok: false, problem }));
+for (const [declared, value] of bad) {
+  Deno.test(`option ${declared.type}: ${JSON.stringify(value)} is refused with a hint`, async (t) => {
+    const { problem, ...rest } = parseOption(declared, value, CONTEXT);
+    assert.deepEqual(rest, { ok: false });
+    assert.doesNotMatch(problem, /hunter2/);
+    await wording(t, problem);
+  });
 }
 
 Deno.test("no value of any shape makes parsing throw, and what is shown of it is short", () => {
@@ -96,7 +87,7 @@ Deno.test("no value of any shape makes parsing throw, and what is shown of it is
   }));
 });
 
-Deno.test("parseOptions: defaults as written, missing ones, unknown ones with the nearest name", () => {
+Deno.test("parseOptions: defaults as written, missing ones, unknown ones with the nearest name", async (t) => {
   const specs = {
     host: spec("string", { required: true }),
     port: spec("integer", { default: 443 }),
@@ -107,10 +98,7 @@ Deno.test("parseOptions: defaults as written, missing ones, unknown ones with th
     values: { host: "a", port: 443, connectTimeout: 5_000 },
     problems: [],
   });
-  assert.deepEqual(parseOptions(specs, { hots: "a", port: "x", toString: 1 }, CONTEXT).problems, [
-    { option: "hots", problem: "is not an option of this type: did you mean host?" },
-    { option: "toString", problem: "is not an option of this type" },
-    { option: "host", problem: "is missing: what it is" },
-    { option: "port", problem: 'must be a whole number (got "x")' },
-  ]);
+  const { problems } = parseOptions(specs, { hots: "a", port: "x", toString: 1 }, CONTEXT);
+  assert.deepEqual(problems.map(({ option }) => option), ["hots", "toString", "host", "port"]);
+  await wording(t, problems.map(({ option, problem }) => `${option}: ${problem}`));
 });

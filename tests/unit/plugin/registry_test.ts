@@ -45,7 +45,7 @@ for (const extension of ["ts", "js", "mjs"]) {
   });
 }
 
-Deno.test("a drop-in may be TypeScript with types, and lie in the second folder", async () => {
+Deno.test("a drop-in may be TypeScript with types, and be in the second directory", async () => {
   const text = `interface A { signal: AbortSignal }\n${MONITOR.replace("check()", "check(a: A): Promise<unknown>")}`;
   assert.equal((await load({ "second/mine.ts": text }, "mine")).kind, "monitor");
 });
@@ -57,7 +57,7 @@ Deno.test("a built-in is loaded from the table", async () => {
 
 Deno.test("a drop-in keeps a name that a later release has given to a built-in", async () => {
   assert.equal((await load({ "service.js": MONITOR }, "service")).description, "Checks something.");
-  assert.match((await load({}, "service")).description, /a systemd unit or Windows service/);
+  assert.match((await load({}, "service")).description, /systemd unit/);
 });
 
 Deno.test("every type that the preview lacked yields to a drop-in, also a future one", () => {
@@ -67,7 +67,7 @@ Deno.test("every type that the preview lacked yields to a drop-in, also a future
   assert.ok(!yieldsToDropIn("resource", "service"));
 });
 
-Deno.test("an edited drop-in is loaded anew", async () => {
+Deno.test("an edited drop-in is reloaded", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
   try {
     const file = join(folder, "mine.js");
@@ -85,14 +85,14 @@ Deno.test("an edited drop-in is loaded anew", async () => {
 
 const withMember = (member: string, value: string) => MONITOR.replace(/};$/, `  ${member}: ${value},\n};`);
 const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] = [
-  ["a name that is no type name", {}, "../evil", "monitor", /"\.\.\/evil" is not a valid type name: use lowercase/],
-  ["an upper case name", {}, "Tcp", "monitor", /is not a valid type name/],
+  ["a name that is no type name", {}, "../evil", "monitor", /"\.\.\/evil" .*type name.*lowercase/],
+  ["an upper case name", {}, "Tcp", "monitor", /"Tcp" .*type name/],
   [
     "an unknown type, with the nearest",
     {},
     "tpc",
     "monitor",
-    /no monitor type tpc: did you mean tcp\?; found no drop-in plugin tpc\.ts, \.js or/,
+    /monitor type tpc: .*tcp\?.*tpc\.ts, \.js/,
   ],
   ["an unknown type that is like none", {}, "nothing-like-it", "monitor", /built-in types are service, tcp/],
   ["a built-in of another kind", {}, "aws-vip", "monitor", /aws-vip is a resource type, not a monitor type/],
@@ -117,49 +117,49 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     { "a.ts": "export default 7;" },
     "a",
     "monitor",
-    /must be an object with kind/,
+    /object with kind/,
   ],
   [
     "an unknown kind",
     { "a.ts": MONITOR.replace('"monitor"', '"watcher"') },
     "a",
     "monitor",
-    /`kind` is "watcher": it must be one of/,
+    /`kind` is "watcher".*one of/,
   ],
   [
     "another kind than it is used as",
     { "a.ts": MONITOR },
     "a",
     "quorum",
-    /"a" is a monitor plugin, but is used as a quorum plugin/,
+    /"a" .*monitor plugin.*quorum plugin/,
   ],
   [
     "no description",
     { "a.ts": MONITOR.replace("Checks something.", "") },
     "a",
     "monitor",
-    /`description` is "": it must be one sentence/,
+    /`description` is "".*sentence/,
   ],
   [
     "no function",
     { "a.ts": MONITOR.replace("async check() {", "async chekc() {") },
     "a",
     "monitor",
-    /`check` is missing: it must be a function/,
+    /`check` is missing.*function/,
   ],
   [
     "an unknown member",
     { "a.ts": withMember("retries", "3") },
     "a",
     "monitor",
-    /`retries` is not a valid property of a monitor plugin: the valid properties are/,
+    /`retries` .*monitor plugin.*valid properties/,
   ],
   [
     "a wrong option type",
     { "a.ts": MONITOR.replace('"string"', '"text"') },
     "a",
     "monitor",
-    /options\.host\.type is "text": it must be one of string/,
+    /options\.host\.type is "text".*string/,
   ],
   [
     "an option without description",
@@ -173,14 +173,14 @@ const refusals: [string, Record<string, string>, string, PluginKind, RegExp][] =
     { "a.ts": withMember("defaults", "{ intervalMs: '1s' }") },
     "a",
     "monitor",
-    /`defaults\.intervalMs` is "1s": it must be a non-negative integer \(times are in milliseconds\)/,
+    /`defaults\.intervalMs` is "1s".*non-negative integer.*milliseconds/,
   ],
   [
     "a syntax error, with its place",
     { "a.ts": "export default {\n  kind: 'monitor'\n  foo bar };" },
     "a",
     "monitor",
-    /^DIR\/a\.ts:3:3 is not valid TypeScript or JavaScript: [A-Z]/,
+    /^DIR\/a\.ts:3:3 .*TypeScript or JavaScript: [A-Z]/,
   ],
   [
     "a syntax error in JavaScript",
@@ -216,7 +216,7 @@ for (const [what, files, type, kind, words] of refusals) {
   });
 }
 
-Deno.test("drop-ins lie beside cluster.yaml and beside the executable", () => {
+Deno.test("drop-ins are next to cluster.yaml and next to the executable", () => {
   assert.deepEqual(dropInDirs("/etc/baton/cluster.yaml"), ["/etc/baton/plugins"]);
   assert.deepEqual(dropInDirs("/etc/baton/cluster.yaml", "/usr/bin/baton"), ["/etc/baton/plugins", "/usr/bin/plugins"]);
   assert.deepEqual(dropInDirs("/opt/cluster.yaml", "/opt/baton"), ["/opt/plugins"]);

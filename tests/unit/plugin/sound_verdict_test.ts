@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { soundVerdict } from "../../../core/plugin/verdict.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const said = (value: unknown) => soundVerdict("mine", value);
 
-Deno.test("sound verdict: what is one stays as it is, without what does not belong to it", () => {
+Deno.test("verdict validation: a valid verdict stays as it is, without unknown fields", () => {
   const verdict = { status: "error", code: 7, message: "m", measurements: { answerMs: 1.5, freeMb: -3 } };
   assert.deepEqual(said({ ...verdict, more: 1 }), verdict);
   assert.deepEqual(said({ status: "normal", message: "", measurements: undefined, code: "x" }), {
@@ -11,11 +14,11 @@ Deno.test("sound verdict: what is one stays as it is, without what does not belo
     message: "",
   });
   for (const none of [undefined, null, 1, [], {}, { status: "fine", message: "" }, { status: "normal" }]) {
-    assert.throws(() => said(none), /the result that "mine" returned must have a valid status and a message/);
+    assert.throws(() => said(none), /"mine" .*status .*message/);
   }
 });
 
-Deno.test("sound verdict: numbers that are none and numbers without a name are refused, and the verdict counts", () => {
+Deno.test("verdict validation: invalid and unnamed measurements are dropped, and the verdict still counts", async (t) => {
   const measurements = {
     loadPercent: NaN,
     aMs: Infinity,
@@ -27,23 +30,15 @@ Deno.test("sound verdict: numbers that are none and numbers without a name are r
   };
   const { status, message, measurements: kept } = said({ status: "error", code: 5, message: "is down", measurements });
   assert.deepEqual([status, kept], ["error", { okMs: 3 }]);
-  assert.match(
-    message,
-    /^is down \(Baton ignored invalid metrics from this check: "loadPercent" is not a finite number, "aMs" is not .*, "bMs" is not /,
-  );
-  assert.match(
-    said({ status: "normal", message: "ok", measurements: { "": 1 } }).message,
-    /^ok \(Baton ignored invalid metrics from this check: a name is empty or too long/,
-  );
+  await wording(t, message);
+  await wording(t, said({ status: "normal", message: "ok", measurements: { "": 1 } }).message);
   const many = Object.fromEntries(Array.from({ length: 50 }, (_, index) => [`n${index}`, index]));
   const { measurements: first = {}, message: told } = said({ status: "normal", message: "ok", measurements: many });
-  assert.deepEqual([Object.keys(first).length, told], [
-    32,
-    "ok (Baton ignored invalid metrics from this check: only 32 are allowed)",
-  ]);
+  assert.equal(Object.keys(first).length, 32);
+  await wording(t, told);
 });
 
-Deno.test("sound verdict: a symptom is one word, and any other is left out", () => {
+Deno.test("verdict validation: a symptom must be one word, and is dropped otherwise", () => {
   const kept = (symptom: unknown) => said({ status: "error", code: 5, message: "m", symptom }).symptom;
   assert.deepEqual(["no-route", "queue-7-full", "x"].map(kept), ["no-route", "queue-7-full", "x"]);
   for (const bad of ["", "No Route", "a\nb", "-a", "a--b", "a".repeat(65), 7, null, {}]) {
@@ -51,7 +46,7 @@ Deno.test("sound verdict: a symptom is one word, and any other is left out", () 
   }
 });
 
-Deno.test("sound verdict: its text is plain and bounded", () => {
+Deno.test("verdict validation: the message is sanitized and limited in length", () => {
   const { message, measurements } = said({
     status: "normal",
     message: `\x1b[31m${"x".repeat(9_000)}`,

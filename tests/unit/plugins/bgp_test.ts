@@ -1,4 +1,4 @@
-/** The type `bgp` before answers in the form of BIRD 2. `tests/bgp` has the real one. */
+/** Tests the type `bgp` against canned output of BIRD 2. `tests/bgp` uses the real program. */
 import assert from "node:assert/strict";
 import { filesOf } from "../../../plugins/bgp/bird_config.ts";
 import { addressProblems, type BgpOptions } from "../../../plugins/bgp/options.ts";
@@ -34,7 +34,7 @@ function verdictOf(states: readonly string[], route = ROUTE, bfd = "Up") {
 }
 
 Deno.test("bgp: one peer without the route is a warning, and all of them are an error", async () => {
-  assert.equal(await verdictOf([UP, UP]), "normal: 10.1.0.20 is announced over BGP to 10.0.0.253, 10.0.0.254");
+  assert.match(await verdictOf([UP, UP]), /^normal: 10\.1\.0\.20 .* 10\.0\.0\.253, 10\.0\.0\.254$/);
   assert.match(await verdictOf([UP, DOWN]), /^warning: no BGP session with 10\.0\.0\.254 \(Active Socket: Connection/);
   assert.match(await verdictOf([DOWN]), /^error: no BGP session with .*, 10\.0\.0\.254 \(not configured\)/);
   assert.equal(await verdictOf([UP, UP], "8001 Network not found\n"), "error: BIRD does not announce 10.1.0.20");

@@ -13,7 +13,7 @@ async function tooLate(reason: DeactivateContext<unknown>["reason"]): Promise<st
   return warnings;
 }
 
-Deno.test("release in the cloud: an emergency stop leaves to the next carrier what an operator's stop must do", async () => {
-  assert.match((await tooLate("emergency-stop")).join(), /too late.*; the next active server will take it over/);
+Deno.test("release in the cloud: self-fencing may leave it to the next active server, but an operator's stop must complete it", async () => {
+  assert.match((await tooLate("emergency-stop")).join(), /too late.*next active server/);
   await assert.rejects(tooLate("stop"), /too late/);
 });

@@ -52,7 +52,7 @@ for (
   });
 }
 
-Deno.test("under healthy, an overloaded standby is unwell only if its role is unknown", async () => {
+Deno.test("under healthy, an overloaded standby is unhealthy only if its role is unknown", async () => {
   const base = toSpec(await stack());
   const healthy = { monitors: ["machine"], otherwise: "none" as const };
   const spec = { ...base, groups: base.groups.map((group) => ({ ...group, healthy })) };

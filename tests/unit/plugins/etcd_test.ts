@@ -9,7 +9,7 @@ function answer(status: number, code: number, message: string) {
   return { status, text: JSON.stringify({ error: message, message, code }) };
 }
 
-Deno.test("a refusal says who may do what about it", () => {
+Deno.test("each refusal is classified and has a remedy", () => {
   const cases: [ReturnType<typeof answer>, { uncertain?: boolean; token?: boolean; elsewhere?: boolean }, RegExp][] = [
     [answer(401, 16, "etcdserver: invalid auth token"), { token: true }, /passwordFile/],
     [answer(400, 3, "etcdserver: revision of auth store is old"), { token: true }, /passwordFile/],
@@ -40,7 +40,7 @@ Deno.test("a refusal of any length is one short line", () => {
   assert.ok(fault.message.length < 400 && !fault.message.includes("\n"));
 });
 
-Deno.test("only what can't have been sent may be tried elsewhere by a write", () => {
+Deno.test("a write is retried on another endpoint only if it can't have been sent", () => {
   const refused = Object.assign(new Error("connect ECONNREFUSED"), { code: "ECONNREFUSED" });
   const reset = Object.assign(new Error("socket hang up"), { code: "ECONNRESET" });
   assert.deepEqual([notSent(refused), notSent(reset), notSent(new Error("the answer broke off"))], [
@@ -55,7 +55,7 @@ Deno.test("only what can't have been sent may be tried elsewhere by a write", ()
   }
 });
 
-Deno.test("options that can't work are refused without asking anybody", () => {
+Deno.test("invalid options are refused without a request", () => {
   const problems = (written: Record<string, unknown>) => {
     const { values, problems } = parseOptions(etcd.options, written, { baseDir: "/etc/baton" });
     assert.deepEqual(problems, []);

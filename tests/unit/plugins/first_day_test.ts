@@ -1,4 +1,4 @@
-/** Mistakes of the first day that a type notices or avoids. */
+/** Tests common beginner mistakes that a type detects or avoids. */
 import assert from "node:assert/strict";
 import { unitFindings } from "../../../core/features/preflight/unit.ts";
 import { WindowsVolumes } from "../../../core/os/windows/volumes.ts";
@@ -7,7 +7,7 @@ import floatingIp from "../../../plugins/floating-ip/resource.ts";
 
 const { signal } = new AbortController();
 
-Deno.test("floating-ip: on EC2 its preflight fails, unless another resource may tell EC2", async () => {
+Deno.test("floating-ip: on EC2 its preflight fails, unless another resource may register the address with EC2", async () => {
   const found = async (vendor: string, ...types: string[]) => {
     const nics = [{ name: "ens5", link: true, addresses: [{ ip: "10.0.1.10", prefix: 24 }] }];
     const [{ status, remedy }] = await floatingIp.preflight({
@@ -23,7 +23,7 @@ Deno.test("floating-ip: on EC2 its preflight fails, unless another resource may 
   assert.match(await found("0x8086", "service"), /^ok/);
 });
 
-Deno.test("filesystem: an emergency stop on Windows asks no PowerShell", async () => {
+Deno.test("filesystem: self-fencing on Windows runs no PowerShell", async () => {
   const ran: string[] = [];
   const shell = { run: () => assert.fail("PowerShell was asked") };
   const volumes = new WindowsVolumes(shell, (command) => Promise.resolve(void ran.push(command.join(" "))));

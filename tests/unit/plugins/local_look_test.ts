@@ -1,4 +1,4 @@
-/** The local parts of the monitors of AWS: without any network, and often. */
+/** Tests the local probes of the AWS monitors, which run often and need no network. */
 import assert from "node:assert/strict";
 import type { MonitorPlugin } from "../../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../../core/base/fault.ts";
@@ -17,7 +17,7 @@ for (
     { ip: "10.0.0.50", eni: ENI },
   ]] as const
 ) {
-  Deno.test(`${type}: an address that a network manager took off the NIC is seen without a question to EC2`, async () => {
+  Deno.test(`${type}: an address that a network manager removed from the NIC is detected without an EC2 request`, async () => {
     await using bench = await createBench();
     bench.ec2.cutOff();
     await bench.os.addAddress("eth0", options.ip, signal);
@@ -31,7 +31,7 @@ for (
   });
 }
 
-Deno.test("aws-eip: the loss of the private address that the EIP leads to is seen without a question to EC2", async () => {
+Deno.test("aws-eip: the loss of the private address behind the EIP is detected without an EC2 request", async () => {
   await using bench = await createBench();
   const options = { allocation: EIP, eni: ENI };
   const context = bench.context(options);
@@ -46,7 +46,7 @@ Deno.test("aws-eip: the loss of the private address that the EIP leads to is see
   assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.address]);
 });
 
-Deno.test("what EC2 and Route 53 are asked, they are asked every 30 s", async () => {
+Deno.test("EC2 and Route 53 are queried every 30 s", async () => {
   for (const type of ["aws-vip", "aws-eip", "aws-secondary-ip", "aws-dns", "aws-az"]) {
     const { default: plugin } = await builtIns.monitor[type]!();
     assert.equal((plugin as MonitorPlugin).defaults?.intervalMs, 30_000, type);

@@ -6,7 +6,7 @@ import { inFolder } from "../agent/helpers.ts";
 Deno.test("ocf: an agent that was missing is looked for again", () =>
   inFolder(async (root) => {
     const family = ocfFamily({ exec: () => Promise.reject(new Error("it was started")) }, root);
-    await assert.rejects(family("ocf:own:Late", "resource"), /there is no OCF agent/);
+    await assert.rejects(family("ocf:own:Late", "resource"), /no OCF agent/);
     await Deno.mkdir(join(root, "resource.d", "own"), { recursive: true });
     await Deno.writeTextFile(join(root, "resource.d", "own", "Late"), "");
     await assert.rejects(family("ocf:own:Late", "resource"), /it was started/);

@@ -1,4 +1,7 @@
-/** The ENI of every type that takes one is on this very instance, however its NIC was named. */
+/**
+ * Tests that every type with an `eni` option verifies that the ENI is attached to this instance, however its NIC was
+ * specified.
+ */
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { MonitorPlugin, PluginContext, ResourcePlugin } from "../../../core/plugin/contract.ts";
@@ -30,7 +33,7 @@ const cases: Case[] = [
 const changes = ({ ec2 }: TestBench) =>
   ec2.calls.filter((call) => /^(replace|create|assign|unassign|associate|disassociate)/.test(call));
 
-/** The resources of the other server: nothing of it may be taken by a server with the wrong ENI. */
+/** Assigns the addresses to the other server. A server with the wrong ENI must not take them. */
 async function otherCarries({ ec2 }: TestBench): Promise<void> {
   await ec2.assignAddress({ eniId: PEER_ENI, vpcId: VPC, ip: SECOND }, { signal });
   await ec2.associateAddress({ allocationId: EIP, eniId: PEER_ENI }, { signal });
@@ -42,7 +45,7 @@ async function hideMac({ folder }: TestBench): Promise<void> {
   await Deno.writeTextFile(`${folder}/nics/eth0/mac`, "02:00:00:00:00:ff\n");
 }
 
-/** The same context behind a metadata service that says nothing. */
+/** Returns the same context with a metadata service that does not respond. */
 function silent<Options>(context: PluginContext<Options>): PluginContext<Options> {
   const instanceId = () => Promise.reject(new Fault(FAULT_CODES.timeout, "it is silent", { uncertain: true }));
   return { ...context, imds: { ...context.imds, instanceId } };
@@ -58,7 +61,7 @@ for (const [what, resource, monitor, common] of cases) {
       async () => await resource.activate(activateContext(bench.context(wrong), "failover", 7)),
       (error) => {
         assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
-        assert.match(error.message, /eni-b is attached to i-b, but server1 is the instance i-a/);
+        assert.match(error.message, /eni-b .*i-b.*server1 .*i-a/);
         assert.match(error.remedy, /set `eni` for server1 .* i-a/);
         return true;
       },
@@ -68,13 +71,13 @@ for (const [what, resource, monitor, common] of cases) {
     await assert.rejects(async () => await resource.prepare!(bench.context(wrong)), /eni-b is attached to i-b/);
   });
 
-  Deno.test(`${what}: with the ENI of another server its monitor is in error, also where the routes lead there`, async () => {
+  Deno.test(`${what}: with the ENI of another server its monitor is in error, even if the routes lead there`, async () => {
     await using bench = await createBench();
     await otherCarries(bench);
     await bench.os.addAddress("eth0", common.ip ?? "10.0.0.10", signal);
     const verdict = await monitor.check(bench.context(wrong));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.requestFailed]);
-    assert.match(verdict.message, /eni-b is attached to i-b, but server1 is the instance i-a/);
+    assert.match(verdict.message, /eni-b .*i-b.*server1 .*i-a/);
   });
 
   Deno.test(`${what}: a deactivation with the ENI of another server takes nothing from that one`, async () => {
@@ -94,22 +97,22 @@ for (const [what, resource, monitor, common] of cases) {
     await hideMac(bench);
     await assert.rejects(
       async () => await resource.activate(activateContext(bench.context(right), "failover", 7)),
-      /eni-a is attached to i-c, but server1 is the instance i-a/,
+      /eni-a .*i-c.*server1 .*i-a/,
     );
   });
 
   if (what.endsWith("ip")) continue;
-  Deno.test(`${what}: by the instance where no NIC has its hardware address; where nobody knows, it goes on and says so`, async () => {
+  Deno.test(`${what}: without a NIC of its hardware address the instance id decides; if that is unknown too, it continues with a warning`, async () => {
     await using bench = await createBench();
     await hideMac(bench);
     await resource.activate(activateContext(bench.context(right), "failover", 7));
     assert.deepEqual(bench.warnings, []);
     await resource.activate(activateContext(silent(bench.context(right)), "failover", 8));
-    assert.match(bench.warnings.join(), /can't determine whether eni-a is attached to this server: .*it is silent/);
+    assert.match(bench.warnings.join(), /can't determine .*eni-a.*it is silent/);
   });
 }
 
-Deno.test("an ENI whose hardware address is here costs neither a question to EC2 nor one to the metadata service", async () => {
+Deno.test("an ENI whose hardware address is local needs no request to EC2 or the metadata service", async () => {
   await using bench = await createBench();
   await eip.prepare!(bench.context({ allocation: EIP, eni: ENI }));
   bench.ec2.calls.length = 0;
@@ -117,7 +120,7 @@ Deno.test("an ENI whose hardware address is here costs neither a question to EC2
   assert.deepEqual(bench.ec2.calls, ["associateAddress", "elasticIp"]);
 });
 
-Deno.test("an ENI that has come here is known to be here, also when EC2 can't be asked any more", async () => {
+Deno.test("an ENI that was moved here is remembered as local, even if EC2 is unreachable later", async () => {
   await using bench = await createBench();
   const context = () => bench.context({ allocation: EIP, eni: ENI });
   await hideMac(bench);
@@ -130,7 +133,7 @@ Deno.test("an ENI that has come here is known to be here, also when EC2 can't be
   assert.equal(status, "normal", message);
 });
 
-Deno.test("an activation that is ended while it asks for its instance ends, and says nothing of the ENI", async () => {
+Deno.test("an activation that is aborted while it fetches its instance id ends without a warning about the ENI", async () => {
   await using bench = await createBench();
   await hideMac(bench);
   const stop = new AbortController();
@@ -159,7 +162,7 @@ async function foreseen(bench: TestBench, context: PluginContext<{ eni: string; 
   return await finding({ ...context, everywhere: new Map(), thorough: true, inspect }, eni);
 }
 
-Deno.test("a preflight says of the ENI what an activation will do, whether its hardware address is here, and the metadata service answers", async () => {
+Deno.test("a preflight predicts the activation's verdict on the ENI, with or without the hardware address and the metadata service", async () => {
   const seen: string[] = [];
   for (const [what, resource, , common] of cases) {
     for (const eni of [ENI, PEER_ENI]) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import postgresPing from "../../../examples/plugins/postgres-ping.ts";
 
-Deno.test("postgres-ping gives psql the file of passwords that was named, and else none", async () => {
+Deno.test("postgres-ping passes psql the configured password file, and otherwise none", async () => {
   const given: Record<string, string>[] = [];
   const options = { host: "db", port: 5432, user: "baton", database: "postgres", role: "any", program: "psql" };
   const ask = (more: { passwordFile?: string }) =>

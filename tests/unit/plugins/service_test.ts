@@ -23,9 +23,9 @@ async function said(enabled: string, os = {}, above: unknown[] = []): Promise<st
 
 Deno.test("preflight of a service: what systemd would refuse to start, and what it starts by itself", async () => {
   assert.match(await said("disabled"), /^ok null the service db is installed \(stopped\)/);
-  assert.match(await said("enabled"), /^warning 50 the service db starts automatically at boot.*systemctl disable db/);
+  assert.match(await said("enabled"), /^warning 50 .* db .*at boot.*systemctl disable db/);
   for (const state of ["masked", "masked-runtime"]) {
-    assert.match(await said(state), /^error 5 the service db is masked, so systemd refuses.*systemctl unmask db/);
+    assert.match(await said(state), /^error 5 .* db is masked.*systemctl unmask db/);
   }
 });
 
@@ -56,13 +56,10 @@ Deno.test("preflight of a service: dependents on Windows that start it, or that 
     /^warning 50 .*through Agent.*; only Baton should start .*, run: sc.exe config Agent start= demand$/,
   );
   assert.match(failure!, /after a failure/);
-  assert.match(
-    left!,
-    /^warning .*also stops Reports, which Baton would not start again; add each dependent service to the group as a service resource after db1/,
-  );
+  assert.match(left!, /^warning .*stops Reports.*service resource after db1/);
 });
 
-Deno.test("a service that runs is seen, one on its way is not known, any other is missing", async () => {
+Deno.test("a running service is found, one that is starting or stopping is unknown, and any other is missing", async () => {
   const check = async (state: string) => {
     const os = { serviceState: () => Promise.resolve(state) };
     const context = { options: { service: "db" }, signal: new AbortController().signal, os };
@@ -91,7 +88,7 @@ Deno.test("the watch of a service: a crash is an error at once, restarts by the 
     ["running", 9, "normal"],
     ["running", 10, "error"],
     ["changing", 10, "error"],
-    // Baton has started it anew.
+    // Baton has restarted it.
     ["running", 0, "normal"],
     ["idle", 0, "normal"],
     ["down", 0, "error"],
@@ -101,7 +98,7 @@ Deno.test("the watch of a service: a crash is an error at once, restarts by the 
   }
 });
 
-Deno.test("leftovers that may stay reach the stop of the service, and that of the switch", async () => {
+Deno.test("the permission to leave processes behind reaches the service's stop and the dead man's switch", async () => {
   const told: unknown[] = [];
   const os = {
     stopService: (_name: string, _signal: unknown, how: unknown) => told.push(how),

@@ -1,4 +1,4 @@
-/** The monitor that comes with a `service` or an `exec`, in files that were written before they were watched. */
+/** Tests the monitor that Baton adds for a `service` or an `exec`, in configurations that predate it. */
 import assert from "node:assert/strict";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { builtIns } from "../../../plugins/mod.ts";
@@ -18,7 +18,7 @@ async function monitorsOf(more: string, monitors?: string): Promise<string[]> {
   return config.monitors.map(({ name, type, graceless }) => `${name} ${type}${graceless ? " at once" : ""}`);
 }
 
-Deno.test("a service is watched, unless the file says no or does it itself", async () => {
+Deno.test("a service is watched, unless the configuration turns that off or has its own monitor", async () => {
   assert.deepEqual(await monitorsOf(""), ["dbw service at once"]);
   assert.deepEqual(await monitorsOf(", monitor: false"), []);
   assert.deepEqual(await monitorsOf("", "{ own: { type: service, service: pg, recovery: { target: db } } }"), [
@@ -26,14 +26,14 @@ Deno.test("a service is watched, unless the file says no or does it itself", asy
   ]);
 });
 
-Deno.test("the watch of a service leaves its name to a monitor of the file", async () => {
+Deno.test("the watch of a service yields its name to a configured monitor", async () => {
   assert.deepEqual(await monitorsOf("", "{ dbw: { type: ip, addresses: [10.0.0.9] } }"), [
     "dbw ip",
     "dbww service at once",
   ]);
 });
 
-Deno.test("an exec is watched by the monitor that it has, unless the file sets the pace or asks it itself", async () => {
+Deno.test("an exec is watched by its own monitor, unless the configuration sets the interval or monitors it itself", async () => {
   const exec = "type: exec, command: [/opt/db]";
   const watching = async (more: string, monitors?: string) =>
     (await configOf(exec + more, monitors)).monitors.map(({ name, watches }) => watches ? `${name} watches` : name);

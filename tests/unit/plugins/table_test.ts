@@ -50,7 +50,7 @@ Deno.test("every built-in passes the checks of a drop-in and describes itself an
   }
 });
 
-Deno.test("the example loads as a drop-in without anything beside it", async () => {
+Deno.test("the example loads as a drop-in without any other file", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-example-" });
   try {
     await Deno.copyFile(join(PLUGINS, "../examples/plugins/port443.ts"), join(folder, "port443.ts"));

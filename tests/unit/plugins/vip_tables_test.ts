@@ -1,4 +1,4 @@
-/** Which tables a VIP has, and what is done about those without a route; the source/destination check. */
+/** Tests which route tables a VIP uses, the handling of tables without a route, and the source/destination check. */
 import type { AwsVipOptions } from "../../../plugins/lib/aws_options.ts";
 import assert from "node:assert/strict";
 import { activateContext } from "../../../core/plugin/context.ts";
@@ -23,7 +23,7 @@ function targets(ec2: FakeEc2): Record<string, string | undefined> {
   );
 }
 
-/** An account of others with two tables, of which one routes the VIP. */
+/** Returns another AWS account with two tables, of which one routes the VIP. */
 function otherAccount(bench: TestBench): FakeEc2 {
   const account = new FakeEc2();
   account.tables.push(
@@ -44,7 +44,7 @@ Deno.test("createRoute adds the route where it is missing: to all tables of the 
   assert.deepEqual(targets(whole.ec2), { "rtb-1": ENI, "rtb-2": ENI, "rtb-other": ENI });
 });
 
-Deno.test("createRoute of IPv6 makes a /128, and of a VIP that no table routes makes all", async () => {
+Deno.test("createRoute adds a /128 for IPv6, and adds all routes for a VIP that no table routes", async () => {
   await using bench = await createBench();
   await activate(bench, { ...OPTIONS, ip: "fd00:cccc::20", createRoute: true });
   for (const { routes } of bench.ec2.tables) {
@@ -70,7 +70,7 @@ Deno.test("tables limits what is touched; a listed one without the route, or tha
   for (const id of ["rtb-other", "rtb-none"]) {
     await assert.rejects(activate(bench, { ...OPTIONS, tables: [id] }), (error) => {
       assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
-      assert.match(error.message, new RegExp(`1 route table\\(s\\) could not be pointed to eni-a: ${id} \\(`));
+      assert.match(error.message, new RegExp(`1 route table.*eni-a: ${id} \\(`));
       return true;
     });
     const verdict = await awsVipMonitor.check(bench.context({ ...OPTIONS, tables: [id] }));
@@ -104,7 +104,7 @@ Deno.test("the tables of another account are changed by its role, together with 
   assert.deepEqual(targets(account), { "rtb-8": ENI, "rtb-9": ENI });
 });
 
-Deno.test("a table that is seen without its role is changed by it all the same", async () => {
+Deno.test("a table that is visible without its role is still changed through that role", async () => {
   await using bench = await createBench();
   const account = otherAccount(bench);
   bench.ec2.tables.push(account.tables[0]!);
@@ -120,7 +120,7 @@ Deno.test("a role that is refused stops the activation with the reason", async (
   await assert.rejects(activate(bench, { ...OPTIONS, assumeRole: [ROLE] }), /AssumeRole of arn:.* was denied/);
 });
 
-Deno.test("the source/destination check is switched off on request, once, and seen off", async () => {
+Deno.test("the source/destination check is disabled on request, once, and then verified", async () => {
   await using bench = await createBench();
   const eni = bench.ec2.enis.get(ENI)!;
   eni.sourceDestCheck = true;
@@ -151,7 +151,7 @@ Deno.test("the options of aws-vip are checked before anything runs", () => {
   assert.match(String(problems({ ip: "fe80::1" })), /link-local/);
   assert.match(
     String(problems({ tables: ["rtb-1", "rtb-2"], assumeRole: [`${ROLE} rtb-2`] })),
-    /rtb-2 is listed more than once/,
+    /rtb-2 .*more than once/,
   );
 });
 

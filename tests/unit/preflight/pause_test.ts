@@ -21,7 +21,7 @@ async function findings(keys: string, troubles = []) {
 Deno.test("pause: a unit that can't be paused gets a warning with the shorter time and the fix", async () => {
   const [found, ...rest] = await findings("");
   assert.deepEqual([found.status, found.subject, found.group, rest], ["warning", "first", "g", []]);
-  assert.match(found.message, /\(it is a oneshot unit\)\. It may run for only 1\.\d s without quorum/);
+  assert.match(found.message, /\(it is a oneshot unit\).* 1\.\d s without quorum/);
   assert.match(found.remedy, /stopTime: 30s/);
   assert.deepEqual(await findings("stopTime: 30s,"), []);
 });

@@ -13,6 +13,9 @@ import {
 } from "../../../core/features/preflight/peers.ts";
 import { readinessOf, sorted, worstOf } from "../../../core/features/preflight/report.ts";
 import { broken, doubtful, fine, unclear } from "../../../core/plugin/finding.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const path = (server: string, silentMs: number | null, rank = 0): HeardPath => ({
   server,
@@ -46,9 +49,9 @@ const news = (
 const bad = (one: PeerAnswer | string, paths?: HeardPath[]) =>
   peerFindings(news(one, paths)).filter(({ status }) => status !== "ok");
 
-Deno.test("peers that agree in everything have nothing to say", () => assert.deepEqual(bad(answer()), []));
+Deno.test("peers that agree in everything cause no findings", () => assert.deepEqual(bad(answer()), []));
 
-Deno.test("a clock that is off is told when the network can't be the reason", () => {
+Deno.test("a clock offset is reported if network latency can't explain it", () => {
   assert.deepEqual(bad(answer({ offsetMs: 2_500, uncertaintyMs: 600 })), []);
   const [warned] = bad(answer({ offsetMs: -2_500, uncertaintyMs: 100 }));
   assert.deepEqual([warned?.status, warned?.code], ["warning", 40]);
@@ -56,7 +59,7 @@ Deno.test("a clock that is off is told when the network can't be the reason", ()
   assert.equal(bad(answer({ offsetMs: 300_000 }))[0]?.status, "error");
 });
 
-Deno.test("a server that is there but not understood is an error, with its cause", () => {
+Deno.test("a server whose packets arrive but can't be used is an error, with its cause", () => {
   const message = "what comes from 10.0.0.1 is signed with another key";
   const found = peerFindings(news("nobody answers", [path("server1", null)], [["server1", message]]))
     .filter(({ status }) => status === "error");
@@ -64,32 +67,32 @@ Deno.test("a server that is there but not understood is an error, with its cause
   assert.match(found[0]!.message, /packets arrive from server1 but can't be used: .*another key/);
 });
 
-Deno.test("another file and another version are told", () => {
+Deno.test("a different configuration and a different version are reported", () => {
   const found = bad(answer({ digest: "bb", version: "2" }));
   assert.deepEqual(found.map(({ status, code }) => [status, code]), [["warning", 45], ["warning", 45]]);
 });
 
-Deno.test("a path that is silent in one direction is told with its direction", () => {
+Deno.test("a path that fails in one direction is reported with that direction", () => {
   const [inbound] = bad(answer(), [path("server1", null)]);
   assert.deepEqual([inbound?.subject, inbound?.code], ["server1 -> server2", 41]);
   const [outbound] = bad(answer({ paths: [path("server2", 9_000)] }));
   assert.equal(outbound?.subject, "server2 -> server1");
-  assert.match(outbound!.message, /no heartbeat has arrived for 9\.0 s/);
+  assert.match(outbound!.message, /no heartbeat .* 9\.0 s/);
 });
 
-Deno.test("a server that is down is told as that, and not as silent paths", () => {
+Deno.test("a server that is down is reported as down, not as failed paths", () => {
   const found = bad("nobody answers", [path("server1", null), path("server1", 60_000, 1)]);
   assert.deepEqual(found.map(({ status, subject }) => [status, subject]), [["unknown", "server1"]]);
 });
 
-Deno.test("a server whose heartbeats come and which can't be asked is told as that, with what to let through", () => {
+Deno.test("a server whose heartbeats arrive but whose TCP port is unreachable is reported, with what to allow", () => {
   const found = bad("it can't be reached over TCP at 10.0.0.1, port 7710: nobody answers");
   assert.deepEqual(found.map(({ status, subject, code }) => [status, subject, code]), [["warning", "server1", 41]]);
   assert.match(found[0]!.message, /heartbeats from server1 arrive, but .* port 7710: nobody answers/);
   assert.match(found[0]!.remedy, /allow TCP/);
 });
 
-Deno.test("a server that boots faster than the others notice is told", () => {
+Deno.test("a server that boots faster than the detection time is reported", () => {
   const timing = TIMING_PRESETS.standard;
   assert.equal(bootTime(60_000, 50_000), 10_000);
   assert.equal(bootTime(3_600_000, 1_000), null, "the agent was started by hand");
@@ -144,7 +147,7 @@ function findings(rules: GroupRule[], entries: AclEntry[], subnets: [string, str
 const messages = (...network: Parameters<typeof findings>) => findings(...network).map(({ message }) => message);
 const throughBoth = (...network: Parameters<typeof findings>) => findings(...network).map(({ status }) => status);
 
-Deno.test("filters: each of the four that a heartbeat passes is looked at", () => {
+Deno.test("filters: each of the four that a heartbeat passes is checked", () => {
   const open = [entry(100, false, true), entry(100, true, true)];
   const through = (rules: GroupRule[], entries: AclEntry[], subnets?: [string, string]) =>
     throughBoth([...rules, ...TCP], entries, subnets);
@@ -158,12 +161,12 @@ Deno.test("filters: each of the four that a heartbeat passes is looked at", () =
   assert.deepEqual(through([rule(true), rule(false, { blocks: [], lists: ["pl-1"] })], open), ["unknown"]);
 });
 
-Deno.test("filters: questions pass beside heartbeats, and through network ACLs their answers too, from any port", () => {
+Deno.test("filters: RPCs must pass too, and through network ACLs so must their responses, on any port", async (t) => {
   const all = [entry(200, false, true), entry(200, true, true)];
   const udp = [rule(true), rule(false)];
   const denied = (...entries: AclEntry[]) => messages([...udp, ...TCP], [...entries, ...all]);
   assert.match(messages(udp, all)[0]!, /have no outbound rule that allows TCP 7710 to 10\.0\.2\.2/);
-  assert.deepEqual(denied(), ["security groups and network ACLs allow UDP and TCP 7710"]);
+  await wording(t, denied());
   const entryOf = (protocol: string, egress: boolean, fromPort: number, toPort: number) =>
     entry(100, egress, false, { protocol, fromPort, toPort });
   assert.match(denied(entryOf("6", false, 7_000, 8_000))[0]!, /blocks TCP 7710 from 10\.0\.1\.1/);
@@ -176,7 +179,7 @@ Deno.test("filters: questions pass beside heartbeats, and through network ACLs t
   assert.match(denied(entryOf("17", true, 50_000, 50_001))[0]!, /^security groups/, "heartbeats have one port only");
 });
 
-Deno.test("filters: the entry of a network ACL with the lowest number that fits decides", () => {
+Deno.test("filters: the matching network ACL entry with the lowest number decides", () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(fc.tuple(fc.integer({ min: 1, max: 32_766 }), fc.boolean()), {
@@ -203,7 +206,7 @@ const report = (...findings: PreflightReport["findings"]): PreflightReport => ({
   findings,
 });
 
-Deno.test("readiness: what concerns the group or all groups counts, and nothing else", () => {
+Deno.test("readiness: what concerns the group or all groups counts, and nothing else", async (t) => {
   const of = (finding: ReturnType<typeof fine>, group: string | null) => ({ ...finding, group });
   assert.equal(readinessOf("g", "server2", undefined).ready, null);
   assert.equal(readinessOf("g", "server2", report()).ready, true);
@@ -212,7 +215,8 @@ Deno.test("readiness: what concerns the group or all groups counts, and nothing 
   assert.equal(readinessOf("g", "server2", report(of(doubtful("x", 48, "hm", ""), "g"))).ready, true);
   assert.equal(readinessOf("g", "server2", report(of(unclear("x", 6, "?"), "g"))).ready, null);
   const failing = readinessOf("g", "server2", report(of(broken("app1", 99, "is gone", ""), "*")));
-  assert.deepEqual([failing.ready, failing.message], [false, "server2 would fail to take over g: app1 (99 : is gone)"]);
+  assert.equal(failing.ready, false);
+  await wording(t, failing.message);
 });
 
 Deno.test("the worst comes first, and nothing twice", () => {

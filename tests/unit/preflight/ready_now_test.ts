@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import type { GroupView } from "../../../core/cluster/view.ts";
 import { readyNow } from "../../../core/features/preflight/report.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 type Server = Partial<GroupView["servers"][number]>;
 
@@ -14,32 +17,29 @@ function group(server: Server, carrier: string | null = null): GroupView {
   } as GroupView;
 }
 
-Deno.test("ready now: a look ahead that found nothing, by a server that is heard and not resting; with its age", () => {
+Deno.test("ready now: a reachable server that is not cooling down and whose preflight passed is ready, with the age of the preflight", () => {
   assert.deepEqual(readyNow(foreseen, group({}), 40_400), {
     ...foreseen,
     message: "server1 is ready to run web (checked 40 s ago)",
   });
 });
 
-Deno.test("ready now: a dead, isolated or resting server is not ready, whatever its last look found", () => {
-  const excuses = [
-    [{ kind: "silent", forMs: 12 }, "has been unreachable for 12 ms"],
-    [{ kind: "cools-down", forMs: 19_500 }, "failed to start the group and will not retry for 20 s"],
-  ] as const;
-  for (const [why, text] of excuses) {
+Deno.test("ready now: a server that is dead, isolated or cooling down is not ready, whatever its preflight found", async (t) => {
+  for (const why of [{ kind: "silent", forMs: 12 }, { kind: "cools-down", forMs: 19_500 }] as const) {
     const { ready, message } = readyNow(foreseen, group({ ready: false, why }), 1_000);
-    assert.deepEqual([ready, message], [false, `server1 can't take over web now: it ${text}`]);
+    assert.equal(ready, false);
+    await wording(t, message);
     assert.equal(readyNow({ ...foreseen, ready: null }, group({ ready: false, why }), null).ready, false);
   }
 });
 
-Deno.test("ready now: what would fail is said first, and the carrier is called so", () => {
-  const failing = { ...foreseen, ready: false, message: "server1 would fail to take over web: db (5 : no)" };
+Deno.test("ready now: a predicted failure comes first, and the active server is named as such", () => {
+  const failing = { ...foreseen, ready: false, message: "db has failed" };
   const silent = group({ ready: false, why: { kind: "silent", forMs: 12 } });
-  assert.match(readyNow(failing, silent, 9_000).message, /would fail to take over web.*checked 9\.0 s ago/);
+  assert.match(readyNow(failing, silent, 9_000).message, /db has failed.*checked 9\.0 s ago/);
   assert.match(
     readyNow(foreseen, group({ ready: false, why: null }, "server1"), 1).message,
-    /^server1 is the active server of web; /,
+    /^server1 .*active server .*web; /,
   );
   assert.deepEqual(readyNow(foreseen, undefined, null), foreseen);
 });

@@ -9,7 +9,7 @@ const look = async (dir: string, running: boolean) => {
 };
 const names = (dir: string) => [...Deno.readDirSync(dir)].map(({ name }) => name);
 
-Deno.test("preflight: a state folder that the agent has yet to make is tried, and not left behind", () =>
+Deno.test("preflight: a state directory that does not exist yet is created as a test, and removed again", () =>
   inFolder(async (dir) => {
     const found = await look(dir, false);
     assert.ok(found.length > 0 && found.every(({ code, message }) => code === null || /free/.test(message)));
@@ -19,7 +19,7 @@ Deno.test("preflight: a state folder that the agent has yet to make is tried, an
     assert.deepEqual(names(dir), ["state"], "one that is there stays");
   }));
 
-Deno.test("preflight: a running agent does not make the state folder anew that somebody has deleted", () =>
+Deno.test("preflight: a running agent does not recreate a state directory that was deleted", () =>
   inFolder(async (dir) => {
     const [found] = await look(dir, true);
     assert.deepEqual([found?.status, found?.code], ["error", 308]);

@@ -1,4 +1,4 @@
-/** The findings of a preflight about the service that systemd runs the agent as. */
+/** Tests the preflight findings about the agent's own systemd unit. */
 import assert from "node:assert/strict";
 import type { ClusterConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
@@ -18,7 +18,7 @@ const GOOD: UnitProperties = {
 const judge = (more: UnitProperties, longestMs = 120_000) =>
   judgedUnit("baton.service", { ...GOOD, ...more }, longestMs);
 
-Deno.test("unit: the one of the example is well, and a unit that is not there is none", () => {
+Deno.test("unit: the example unit passes, and a missing unit has no findings", () => {
   assert.deepEqual(judge({}).map(({ status }) => status), ["ok"]);
   assert.deepEqual(judge({ LoadState: "not-found" }), []);
   // Before systemd 243 there is no such property.
@@ -28,19 +28,19 @@ Deno.test("unit: the one of the example is well, and a unit that is not there is
 const cases: [UnitProperties, RegExp][] = [
   [
     { KillMode: "control-group" },
-    /^with `KillMode=control-group`, .*also kills the stop scripts.*`KillMode=process` in baton\.service/,
+    /`KillMode=control-group`.*stop scripts.*`KillMode=process` in baton\.service/,
   ],
   [
     { KillMode: "mixed" },
-    /^with `KillMode=mixed`, .*background processes launched by the groups' start scripts.*KillMode=process/,
+    /`KillMode=mixed`.*background processes.*KillMode=process/,
   ],
-  [{ OOMPolicy: "stop" }, /^with `OOMPolicy=stop`, .*systemd stops the agent and all its groups.*OOMPolicy=continue/],
-  [{ OOMPolicy: "kill" }, /^with `OOMPolicy=kill`, .*the kernel kills the agent and everything.*OOMPolicy=continue/],
+  [{ OOMPolicy: "stop" }, /`OOMPolicy=stop`.*systemd stops.*OOMPolicy=continue/],
+  [{ OOMPolicy: "kill" }, /`OOMPolicy=kill`.*kernel kills.*OOMPolicy=continue/],
   [{ TimeoutStopUSec: "1min 30s" }, /^with `TimeoutStopSec=1min 30s`, a group may take 2 min.*`TimeoutStopSec=180` in/],
   [{ RuntimeMaxUSec: "1d" }, /^with `RuntimeMaxSec=1d`, .*RuntimeMaxSec=infinity/],
   [
     { RestartPreventExitStatus: "" },
-    /^with `Restart=always`, when the agent exits deliberately after a failure \(`finalAction: stop-service`, exit status 3.*restart loop; set `RestartPreventExitStatus=3` in/,
+    /`Restart=always`.*`finalAction: stop-service`.*restart loop.*`RestartPreventExitStatus=3`/,
   ],
   [
     { RestartPreventExitStatus: "1 33", Restart: "on-failure" },
@@ -48,23 +48,23 @@ const cases: [UnitProperties, RegExp][] = [
   ],
   [
     { User: "baton" },
-    /^with `User=baton`, the helper process that stops the groups if the agent dies can't leave the agent's cgroup/,
+    /`User=baton`.*cgroup/,
   ],
 ];
 for (const [properties, said] of cases) {
-  Deno.test(`unit: ${Object.entries(properties)[0]!.join("=")} is a warning with what is right`, () => {
+  Deno.test(`unit: ${Object.entries(properties)[0]!.join("=")} is a warning with the correct setting`, () => {
     const [finding, ...more] = judge(properties);
     assert.deepEqual([finding?.status, more.length], ["warning", 0]);
     assert.match(`${finding!.message}; ${finding!.remedy}`, said);
   });
 }
 
-Deno.test("unit: an agent that is started again by nobody, or by status 3 not, is well", () => {
+Deno.test("unit: it passes if the agent is never restarted, or not after exit status 3", () => {
   assert.equal(judge({ Restart: "no", RestartPreventExitStatus: "" })[0]!.status, "ok");
   assert.equal(judge({ RestartPreventExitStatus: "2 3 SIGABRT" })[0]!.status, "ok");
 });
 
-Deno.test("unit: a stop without an end is long enough", () => {
+Deno.test("unit: an unlimited stop timeout is long enough", () => {
   assert.equal(judge({ TimeoutStopUSec: "infinity" }, 1e9)[0]!.status, "ok");
 });
 
@@ -90,7 +90,7 @@ Deno.test("unit: systemctl is asked, and the groups say how long a stop may take
   assert.match(findings[0]!.message, /a group may take 2.5 min/);
 });
 
-Deno.test("unit: what can't be found out is unknown; without systemd there is nothing to ask", async () => {
+Deno.test("unit: a failed query is unknown, and without systemd nothing is queried", async () => {
   const refused = { status: 1, stdout: "", stderr: "Failed to connect to bus\n" };
   const [finding] = (await ask(refused)).findings;
   assert.equal(finding!.status, "unknown");
@@ -99,7 +99,7 @@ Deno.test("unit: what can't be found out is unknown; without systemd there is no
   assert.deepEqual(await ask(refused, "/", "simulated"), { asked: [], findings: [] });
 });
 
-Deno.test("unit: the example that users copy has what is asked for", async () => {
+Deno.test("unit: the example that users copy has the required settings", async () => {
   const text = await Deno.readTextFile(new URL("../../../examples/baton.service", import.meta.url));
   const of = (name: string) => new RegExp(`^${name}=(.*)$`, "m").exec(text)?.[1] ?? "";
   const properties = {

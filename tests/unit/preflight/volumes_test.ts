@@ -1,4 +1,4 @@
-/** The partitions of a mirror, compared by the servers that have them. */
+/** Tests the comparison of a mirror's partition sizes between its servers. */
 import assert from "node:assert/strict";
 import type { PreflightReport, ReportedFinding } from "../../../core/agent/reports.ts";
 import { fine, type VolumeSize } from "../../../core/plugin/finding.ts";
@@ -7,7 +7,7 @@ import { volumeFindings } from "../../../core/features/preflight/run.ts";
 
 const found = (volume: VolumeSize): ReportedFinding[] => [{ ...fine("md", "ok"), group: "failover1", volume }];
 
-/** Returns what server1 says of its partition. */
+/** Returns the findings of server1 about its partition. */
 function compared(own: VolumeSize, other: VolumeSize): [string, string][] {
   const report = { server: "server2", findings: found(other) } as unknown as PreflightReport;
   const answer = { server: "server2", report } as unknown as PeerAnswer;
@@ -18,7 +18,7 @@ function compared(own: VolumeSize, other: VolumeSize): [string, string][] {
     .map(({ status, message }) => [status, message]);
 }
 
-Deno.test("volumes: a partition that is too small for the mirror is an error before a copy is made there", () => {
+Deno.test("volumes: a partition that is too small for the mirror is an error before a replica is created there", () => {
   const [[status, message]] = compared({ sizeKiB: 900, usedKiB: 0 }, { sizeKiB: 1_000, usedKiB: 0 }) as [
     [string, string],
   ];
@@ -27,7 +27,7 @@ Deno.test("volumes: a partition that is too small for the mirror is an error bef
   assert.equal(compared({ sizeKiB: 900, usedKiB: 0 }, { sizeKiB: 1_000, usedKiB: 990 })[0]?.[0], "error");
 });
 
-Deno.test("volumes: of two copies that run, only the larger one has something to say", () => {
+Deno.test("volumes: of two running replicas, only the larger one has a finding", () => {
   assert.deepEqual(compared({ sizeKiB: 900, usedKiB: 890 }, { sizeKiB: 1_000, usedKiB: 890 }), []);
   const [[status, message]] = compared({ sizeKiB: 1_000, usedKiB: 890 }, { sizeKiB: 900, usedKiB: 890 }) as [
     [string, string],

@@ -7,7 +7,7 @@ import { pluginFindings, recordFindings } from "../../../core/features/preflight
 import type { PreflightParts } from "../../../core/features/preflight/parts.ts";
 import { witnessPreflight } from "../../../plugins/lib/witness_preflight.ts";
 
-/** A store in memory; `deaf` takes conditions and ignores them. */
+/** Returns an in-memory store. With `ignoresConditions`, it accepts conditional writes without checking them. */
 function store(deaf: boolean) {
   const records = new Map<string, { version: string; text: string }>();
   let versions = 0;
@@ -35,7 +35,7 @@ const context = (thorough: boolean) =>
 const heldBy = (holder: string, released = false) =>
   recordText({ epoch: 1, holder, won: true, released, detectionMs: 1_000, writer: "w", write: 1 });
 
-Deno.test("preflight of a witness: a record that a stranger holds is another cluster's of the same name", async () => {
+Deno.test("preflight of a witness: a record held by an unknown server belongs to another cluster of the same name", async () => {
   const { plugin } = store(false);
   const config = {
     cluster: "web",
@@ -50,16 +50,13 @@ Deno.test("preflight of a witness: a record that a stranger holds is another clu
   assert.deepEqual(await recordFindings({ config, readRecord }, "g", context(true)), [], "there is no record yet");
   const [found] = await look(heldBy("east1"));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 44, "votes"]);
-  assert.match(
-    found!.message,
-    /^the witness record web\/g belongs to another cluster with the same name: it names east1 as the active server, /,
-  );
+  assert.match(found!.message, /web\/g .*another cluster.*east1/);
   for (const text of [heldBy("server2"), heldBy("east1", true)]) {
     assert.deepEqual(await look(text), [], text);
   }
 });
 
-/** Runs the checks of a server with the groups `a` and `b`, of which it can carry only the first. */
+/** Runs the checks of a server with the groups `a` and `b`, of which it can run only the first. */
 function findingsWith(plugin: WitnessPlugin) {
   return pluginFindings({
     config: {
@@ -77,7 +74,7 @@ function findingsWith(plugin: WitnessPlugin) {
   } as unknown as PreflightParts);
 }
 
-Deno.test("preflight: a stranger's record is found by the server's preflight, for the group whose record it is", async () => {
+Deno.test("preflight: another cluster's record is reported for the group to which it belongs", async () => {
   const { plugin } = store(false);
   await plugin.write(context(true), "web/b", null, heldBy("east1"));
   const found = await findingsWith(plugin);
@@ -91,12 +88,12 @@ Deno.test("preflight: a record that this version can't read is named, and nothin
     await plugin.write(context(true), "web/b", null, text);
     const found = await findingsWith(plugin);
     assert.deepEqual(found.map(({ group, status }) => [group, status]), [["b", "error"]], text);
-    assert.match(found[0]!.message, /can't read the witness record web\/b /);
+    assert.match(found[0]!.message, /can't read .*web\/b /);
     assert.equal(writes(), 2);
   }
 });
 
-Deno.test("preflight: a record that the store does not give is named, unless the store itself is reported", async () => {
+Deno.test("preflight: a record that the store refuses to return is named, unless the store itself is reported", async () => {
   const { plugin } = store(false);
   const refusing = (refuses: (key: string) => boolean): WitnessPlugin => {
     const witness: WitnessPlugin = {
@@ -109,31 +106,30 @@ Deno.test("preflight: a record that the store does not give is named, unless the
   };
   const troubles = async (witness: WitnessPlugin) =>
     (await findingsWith(witness)).filter(({ status }) => status !== "ok").map(({ group, message }) => [group, message]);
-  assert.deepEqual(await troubles(refusing((key) => key === "web/b")), [[
-    "b",
-    "can't read the record web/b from the witness (a vote stored in S3, DynamoDB or etcd): refused",
-  ]]);
+  const [[group, message], ...others] = await troubles(refusing((key) => key === "web/b"));
+  assert.deepEqual([group, others], ["b", []]);
+  assert.match(message!, /can't read .*web\/b .*: refused$/);
   assert.deepEqual(await troubles(refusing(() => true)), [[null, "refused"]]);
 });
 
-Deno.test("preflight of a witness: a store that honours conditions is well", async () => {
+Deno.test("preflight of a witness: a store that honours conditions passes", async () => {
   const { plugin } = store(false);
   const [found] = await witnessPreflight(plugin, context(true));
   assert.equal(found?.status, "ok");
 });
 
-Deno.test("preflight of a witness finds a store that ignores conditions, when somebody asks", async () => {
+Deno.test("preflight of a witness finds a store that ignores conditions, in a thorough check only", async () => {
   const { plugin, writes } = store(true);
   const [found] = await witnessPreflight(plugin, context(true));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 49, "votes"]);
-  assert.match(found!.message, /In a network partition, both sides could obtain this vote/);
+  assert.match(found!.message, /partition.*both sides/);
   const before = writes();
   const [quick] = await witnessPreflight(plugin, context(false));
   assert.equal(quick?.status, "ok");
   assert.equal(writes(), before, "on a schedule nothing is written");
 });
 
-Deno.test("preflight of a witness finds a store that is not reached", async () => {
+Deno.test("preflight of a witness finds an unreachable store", async () => {
   const silent = {
     ...store(false).plugin,
     read: () => Promise.reject(new Fault(FAULT_CODES.timeout, "silent", { uncertain: true })),

@@ -1,8 +1,12 @@
+/** Tests which replica of a mirror Baton suggests discarding when no server can start the group. */
 import assert from "node:assert/strict";
 import type { Condition } from "../../../core/cluster/reasons/why.ts";
 import { discardsOf } from "../../../core/problems/outage.ts";
 import type { Away, Unready } from "../../../core/problems/problem.ts";
 import { outageWords } from "../../../core/sentences/problems/outage.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const AWAY: Away = { server: "server2", left: false, silentMs: 60_000, unclear: null, arriving: [] };
 
@@ -12,39 +16,33 @@ function unready(server: string, is: Condition | null, away: Away | null = null)
 
 const behind = (replaced: boolean): Condition => ({ kind: "copy-behind", current: ["server2"], epoch: 4, replaced });
 
-Deno.test("discard: the copy that lacks least is kept", () => {
+Deno.test("discard: the replica that lacks the least is kept", () => {
   const lacks = unready("server1", { kind: "copy-lacks" });
   const copied = unready("server2", { kind: "copy", state: "inconsistent" });
   assert.deepEqual(discardsOf([lacks, copied]), [{ keeps: "server1", gives: "server2" }]);
   assert.deepEqual(discardsOf([copied, lacks]), [{ keeps: "server1", gives: "server2" }]);
 });
 
-Deno.test("discard: a server that is away may have more, and can be given up", () => {
+Deno.test("discard: an unreachable server may have more data, which can be discarded", async (t) => {
   const servers = [unready("server1", behind(false)), unready("server2", null, AWAY)];
   assert.deepEqual(discardsOf(servers), [{ keeps: "server1", gives: "server2" }]);
   const { todo } = outageWords({ kind: "no-server-ready", servers, discard: discardsOf(servers) }, "shop");
-  assert.deepEqual(todo, [
-    "bring back server2 (unreachable for 60 s): start its agent, or fix the network between it and the other servers",
-    "server2 might have writes that server1 lacks. As a last resort, discard those writes: " +
-    "run baton mirror recover shop --discard server2 --yes on both servers, server2 first. " +
-    "If server2 is down, run the command only on server1",
-    "then, to retry immediately: baton start shop",
-  ]);
+  await wording(t, todo);
 });
 
-Deno.test("discard: nothing is given up for a failed disk, or while a whole copy waits for something else", () => {
+Deno.test("discard: nothing is discarded for a failed disk, or while a complete replica waits for something else", () => {
   const diskless = unready("server1", { kind: "copy", state: "diskless" });
   assert.deepEqual(discardsOf([diskless, unready("server2", null, AWAY)]), []);
   assert.deepEqual(discardsOf([unready("server1", behind(false)), unready("server2", { kind: "not-ready" })]), []);
 });
 
-Deno.test("discard: half a copy is never offered, and a volume with another name may be the later one", () => {
+Deno.test("discard: an incomplete replica is never offered, and a volume with another id may be the newer one", () => {
   const half = unready("server1", { kind: "copy", state: "inconsistent" });
   assert.deepEqual(discardsOf([half, unready("server2", null, AWAY)]), []);
   assert.equal(discardsOf([unready("server1", behind(true)), unready("server2", behind(false))]).length, 2);
 });
 
-Deno.test("discard: of copies that lack as much, somebody has to choose", () => {
+Deno.test("discard: between replicas that lack the same amount, the operator has to choose", () => {
   const servers = ["server1", "server2"].map((server) => unready(server, { kind: "copies-apart" }));
   const discard = discardsOf(servers);
   assert.equal(discard.length, 2);

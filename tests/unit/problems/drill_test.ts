@@ -3,6 +3,9 @@ import type { DrillHow } from "../../../core/cluster/reasons/drill.ts";
 import { type DrillHindrance, hindranceText, planDrill } from "../../../core/features/drill/refusals.ts";
 import type { Seen } from "../../../core/problems/seen.ts";
 import { healthy, viewAfter } from "./healthy.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function hindrance(seen: Seen, how: DrillHow = "move", group = "failover1"): DrillHindrance {
   const plan = planDrill(seen, group, how);
@@ -16,49 +19,48 @@ function text(seen: Seen, how?: DrillHow, group?: string): string {
 
 const THREE = ["cluster servers=server1,server2,server3", "group failover1", "start all", "run 5s"];
 
-Deno.test("drill: in a cluster that is well, each kind has its servers", () => {
+Deno.test("drill: in a healthy cluster, each kind of drill has its servers", () => {
   for (const how of ["move", "agent", "isolation", "power"] as const) {
     assert.deepEqual(planDrill(healthy(), "failover1", how), { carrier: "server1", reserve: ["server2"] });
   }
 });
 
-Deno.test("drill: refused without a reserve, with a critical problem, frozen, stopped, or drained", () => {
-  const cases: [RegExp, ...string[]][] = [
-    [/^drill refused: failover1 has no eligible standby; next step: /, "drain server2", "drain server3", "run 1s"],
-    [/^drill refused: failover1 is in maintenance mode \(frozen\)/, "freeze failover1", "run 1s"],
-    [/^drill refused: alice has stopped failover1/, "stop failover1", "run 1s"],
-    [/^drill refused: alice has drained server2 \(kernel\)/, 'drain server2 "kernel"', "run 1s"],
+Deno.test("drill: it is refused without an eligible standby, with a critical problem, or if frozen, stopped or drained", async (t) => {
+  const cases = [
+    ["no-reserve", "drain server2", "drain server3"],
+    ["group-frozen", "freeze failover1"],
+    ["group-stopped", "stop failover1"],
+    ["server-drained", 'drain server2 "kernel"'],
   ];
-  for (const [expected, ...commands] of cases) {
-    assert.match(text({ view: viewAfter(...THREE, ...commands) }), expected);
-  }
+  const lines = cases.map(([label, ...commands]) =>
+    `${label}: ${text({ view: viewAfter(...THREE, ...commands, "run 1s") })}`
+  );
   const seen = healthy();
   seen.stateFolder = "no space left on device";
-  assert.match(text(seen), /^drill refused: server1 can't use its state directory/);
-  assert.match(text(healthy(), "move", "shop"), /^there is no group shop; the groups are failover1$/);
+  await wording(t, [...lines, `state-folder: ${text(seen)}`, `unknown group: ${text(healthy(), "move", "shop")}`]);
 });
 
-Deno.test("drill: a server is lost only while every vote and the fence are there; a move needs less", () => {
+Deno.test("drill: taking a server down requires every vote and the fence; a move needs less", async (t) => {
   const silent = healthy();
   Object.assign(silent.view.witness!, { reached: false });
   Object.assign(silent.witness!, { reached: false, message: "timed out" });
   assert.ok(!("kind" in planDrill(silent, "failover1", "move")));
-  assert.match(text(silent, "agent"), /^drill refused: the witness votes is unreachable/);
+  await wording(t, text(silent, "agent"));
   const late = healthy();
   late.view.groups[0]!.byHand = true;
   assert.ok(!("kind" in planDrill(late, "failover1", "move")));
-  assert.match(text(late, "isolation"), /failover1 does not fail over automatically/);
+  await wording(t, text(late, "isolation"));
 });
 
-Deno.test("drill: a server is not lost if the others would be no majority without it", () => {
+Deno.test("drill: a server is not taken down if the others would lose quorum", async (t) => {
   const pair = { view: viewAfter("cluster servers=server1,server2", "group failover1", "start all", "run 5s") };
   assert.ok(!("kind" in planDrill(pair, "failover1", "move")));
-  assert.match(text(pair, "agent"), /^drill refused: without server1, 1 of 2 votes remain; a failover needs 2$/);
+  await wording(t, text(pair, "agent"));
   const further = ["cluster servers=server1,server2 tie-breaker", "group failover1", "start all", "run 5s"];
   assert.ok(!("kind" in planDrill({ view: viewAfter(...further) }, "failover1", "agent")));
 });
 
-Deno.test("drill: what ends a server ends all its groups, so all of them need a reserve", () => {
+Deno.test("drill: taking a server down affects all its groups, so all of them need an eligible standby", () => {
   const three = [
     "cluster servers=server1,server2,server3",
     "group web",

@@ -14,7 +14,7 @@ export function viewAfter(...commands: string[]): Seen["view"] {
   return toldView(world!.machine("server1").engine!.view());
 }
 
-/** Two servers with everything that can have a problem. server1 carries failover1. */
+/** Returns two servers with every feature that can have a problem. server1 runs failover1. */
 export function healthy(): Required<Seen> {
   const view = viewAfter(
     "cluster servers=server1,server2 witness fence=auto",

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
 
-Deno.test("lateness: what processes waited for a processor is added up, also of those that come and go", async () => {
+Deno.test("lateness: the CPU wait times of processes are added up, including short-lived ones", async () => {
   const proc = await Deno.makeTempDir();
   const waited = async (pid: number | "thread-self", ms: number) => {
     await Deno.mkdir(`${proc}/${pid}`, { recursive: true });
@@ -23,7 +23,7 @@ Deno.test("lateness: what processes waited for a processor is added up, also of 
   }
 });
 
-Deno.test("lateness: where the kernel does not say, nothing is forgiven", async () => {
+Deno.test("lateness: if the kernel does not report wait times, nothing is deducted", async () => {
   const proc = await Deno.makeTempDir();
   const lateness = new Lateness(proc);
   lateness.look([1]);

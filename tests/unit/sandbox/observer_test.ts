@@ -23,7 +23,7 @@ timerTest("demo: the longest outage counts, and a late observer has seen none", 
   observer.start();
   try {
     await pause(50);
-    // Nobody looks meanwhile.
+    // The observer does not run meanwhile.
     clock.jump(150);
     await pause(50);
     assert.equal(observer.takeLongest(), null);

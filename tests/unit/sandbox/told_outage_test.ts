@@ -8,7 +8,7 @@ function story(how: string, cutOffMs = 0, laterMs: number | null = 0): ToldStory
   return { from: { server: "server1" }, to: { server: "server2" }, began: { how, laterMs, cutOffMs }, phases };
 }
 
-Deno.test("demo: what a story can mean, and how far clients are from it", () => {
+Deno.test("demo: the range of outages that a report allows, and its distance from what clients measured", () => {
   const had = (leastMs: number, mostMs = leastMs) => ({ leastMs, mostMs });
   const exact = meantBy(story("agent-ended"), UNKNOWN);
   assert.equal(spanText(exact), "3000 ms");

@@ -13,7 +13,7 @@ function bench() {
   return { world, cloud, carrier, other: carrier === "server1" ? "server2" : "server1" };
 }
 
-Deno.test("a route that somebody else changed is found by the monitor and put right", () => {
+Deno.test("a route that was changed externally is found by the monitor and repaired", () => {
   const { world, cloud, carrier, other } = bench();
   cloud.point(world.machine(other), "vip1", () => {});
   world.run(300);
@@ -23,7 +23,7 @@ Deno.test("a route that somebody else changed is found by the monitor and put ri
   assert.deepEqual(world.online("failover1"), [carrier]);
 });
 
-Deno.test("a request that lands late says that it timed out, and lands all the same", () => {
+Deno.test("a delayed request reports a timeout, and still takes effect", () => {
   const { world, cloud, carrier, other } = bench();
   cloud.manners = { ...PUNCTUAL, late: 1, lateMs: [500, 500] };
   const heard: (string | undefined)[] = [];

@@ -4,7 +4,7 @@ import type { Machine } from "../../../core/simulation/machine.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
-/** Two servers that run, and what each is told of its fences. */
+/** Returns two running servers, and the fencing results that each receives. */
 function bench() {
   const world = new World(clusterOf("two", 1), 1);
   const told: string[] = [];
@@ -23,7 +23,7 @@ function bench() {
   return { world, told, fence, server1, server2 };
 }
 
-Deno.test("a fence stops the server, and it stays off until somebody starts it", () => {
+Deno.test("a fence stops the server, and it stays off until it is started", () => {
   const { world, told, fence, server1, server2 } = bench();
   fence(server1, "server2");
   assert.ok(server2.running, "not at once");
@@ -36,7 +36,7 @@ Deno.test("a fence stops the server, and it stays off until somebody starts it",
   assert.ok(server2.running);
 });
 
-Deno.test("a server that is off before the request left fences nobody; a request that left is carried out", () => {
+Deno.test("a server that is off before its request is sent fences nothing; a request that was sent is executed", () => {
   const { world, told, fence, server1, server2 } = bench();
   world.fence.manners = { ...SURE, sendMs: [100, 100] };
   fence(server1, "server2");

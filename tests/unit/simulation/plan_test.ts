@@ -26,7 +26,7 @@ Deno.test("a plan that is written and read is the same plan", () => {
   }));
 });
 
-Deno.test("every drawn plan survives being written down", () => {
+Deno.test("every random plan survives serialization", () => {
   for (let seed = 1; seed <= 200; seed++) assert.deepEqual(parsePlan(formatPlan(planOf(seed))), planOf(seed));
 });
 

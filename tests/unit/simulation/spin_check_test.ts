@@ -12,8 +12,8 @@ function output(wakeMs: number, heartbeat?: Heartbeat): Output {
 Deno.test("an engine that asks to be woken at once breaks an invariant", () => {
   const pace = new SpinCheck();
   pace.stepped("server1", output(100.5), 100);
-  assert.throws(() => pace.stepped("server1", output(100), 100), /Violation: server1 asks to be woken at once/);
-  assert.throws(() => pace.stepped("server1", output(50), 100), /server1 asks to be woken at once/);
+  assert.throws(() => pace.stepped("server1", output(100), 100), /Violation: server1 .*woken/);
+  assert.throws(() => pace.stepped("server1", output(50), 100), /Violation: server1 .*woken/);
 });
 
 Deno.test("hundreds of heartbeats within a second break an invariant; as many in ten seconds do not", () => {

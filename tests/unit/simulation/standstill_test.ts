@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 
-Deno.test("on a machine that stands still the clock does, and so does what it was doing", () => {
+Deno.test("on a machine that stalls, its clock and its pending work stall too", () => {
   const world = new World(clusterOf("two", 1), 1);
   world.startAll();
   const [machine] = world.machines;

@@ -1,4 +1,4 @@
-/** Functions of the simulated world that only questions need. */
+/** Tests the functions of the simulated world that only what-if queries need. */
 import assert from "node:assert/strict";
 import { SURE } from "../../../core/simulation/fence.ts";
 import { World } from "../../../core/simulation/world.ts";
@@ -11,7 +11,7 @@ function running(): World {
   return world;
 }
 
-Deno.test("a server that is being stopped stops no other, where the fence looks at that", () => {
+Deno.test("a server that is being fenced can't fence another, if the fence checks for that", () => {
   for (const spares of [true, false]) {
     const world = running();
     world.fence.manners = { ...SURE, sendMs: [10, 10], stopMs: [5_000, 5_000], spares };
@@ -25,7 +25,7 @@ Deno.test("a server that is being stopped stops no other, where the fence looks 
   }
 });
 
-Deno.test("an observer looks at the world after each thing that happens", () => {
+Deno.test("an observer is called after each event", () => {
   const world = running();
   const seen: number[] = [];
   world.observer = () => seen.push(world.nowMs);

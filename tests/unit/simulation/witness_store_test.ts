@@ -16,7 +16,7 @@ const RECORD = {
   write: 1,
 };
 
-/** A world whose machines don't run: only the answers that reach them are looked at. */
+/** Returns a world whose machines don't run. The tests only inspect the responses that reach them. */
 function bench() {
   const world = new World(clusterOf("two-and-witness", 1), 1);
   const answers: { ms: number; outcome: WitnessOutcome }[] = [];
@@ -51,7 +51,7 @@ function bench() {
   return { world, ask, answers };
 }
 
-Deno.test("a witness store replaces a record only for who knows its version", () => {
+Deno.test("a witness store replaces a record only for a writer that knows its version", () => {
   const { ask } = bench();
   assert.deepEqual(ask("read"), { kind: "none" });
   const first = ask({ expected: null });
@@ -64,7 +64,7 @@ Deno.test("a witness store replaces a record only for who knows its version", ()
   assert.notEqual(second.version, first.version);
 });
 
-Deno.test("a record that was deleted and made anew never has a version that was there before", () => {
+Deno.test("a record that was deleted and recreated never reuses a version", () => {
   const { world, ask } = bench();
   const first = ask({ expected: null });
   world.witness.delete("failover1");
@@ -74,7 +74,7 @@ Deno.test("a record that was deleted and made anew never has a version that was 
   assert.notEqual(again.version, first.version);
 });
 
-Deno.test("a write whose answer is lost is done; one that never arrived is not; both look the same to who asked", () => {
+Deno.test("a write whose response is lost takes effect, one that never arrived does not, and both look the same to the writer", () => {
   for (const [share, done] of [["replyLost", true], ["lost", false]] as const) {
     const { world, ask } = bench();
     world.witness.manners = { ...PROMPT, [share]: 1 };
@@ -83,7 +83,7 @@ Deno.test("a write whose answer is lost is done; one that never arrived is not; 
   }
 });
 
-Deno.test("a slow write is given up at the lease time and done later all the same", () => {
+Deno.test("a slow write times out at the lease time, and still takes effect later", () => {
   const { world, ask, answers } = bench();
   const { leaseMs } = world.spec.timing;
   world.witness.manners = { ...PROMPT, slow: 1, slowMs: [4_000, 4_000] };
@@ -109,7 +109,7 @@ Deno.test("an outage, a cut and throttling change nothing in the store", () => {
   assert.equal(world.witness.record("failover1"), undefined);
 });
 
-Deno.test("a stale read answers with the record before", () => {
+Deno.test("a stale read returns the previous record", () => {
   const { world, ask } = bench();
   const first = ask({ expected: null });
   assert.ok(first?.kind === "written");

@@ -1,4 +1,4 @@
-/** Questions for the tests. */
+/** Builds what-if queries for the tests. */
 import type { ClusterSpec } from "../../../core/cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";

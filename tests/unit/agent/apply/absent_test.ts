@@ -1,17 +1,23 @@
+/** Tests `baton apply` while a server is down and the operator leaves it out (`--without`) or removes it (`--gone`). */
 import assert from "node:assert/strict";
 import type { Change } from "../../../../core/config/change.ts";
 import { coordinating } from "./coordinating.ts";
+import { wordingOf } from "../../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const TEXT = "the new file";
 
 interface Facts {
-  /** Votes in sight, of three servers. */
+  /** The reachable votes, out of three servers. */
   visible?: string[];
   tieBreaker?: boolean;
   change?: Partial<Change>;
 }
 
-/** server1 applies a file without server3. Resolves with the refusal, or null and whether it counts. */
+/**
+ * Applies a configuration on server1 without server3. Returns the refusal, or null if the configuration was committed.
+ */
 async function applied({ visible = ["server1", "server2"], tieBreaker = false, change }: Facts) {
   let committed = false;
   const coordinator = coordinating({
@@ -39,32 +45,23 @@ async function applied({ visible = ["server1", "server2"], tieBreaker = false, c
 
 const LASTING: Partial<Change> = { timing: true };
 
-Deno.test("left out: a server that is dead would come back with the old timing or witness, so these wait for it", async () => {
-  assert.match(
-    await applied({ change: LASTING }) ?? "",
-    /^all servers must change their timing settings together, but server3 is down and would return with the old configuration: first start Baton on server3/,
-  );
+Deno.test("absent server: a change of the timing is refused, because the server would return with the old one", async (t) => {
+  await wording(t, await applied({ change: LASTING }) ?? "");
 });
 
-Deno.test("left out: what is taken out with the same file does not come back, and a lesser change waits for nobody", async () => {
+Deno.test("absent server: a server that the same change removes, or a lesser change, causes no wait", async () => {
   assert.equal(await applied({ change: { ...LASTING, gone: ["server3"] } }), null);
   assert.equal(await applied({ change: { down: [{ groups: ["g"], why: "removed", lasts: false }] } }), null);
   assert.equal(await applied({}), null);
 });
 
-Deno.test("left out: a new server is not added when those in sight would be no majority of the larger cluster", async () => {
+Deno.test("absent server: no server is added if the reachable ones would be no majority of the larger cluster", async (t) => {
   const added = { change: { added: ["server4"] } };
-  assert.match(
-    await applied(added) ?? "",
-    /the change adds server4 while server3 is down\. Until server3 is back, server4 can't vote either, because a new server must first contact all existing servers\. That leaves 2 of 4 votes, and quorum requires 3/,
-  );
-  // server3 left in order, and its vote is held by another.
+  await wording(t, await applied(added) ?? "");
+  // server3 left gracefully and transferred its vote.
   assert.equal(await applied({ ...added, visible: ["server1", "server2", "server3"] }), null);
-  // A tie-breaker is one vote more, and remembers nothing that the new server could ask for.
-  assert.match(
-    await applied({ ...added, tieBreaker: true }) ?? "",
-    /the change adds server4 while server3 is down\. Until server3 is back, server4 can't vote either, because a new server must first contact all existing servers/,
-  );
+  // A tie-breaker adds a vote, but stores no state that the new server could catch up from.
+  await wording(t, await applied({ ...added, tieBreaker: true }) ?? "");
   assert.equal(await applied({ ...added, tieBreaker: true, visible: ["server1", "server2", "(tie-breaker)"] }), null);
 });
 
@@ -77,7 +74,7 @@ Deno.test("--gone accepts a server that only a newer configuration has, as the s
   await assert.rejects(apply(["server5"]), /server5/);
 });
 
-Deno.test("left out: a removal is given up if a group was frozen on that server meanwhile", async () => {
+Deno.test("absent server: its removal is aborted if a group was frozen on it meanwhile", async () => {
   const facts = { offline: ["server3"], change: { gone: ["server3"] }, frozenMeanwhile: "g", commit: assert.fail };
   const request = { text: TEXT, without: ["server3"], mayMove: true, by: "test" };
   await assert.rejects(coordinating(facts).apply(request, AbortSignal.timeout(5_000)), /thaw g/);

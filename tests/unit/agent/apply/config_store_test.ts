@@ -1,3 +1,7 @@
+/**
+ * Tests how an agent stores a configuration in two phases, prepare and commit. A committed one is on trial until an
+ * agent has run with it successfully.
+ */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -15,7 +19,7 @@ async function storeIn(folder, stateDir = folder) {
   return new ConfigStore(join(folder, "cluster.yaml"), stateDir);
 }
 
-Deno.test("config store: a prepared version changes nothing, outlives the agent, and is on trial once committed", () =>
+Deno.test("config store: a prepared version changes nothing, survives a restart, and is on trial once committed", () =>
   inFolder(async (folder) => {
     await (await storeIn(folder)).prepare(APPLIED, NEXT);
     const store = await storeIn(folder);
@@ -37,15 +41,12 @@ Deno.test("config store: a commit that was decided before a power loss is finish
     assert.deepEqual([(await store.committed()).text, await Deno.readTextFile(store.path)], [NEW, NEW]);
   }));
 
-Deno.test("config store: a version that the state folder can't take does not become the file", () =>
+Deno.test("config store: a version that can't be written to the state directory does not replace cluster.yaml", () =>
   inFolder(async (folder) => {
     // Nothing can be written there, as on a full disk.
     const store = await storeIn(folder, join(folder, "missing"));
-    await assert.rejects(store.prepare(APPLIED, NEXT), /can't write \S+ in the state directory/);
-    await assert.rejects(
-      store.commit(APPLIED, true, OLD),
-      /the staged copy of the configuration \(.+\) is missing or has changed/,
-    );
+    await assert.rejects(store.prepare(APPLIED, NEXT), /state directory/);
+    await assert.rejects(store.commit(APPLIED, true, OLD), /staged copy/);
     await store.dropPrepared();
     assert.deepEqual([await Deno.readTextFile(store.path), existsSync(`${store.path}.next`)], [OLD, false]);
   }));

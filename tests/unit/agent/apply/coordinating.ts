@@ -1,7 +1,4 @@
-/**
- * A server that applies a file, with nothing around it: what it sees, and what every server would have to do for the
- * file.
- */
+/** A test fixture: the coordinator of `baton apply`, with a fake view of the cluster and fake peers. */
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import type { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
@@ -9,23 +6,23 @@ import { commitFile, type FileVersion, prepareFile, pretestFile } from "../../..
 import type { View } from "../../../../core/cluster/view.ts";
 import type { Change } from "../../../../core/config/change.ts";
 
-/** The differences from three servers that are all heard, of which server1 applies a file that needs nothing. */
+/** Deviations from the default: three reachable servers, of which server1 applies a change that needs no action. */
 export interface Coordinating {
   servers?: readonly string[];
   offline?: readonly string[];
   view?: Partial<Record<keyof View, unknown>>;
   change?: Partial<Change>;
-  /** The highest generation that is known here, and of the others. */
+  /** The highest generation known locally (`generation`) and on the other servers (`others`). */
   generation?: number;
   others?: number;
-  /** The reaction of another server when it gets a file, or hears that it counts. */
+  /** Called when another server is asked to prepare a configuration, or to commit it. */
   prepared?(server: string, applied: Applied): Promise<void>;
   committed?(server: string, applied: Applied): Promise<void>;
   commit?(): void;
   frozenMeanwhile?: string;
 }
 
-/** server1, which can apply a file. */
+/** Returns the coordinator on server1. */
 export function coordinating(facts: Coordinating): Coordinator {
   const { servers = ["server1", "server2", "server3"], offline = [], generation = 1, others = generation } = facts;
   const view = {

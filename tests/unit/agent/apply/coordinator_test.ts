@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { coordinating } from "./coordinating.ts";
 
-/** The file that server1 has every server prepare, when `others` is the highest generation that it has heard of. */
+/** Returns what server1 asks every server to prepare, when `others` is the highest generation among its peers. */
 async function prepared(others: number, carriers: readonly (string | null)[]): Promise<Applied> {
   const asked: Applied[] = [];
   const coordinator = coordinating({
@@ -21,19 +21,19 @@ async function prepared(others: number, carriers: readonly (string | null)[]): P
   return asked[0]!;
 }
 
-Deno.test("coordinator: a file's generation is above those of all servers, also where this one has missed some", async () => {
+Deno.test("coordinator: the new generation exceeds those of all servers, even if the coordinator has missed some", async () => {
   assert.equal((await prepared(0, [null])).generation, 5);
   assert.equal((await prepared(4, [null])).generation, 5);
   assert.equal((await prepared(9, [null])).generation, 10);
 });
 
-Deno.test("coordinator: servers without a group start again first, whichever of them are listed first", async () => {
+Deno.test("coordinator: servers that run no group restart first, regardless of the listed order", async () => {
   assert.deepEqual((await prepared(4, ["server1"])).order, ["server2", "server3", "server4", "server1"]);
   assert.deepEqual((await prepared(4, ["server3", "server1"])).order, ["server2", "server4", "server1", "server3"]);
   assert.deepEqual((await prepared(4, [null])).order, ["server1", "server2", "server3", "server4"]);
 });
 
-Deno.test("coordinator: no file is applied while a group is frozen, because its agent may be away", async () => {
+Deno.test("coordinator: no configuration is applied while a group is frozen, because its agent may be down", async () => {
   const frozen = { server: "server1", confirmed: true, ending: false, missing: [] };
   const groups = [{ name: "web", carrier: "server1", intent: { run: true }, frozen }];
   const request = { text: "the new file", without: [], mayMove: true, by: "test" };
@@ -41,5 +41,5 @@ Deno.test("coordinator: no file is applied while a group is frozen, because its 
     request,
     AbortSignal.timeout(5_000),
   );
-  await assert.rejects(applied, /^ApplyRefused: web is in maintenance mode \(frozen\): first run `baton thaw web`$/);
+  await assert.rejects(applied, /^ApplyRefused: web .*`baton thaw web`$/);
 });

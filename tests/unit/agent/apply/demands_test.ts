@@ -1,3 +1,4 @@
+/** Tests the preconditions that the cluster must meet before `baton apply` accepts a change. */
 import assert from "node:assert/strict";
 import { demands } from "../../../../core/features/apply/demands.ts";
 import type { FileObstacle } from "../../../../core/cluster/reasons/file.ts";
@@ -12,14 +13,14 @@ import { fromText } from "../../config/from_text.ts";
 /** The only group is up on server1. */
 const view = { servers: [], groups: [{ name: "g", carrier: "server1", intent: { run: true } }] } as unknown as View;
 
-/** The demands of a file in which `from` of the smallest one is `to`. */
+/** Returns the unmet preconditions of a change that replaces `from` with `to` in the minimal configuration. */
 async function demanded(from: string, to: string, mayMove = false, of?: string): Promise<FileObstacle[]> {
   const before = yaml({ monitors: "monitors: { m: { type: aws-az, zone: a } }" });
   assert.ok(before.includes(from));
   return demands(view, changeOf(await read(before), await read(before.replace(from, to))), { mayMove }, of);
 }
 
-Deno.test("a file that changes how a group is started has to be allowed to move it, where it is up", async () => {
+Deno.test("a change to how a running group starts needs permission to move the group", async () => {
   const started = ["start: [a]", "start: [c]"] as const;
   assert.deepEqual(await demanded(...started), [
     { kind: "has-to-move", groups: [{ group: "g", server: "server1" }], restart: false },
@@ -28,11 +29,13 @@ Deno.test("a file that changes how a group is started has to be allowed to move 
   assert.deepEqual(await demanded(...started, false, "server2"), []);
 });
 
-Deno.test("a file that agents take up as they run demands nothing", async () => {
+Deno.test("a change that agents apply without a restart has no preconditions", async () => {
   assert.deepEqual(await demanded("zone: a", "zone: b"), []);
 });
 
-/** Returns what it demands to replace the servers of a mirror, server1 and server2, if this is known of server1. */
+/**
+ * Returns the unmet preconditions for replacing the servers of a mirror (server1, server2), given the state of server1.
+ */
 async function replaced(
   servers: string,
   known: { ready?: boolean; why?: Condition; carrier?: string; status?: string },
@@ -56,18 +59,18 @@ async function replaced(
   return demands(seen, changeOf(await config("[server1, server2]"), await config(servers)), { mayMove: true });
 }
 
-Deno.test("a server leaves its mirror only if one that stays has all data", async () => {
+Deno.test("a server leaves its mirror only if a remaining server has all data", async () => {
   const lost: FileObstacle = { kind: "takes-data", group: "failover1", leave: ["server2"], stay: ["server1"] };
   assert.deepEqual(await replaced("[server1, server3]", { why: { kind: "copy", state: "outdated" } }), [lost]);
   assert.deepEqual(await replaced("[server1, server3]", { ready: true, status: "offline" }), [lost]);
-  // It is not known yet what its copy has.
+  // The state of its replica is not known yet.
   assert.deepEqual(await replaced("[server1, server3]", { why: { kind: "copy-unseen" } }), [lost]);
   assert.deepEqual(await replaced("[server1, server3]", { ready: true }), []);
   assert.deepEqual(await replaced("[server1, server3]", { carrier: "server1" }), []);
   assert.deepEqual(await replaced("[server2, server1]", { why: { kind: "copy", state: "outdated" } }), []);
 });
 
-Deno.test("a group without a valid copy of its data gives no resource away", () => {
+Deno.test("no resource may move out of a group that has no valid replica of its data", () => {
   const change = { givers: ["g"], moves: [], movesOn: {}, down: [], gone: [], copies: [], restarts: [] };
   const seen = (...whys) => ({
     servers: [],
@@ -78,7 +81,7 @@ Deno.test("a group without a valid copy of its data gives no resource away", () 
   assert.deepEqual(demands(seen(lacks, null), change, { mayMove: true }), []);
 });
 
-Deno.test("without an edition, a group that a server still cleans up is not down", () => {
+Deno.test("without a configuration revision, a group in startup cleanup on some server does not count as down", () => {
   const change = { timing: true, givers: [], down: [], gone: [], copies: [] };
   const kinds = (why: Condition | null) => {
     const groups = [{ name: "g", carrier: null, intent: { run: false }, servers: [{ name: "server1", why }] }];

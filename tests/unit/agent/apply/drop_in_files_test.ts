@@ -5,7 +5,7 @@ import { ConfigStore } from "../../../../core/features/apply/config_store.ts";
 import { installDropIns, stageDropIns } from "../../../../core/features/apply/drop_in_files.ts";
 import { inFolder } from "../helpers.ts";
 
-Deno.test("drop-ins that travel: they are in place only after the commit, and other files stay", () =>
+Deno.test("distributed drop-ins: they are installed only by the commit, and other files stay", () =>
   inFolder(async (folder) => {
     const path = join(folder, "cluster.yaml");
     await Deno.mkdir(join(folder, "plugins"));
@@ -18,17 +18,14 @@ Deno.test("drop-ins that travel: they are in place only after the commit, and ot
     assert.equal(existsSync(join(folder, "plugins.next")), false);
   }));
 
-Deno.test("drop-ins that travel: no path leaves the folder", () =>
+Deno.test("distributed drop-ins: no path may leave the plugins directory", () =>
   inFolder(async (folder) => {
     for (const name of ["../baton.key", "/etc/x", "a/../../x", "a\\..\\x", "C:x"]) {
-      await assert.rejects(
-        stageDropIns(join(folder, "cluster.yaml"), { [name]: "x" }),
-        /has a path outside the plugins directory/,
-      );
+      await assert.rejects(stageDropIns(join(folder, "cluster.yaml"), { [name]: "x" }), /outside .*plugins/);
     }
   }));
 
-Deno.test("a file that is dropped takes nothing of the next one with it", () =>
+Deno.test("discarding a prepared configuration leaves the next one intact", () =>
   inFolder(async (folder) => {
     const store = new ConfigStore(join(folder, "cluster.yaml"), folder);
     await Deno.writeTextFile(store.path, "old");

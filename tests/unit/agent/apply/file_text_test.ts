@@ -6,7 +6,7 @@ import { inFolder } from "../helpers.ts";
 import { withSlowSyncs } from "../slow_syncs.ts";
 import { writePrivate } from "../../../../core/base/private_files.ts";
 
-Deno.test("apply: what was written is on the disk when that is said, whole, and read by its owner only", () =>
+Deno.test("apply: a finished write is on disk, complete, and readable only by its owner", () =>
   inFolder((folder) =>
     withSlowSyncs(async (ended) => {
       const path = join(folder, "text");
@@ -18,7 +18,7 @@ Deno.test("apply: what was written is on the disk when that is said, whole, and 
     })
   ));
 
-Deno.test("apply: a file that was taken over survives a power loss, and so do its name and what is known of it", () =>
+Deno.test("apply: a committed configuration survives a power loss, with its directory entry and its metadata", () =>
   inFolder((folder) =>
     withSlowSyncs(async (ended) => {
       const path = join(folder, "cluster.yaml");
@@ -30,7 +30,7 @@ Deno.test("apply: a file that was taken over survives a power loss, and so do it
       // The new file, its generation, and its copy.
       assert.deepEqual(ended, { data: 3, folder: 0 });
       await store.commit(applied, true, "cluster: old\n");
-      // The trial and the final generation; and a folder after each of the three renames.
+      // The trial record and the final generation, and a directory sync after each of the three renames.
       assert.deepEqual(ended, { data: 5, folder: Deno.build.os === "windows" ? 0 : 3 });
       assert.equal(await Deno.readTextFile(path), text);
     })

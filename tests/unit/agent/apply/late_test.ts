@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { coordinating } from "./coordinating.ts";
 
-Deno.test("late: who has prepared a file and does not confirm that it counts is named, with what it said", async () => {
+Deno.test("late: a server that prepared a configuration but does not confirm the commit is named, with its error", async () => {
   const coordinator = coordinating({
     change: { reach: "live" },
     committed: (server) =>

@@ -1,3 +1,4 @@
+/** Tests the order in which agents restart for a new configuration, and where their groups move meanwhile. */
 import assert from "node:assert/strict";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
 import { READY_MS, takerOf, waitsFor } from "../../../../core/features/apply/take_up.ts";
@@ -5,7 +6,7 @@ import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
 
 interface Facts {
-  /** The files that server2 and server3 run. */
+  /** The configurations that server2 and server3 run. */
   running?: [string, string];
   offline?: string;
   voteless?: string;
@@ -17,7 +18,7 @@ interface Facts {
   still?: boolean;
 }
 
-/** As server1 sees it; the order is server2, server3, server1. */
+/** Returns what server1 waits for before it restarts. The restart order is server2, server3, server1. */
 function asked(facts: Facts): FileWait | null {
   const { running = ["new", "new"], carrier = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
   const board = new FileNewsBoard();
@@ -44,7 +45,7 @@ function asked(facts: Facts): FileWait | null {
   return waitsFor({ me: "server1", applied, view, board, waitedMs, still: facts.still ?? false })?.why ?? null;
 }
 
-Deno.test("turn: a server waits for those before it, until they run the file and have their votes", () => {
+Deno.test("restart order: a server waits until those before it run the new configuration and can vote", () => {
   assert.equal(asked({}), null);
   assert.deepEqual(asked({ running: ["old", "old"] }), { kind: "comes-before", server: "server2", is: "behind" });
   assert.deepEqual(asked({ running: ["new", "old"] }), { kind: "comes-before", server: "server3", is: "behind" });
@@ -53,7 +54,7 @@ Deno.test("turn: a server waits for those before it, until they run the file and
   assert.deepEqual(asked({ quorum: false }), { kind: "no-majority" });
 });
 
-Deno.test("turn: where nothing may be carried until all run the file, no vote is waited for, but everybody before is", () => {
+Deno.test("restart order: if no group may run until all servers have switched, a server waits for those before it, but not for their votes", () => {
   assert.equal(asked({ still: true, voteless: "server2", quorum: false, carrier: null }), null);
   assert.deepEqual(asked({ still: true, running: ["new", "old"] }), {
     kind: "comes-before",
@@ -68,14 +69,14 @@ Deno.test("turn: where nothing may be carried until all run the file, no vote is
   assert.deepEqual(asked({ still: true, mayMove: false }), { kind: "may-not-move", groups: ["g"] });
 });
 
-Deno.test("turn: who carries goes only when that is allowed and another is ready, or was not for a while", () => {
+Deno.test("restart order: an active server restarts only if moves are allowed and a standby is ready, or none was for a while", () => {
   assert.deepEqual(asked({ mayMove: false }), { kind: "may-not-move", groups: ["g"] });
   assert.equal(asked({ mayMove: false, carrier: "server2" }), null);
   assert.deepEqual(asked({ ready: false }), { kind: "no-taker", group: "g" });
   assert.equal(asked({ ready: false, waitedMs: READY_MS }), null);
 });
 
-/** The server to which server1 gives g; `ready` in the order of the group's servers. */
+/** Returns the server to which server1 moves g. `ready` is in the order of the group's servers. */
 function taker(ready: readonly string[], running: Readonly<Record<string, string>>): string | undefined {
   const board = new FileNewsBoard();
   for (const [server, digest] of Object.entries(running)) {
@@ -87,7 +88,7 @@ function taker(ready: readonly string[], running: Readonly<Record<string, string
   return takerOf("g", { me: "server1", applied, view, board, waitedMs: 0 });
 }
 
-Deno.test("turn: a group goes to who runs the new file already, else to the first that is ready, never to who is not", () => {
+Deno.test("restart order: a group moves to a server with the new configuration, else to the first ready one, never to an unready one", () => {
   const both = ["server1", "server2", "server3"];
   assert.equal(taker(both, { server2: "old", server3: "new" }), "server3");
   assert.equal(taker(both, { server2: "new", server3: "old" }), "server2");

@@ -10,12 +10,12 @@ function view(silent: readonly string[], quorum = true): View {
   return { servers, votes: { quorum } } as unknown as View;
 }
 
-Deno.test("rollback: everybody who is heard takes part; who was left out of the file that failed does not hold it up", () => {
+Deno.test("rollback: all reachable servers take part, and one that was left out of the failed change does not delay it", () => {
   assert.deepEqual(rollbackOf(APPLIED, view([])), { without: [] });
   assert.deepEqual(rollbackOf(APPLIED, view(["c"])), { without: ["c"] });
 });
 
-Deno.test("rollback: waits for who has the file that failed, for a majority, and never goes back from a rollback", () => {
+Deno.test("rollback: it waits for the servers with the failed configuration and for a majority, and is never rolled back itself", () => {
   assert.deepEqual(rollbackOf(APPLIED, view(["b"])), { waits: { kind: "unheard", server: "b" } });
   assert.deepEqual(rollbackOf(APPLIED, view(["c"], false)), { waits: { kind: "no-majority" } });
   assert.deepEqual(rollbackOf({ ...APPLIED, back: true }, view([])), { waits: { kind: "not-twice" } });

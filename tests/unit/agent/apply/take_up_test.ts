@@ -1,3 +1,4 @@
+/** Tests what an agent does with a committed configuration: reload it, restart, or exit. */
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
@@ -13,7 +14,7 @@ const OLD = await read(
 );
 const APPLIED: Applied = { generation: 1, digest: "new", order: ["server1"], mayMove: true, by: "test" };
 
-/** The file with another check, and what is said of it. */
+/** Returns the configuration with a different check and with these warnings. */
 function withCheck(warnings: string[]): ClusterConfig {
   const monitors = OLD.monitors.map((one) => ({ ...one, intervalMs: one.intervalMs + 1_000 }));
   return { ...OLD, monitors, digest: "0123456789abcdef", warnings };
@@ -25,7 +26,7 @@ interface Taken {
   did: string[];
 }
 
-/** An agent without peers takes a file up. */
+/** Rolls out a configuration on an agent without peers. */
 async function taken(config: ClusterConfig, groups: View["groups"] = []): Promise<Taken> {
   const noted: Reason[] = [];
   const did: string[] = [];
@@ -45,7 +46,7 @@ async function taken(config: ClusterConfig, groups: View["groups"] = []): Promis
   return { waits, noted, did };
 }
 
-Deno.test("take up: an agent that goes on with a new file says what is to be known of the file, as one that starts", async () => {
+Deno.test("rollout: an agent that reloads a configuration logs its warnings, as a starting agent does", async () => {
   const { waits, noted, did } = await taken(withCheck(["quorum: one tie-breaker only", "status: anybody can read it"]));
   assert.equal(waits, null);
   assert.deepEqual(did, ["swap"]);
@@ -64,21 +65,21 @@ Deno.test("take up: an agent that goes on with a new file says what is to be kno
   ]);
 });
 
-Deno.test("take up: an agent that has to start again leaves the warnings to the one that starts", async () => {
+Deno.test("rollout: an agent that must restart leaves the warnings to its successor", async () => {
   const { waits, noted, did } = await taken({ ...withCheck(["quorum: one tie-breaker only"]), cluster: "another" });
   assert.deepEqual(waits, { kind: "restarts" });
   assert.deepEqual(did, ["restart"]);
   assert.deepEqual(noted, [info({ kind: "file-restarts", digest: "0123456789abcdef" })]);
 });
 
-/** A group that is online here; the other server is ready for it, or not. */
+/** Returns a group that is online locally. `ready` says whether the other server could take it over. */
 function carried(ready: boolean): View["groups"] {
   const servers = [{ name: "server1", status: "online", ready: true }, { name: "server2", status: "offline", ready }];
   const group = { name: "g", status: "online", carrier: "server1", intent: { run: true }, resources: [], servers };
   return [group] as unknown as View["groups"];
 }
 
-Deno.test("take up: an agent that has to start again moves its groups first, and stays while they can't be taken", async () => {
+Deno.test("rollout: an agent that must restart moves its groups first, and waits while no server can take them", async () => {
   const other = { ...withCheck([]), cluster: "another" };
   const { waits, did } = await taken(other, carried(true));
   assert.deepEqual(did, ["move g to server2"]);
@@ -88,13 +89,13 @@ Deno.test("take up: an agent that has to start again moves its groups first, and
   assert.deepEqual(alone.waits, { kind: "no-taker", group: "g" });
 });
 
-Deno.test("take up: what a running agent takes moves nothing, whatever it carries", async () => {
+Deno.test("rollout: a reload without a restart moves no group", async () => {
   const { waits, did } = await taken(withCheck([]), carried(true));
   assert.equal(waits, null);
   assert.deepEqual(did, ["swap"]);
 });
 
-Deno.test("take up: the agent of a server that the file does not have retires, and does not start again", async () => {
+Deno.test("rollout: the agent of a removed server exits and does not restart", async () => {
   const { did } = await taken({ ...withCheck([]), servers: OLD.servers.slice(1) }, carried(true));
   assert.deepEqual(did, ["retire"]);
 });

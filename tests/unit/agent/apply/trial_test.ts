@@ -1,3 +1,4 @@
+/** Tests the trial of a new configuration, which is rolled back if agents repeatedly fail to start with it. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Trial } from "../../../../core/features/apply/trial.ts";
@@ -5,7 +6,7 @@ import { inFolder, sleep } from "../helpers.ts";
 
 const DIGEST = "d".repeat(64);
 
-Deno.test("trial: three agents that end without a word are enough, and the reason outlives the process", () =>
+Deno.test("trial: a configuration fails after three agents have died with it, and the reason is persisted", () =>
   inFolder(async (folder) => {
     await Trial.announce(folder, DIGEST);
     const open = async () => (await Trial.open(folder, DIGEST))!;
@@ -16,7 +17,7 @@ Deno.test("trial: three agents that end without a word are enough, and the reaso
     assert.deepEqual(await (await open()).begin(), { digest: DIGEST, why });
   }));
 
-Deno.test("trial: passed by an agent that ends gracefully, not by one that is forced to end", () =>
+Deno.test("trial: a graceful exit of the agent passes it, a forced exit does not", () =>
   inFolder(async (folder) => {
     await Trial.announce(folder, DIGEST);
     await (await Trial.open(folder, DIGEST))!.settle(Promise.resolve({ status: 1 }));
@@ -24,7 +25,7 @@ Deno.test("trial: passed by an agent that ends gracefully, not by one that is fo
     assert.equal(await Trial.open(folder, DIGEST), null);
   }));
 
-Deno.test("trial: none without a record, for another configuration, or with a torn record", () =>
+Deno.test("trial: there is none without a record, for another configuration, or with a torn record", () =>
   inFolder(async (folder) => {
     assert.equal(await Trial.open(folder, DIGEST), null);
     await Trial.announce(folder, DIGEST);
@@ -33,7 +34,7 @@ Deno.test("trial: none without a record, for another configuration, or with a to
     assert.equal(await Trial.open(folder, DIGEST), null);
   }));
 
-Deno.test("trial: its record is gone when it has passed, so the next start does not count", () =>
+Deno.test("trial: its record is removed once it has passed, so the next start is not counted", () =>
   inFolder(async (folder) => {
     await Trial.announce(folder, DIGEST);
     const { remove } = Deno;

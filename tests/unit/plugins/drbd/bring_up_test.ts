@@ -1,23 +1,26 @@
-/** The start of a mirror, and lets its writes go on. */
+/** Tests bringing a mirror up, and resuming its writes after the loss of the peer. */
 import assert from "node:assert/strict";
 import { bringUp, look, outdate, resumeWrites, withoutReconnecting } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { FOLDER, Played } from "./played.ts";
 
-Deno.test("drbd: an order to let writes go on is for one loss, so it has one try", async () => {
+Deno.test("drbd: a request to resume writes is for one loss of the peer, so it is tried only once", async () => {
   const server = new Played();
   server.becomes({ role: "Primary", suspended: "fencing", connection: "Connecting", peerDisk: "DUnknown" });
   server.does["drbdadm disconnect --force md"] = () => server.becomes({ connection: "StandAlone" });
-  await assert.rejects(resumeWrites(server.context()), /did not have the expected effect/);
+  await assert.rejects(resumeWrites(server.context()), { symptom: "command-failed", message: /drbdadm resume-io md/ });
   assert.deepEqual(server.did, ["drbdadm disconnect --force md", "drbdadm resume-io md", "drbdadm connect md"]);
 });
 
-Deno.test("drbd: held writes are never released beside a handshake", async () => {
+Deno.test("drbd: suspended writes are never resumed during a handshake", async () => {
   const server = new Played();
   server.becomes({ role: "Primary", suspended: "fencing", peerDisk: "DUnknown" });
   await resumeWrites(server.context());
   assert.deepEqual(server.did, []);
   server.becomes({ connection: "Connecting" });
-  await assert.rejects(resumeWrites(server.context()), /did not have the expected effect/);
+  await assert.rejects(resumeWrites(server.context()), {
+    symptom: "command-failed",
+    message: /drbdadm disconnect --force md/,
+  });
   assert.deepEqual(server.did, ["drbdadm disconnect --force md"]);
 });
 
@@ -28,7 +31,7 @@ Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and 
     stdout: server.state?.protocol === "C" ? "" : "drbdsetup net-options ipv4:10.0.0.1:7788 --protocol=C\n",
   });
   // It reports success, and the kernel keeps its protocol.
-  await assert.rejects(bringUp(server.context()), /did not have the expected effect/);
+  await assert.rejects(bringUp(server.context()), { symptom: "command-failed", message: /drbdadm adjust md/ });
   assert.deepEqual((await look(server.context())).together, []);
   server.does["drbdadm adjust md"] = () => server.becomes({ protocol: "C" });
   await bringUp(server.context());
@@ -42,11 +45,11 @@ Deno.test("drbd: a partition in use is not exchanged", async () => {
   const server = new Played();
   server.becomes({ role: "Primary" });
   server.does["drbdadm --dry-run adjust md"] = () => ({ stdout: "drbdsetup detach 0\ndrbdsetup attach 0 /dev/vdc\n" });
-  await assert.rejects(bringUp(server.context()), /the mirror "md" can't be moved to another disk partition/);
+  await assert.rejects(bringUp(server.context()), { symptom: "command-failed", message: /"md" .*partition/ });
   assert.deepEqual(server.did, []);
 });
 
-Deno.test("drbd: only a whole copy that is neither in use nor connected is marked as old", async () => {
+Deno.test("drbd: only a complete replica that is neither in use nor connected is marked as outdated", async () => {
   const cases = [
     [{}, true],
     [{ disk: "Consistent" }, true],
@@ -63,7 +66,7 @@ Deno.test("drbd: only a whole copy that is neither in use nor connected is marke
   }
 });
 
-Deno.test("drbd: a copy that begins to be copied while it is marked as old is no failure", async () => {
+Deno.test("drbd: it is no failure if a resynchronization begins while the replica is being marked as outdated", async () => {
   const server = new Played();
   server.becomes({ connection: "Connecting", disk: "Consistent" });
   server.does["drbdadm outdate md"] = () => server.becomes({ connection: "Connected", disk: "Inconsistent" });
@@ -71,7 +74,7 @@ Deno.test("drbd: a copy that begins to be copied while it is marked as old is no
   assert.deepEqual(server.did, ["drbdadm outdate md"]);
 });
 
-Deno.test("drbd: a disk that was taken away in an emergency comes back when its data is out of use", async () => {
+Deno.test("drbd: a disk that self-fencing detached is reattached once its data is out of use", async () => {
   const server = new Played();
   server.files.set(`${FOLDER}/leaving`, "");
   server.becomes({ role: "Primary", disk: "Diskless" });
@@ -83,7 +86,7 @@ Deno.test("drbd: a disk that was taken away in an emergency comes back when its 
   assert.deepEqual([server.did, server.files.has(`${FOLDER}/leaving`)], [["drbdadm adjust md"], false]);
 });
 
-Deno.test("drbd: a failed disk and two histories wait for an operator, and the file of another is kept", async () => {
+Deno.test("drbd: a failed disk and diverged replicas wait for an operator, and a foreign resource file is kept", async () => {
   for (const mark of ["disk-failed", "two-histories"]) {
     const server = new Played();
     server.becomes({ connection: "StandAlone" });
@@ -93,11 +96,11 @@ Deno.test("drbd: a failed disk and two histories wait for an operator, and the f
     assert.match(server.files.get("/etc/drbd.d/baton-md.res")!, /^ {2}disk \{[^}]*fencing/m);
     assert.ok(server.files.has(`${FOLDER}/handler`) && server.files.has(`${FOLDER}/remove`));
     server.files.set("/etc/drbd.d/baton-md.res", "resource md {}");
-    await assert.rejects(bringUp(server.context()), /was not written by Baton/);
+    await assert.rejects(bringUp(server.context()), { symptom: "file-unusable", message: /baton-md\.res exists/ });
   }
 });
 
-Deno.test("drbd: in asynchronous mode the copies are the same only while nobody uses them", async () => {
+Deno.test("drbd: in asynchronous mode the replicas count as identical only while neither is in use", async () => {
   for (const [state, together] of [[{}, 1], [{ role: "Primary" }, 0], [{ peerRole: "Primary" }, 0]] as const) {
     const server = new Played({ mode: "async" });
     server.becomes(state);
@@ -132,7 +135,7 @@ Deno.test("drbd: reconnecting a mirror in use never attaches a disk that was jus
   await bringUp(server.context());
   server.did.length = 0;
   server.becomes({ connection: "StandAlone" });
-  // An emergency stop detaches the disk after the state was read.
+  // Self-fencing detaches the disk after the state was read.
   server.does["drbdadm adjust md"] = () => server.becomes({ disk: "UpToDate", connection: "Connecting" });
   server.does["drbdadm connect md"] = () => server.becomes({ disk: "Diskless", connection: "Connecting" });
   await bringUp(server.context());

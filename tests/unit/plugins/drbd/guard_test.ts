@@ -26,15 +26,11 @@ async function refuses(server, consent, why) {
   assert.deepEqual(server.did, [], "nothing was done to the disk");
 }
 
-Deno.test("guard: a used copy of either format is kept, without any mark, unless the votes and the operator agree", async () => {
+Deno.test("guard: a used replica of either format is kept, without any marker file, unless the voters and the operator agree", async () => {
   for (const version of [8, 9]) {
     const server = stopped({ superblock: superblock(version, USED) });
-    await refuses(server, {}, new RegExp(`already contains a mirror replica, in the format of DRBD ${version}`));
-    await refuses(
-      server,
-      { overwrite: true },
-      /may hold the only copy of the latest writes, because Baton could not confirm that the remote server has them/,
-    );
+    await refuses(server, {}, new RegExp(`mirror replica.* DRBD ${version}`));
+    await refuses(server, { overwrite: true }, /only copy .*latest writes/);
     await refuses(server, { otherHasAll: known }, /already contains a mirror replica/);
     await refuses(server, { keepData: true, overwrite: true, otherHasAll: known }, /already contains a mirror replica/);
     assert.match(
@@ -70,7 +66,7 @@ Deno.test("guard: --keep-data needs a file system whose end is known, and names 
   );
 });
 
-Deno.test("guard: two incomplete copies get no file system if this one has had data", async () => {
+Deno.test("guard: two incomplete replicas get no file system if the local one has had data", async () => {
   const server = new Played();
   server.becomes({ disk: "Inconsistent", peerDisk: "Inconsistent" });
   server.disk.superblock = superblock(9, USED);
@@ -78,7 +74,7 @@ Deno.test("guard: two incomplete copies get no file system if this one has had d
   assert.deepEqual(server.did, []);
 });
 
-Deno.test("identity: a copy of 0.1.0 keeps its name, and a running agent sees the new one of each create", async () => {
+Deno.test("identity: a replica of 0.1.0 keeps its id, and a running agent sees the new id after each create", async () => {
   const server = new Played();
   server.disk.superblock = superblock(8, USED);
   assert.equal((await look(server.context())).volume, "server1");

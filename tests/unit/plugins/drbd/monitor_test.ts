@@ -1,4 +1,4 @@
-/** The monitor of a mirror, and the progress of a copy. */
+/** Tests the monitor of a mirror, and the progress of a resynchronization. */
 import assert from "node:assert/strict";
 import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../../plugins/mirror-disk/commands.ts";
@@ -27,7 +27,7 @@ Deno.test("mirror monitor: only a server that uses the data without a disk has a
   }
 });
 
-Deno.test("mirror monitor: it tells what the agent has seen, and two histories end with a connection", async () => {
+Deno.test("mirror monitor: it reports what the agent has seen, and a connection ends the divergence of the replicas", async () => {
   const server = new Played();
   server.becomes({ connection: "StandAlone" });
   server.files.set(`${FOLDER}/two-histories`, "");
@@ -40,14 +40,14 @@ Deno.test("mirror monitor: it tells what the agent has seen, and two histories e
   assert.equal(server.files.has(`${FOLDER}/two-histories`), false);
 });
 
-Deno.test("mirror monitor: a copy has stalled when nothing moves, unless an operator has suspended it", async () => {
+Deno.test("mirror monitor: a resynchronization without progress has stalled, unless an operator has suspended it", async () => {
   for (const change of [{ differingKiB: 8 }, { replication: "PausedSyncS" }, { replication: "Established" }]) {
     const server = new Played();
     const context = server.context();
     server.becomes(COPYING);
     stalledMs(context.memory, "md", await readState(context), performance.now() - 31_000);
     const { message, measurements } = await check(server);
-    assert.match(message, /has made no progress for more than 30 s/);
+    assert.match(message, /no progress .* 30 s/);
     assert.deepEqual(measurements, {
       remainingKiB: 65_516,
       samePercent: 50,

@@ -1,5 +1,5 @@
 /**
- * A server with a mirror that a test plays: its files, the state of its DRBD, and what each command does to that state.
+ * A fake server with a mirror: its files, the state of its DRBD, and the effect of each command on that state.
  *
  * @module
  */
@@ -12,10 +12,10 @@ import type { PluginMemory } from "../../../../core/plugin/helpers.ts";
 import { parseOptions } from "../../../../core/plugin/option_values.ts";
 import { MIRROR_DISK_OPTIONS, type MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.ts";
 
-/** The folder of the mirror. */
+/** The directory of the mirror. */
 export const FOLDER = "/var/lib/baton/mirrors/md";
 
-/** The messages of the test's DRBD, in its own words. */
+/** The state of the fake DRBD, in DRBD's own terms. */
 export interface PlayedState {
   role: string;
   suspended: string;
@@ -26,18 +26,18 @@ export interface PlayedState {
   protocol: string;
   differingKiB: number;
   sizeKiB: number;
-  /** While it is connected. */
+  /** Applies only while connected. */
   replication: string;
 }
 
-/** The answer of a program of the test; by default it succeeds and says nothing. */
+/** The result of a fake program. By default it succeeds without output. */
 export interface PlayedAnswer {
   status?: number;
   stdout?: string;
   stderr?: string;
 }
 
-/** A server on which both copies are connected and the same, and nobody uses them. */
+/** A fake server. Initially both replicas are connected, in sync and unused. */
 export class Played {
   state: PlayedState | undefined = {
     role: "Secondary",
@@ -51,22 +51,22 @@ export class Played {
     sizeKiB: 131_032,
     replication: "Established",
   };
-  /** The answers about the partition itself. */
+  /** The output of the programs that inspect the partition. */
   disk = { superblock: "00".repeat(96), signatures: "", tree: "vdb disk \n" };
   version = "8.4.11";
   /** Path -> text. */
   readonly files = new Map<string, string>();
-  /** The commands that change something, in their order. */
+  /** The mutating commands that were run, in order. */
   readonly did: string[] = [];
-  /** Command -> what it does. Others do nothing, and report success. */
+  /** Command -> its effect. Other commands do nothing and succeed. */
   readonly does: Record<string, () => PlayedAnswer | void> = {};
-  /** The wait in each step. On a fake clock it must be a timer, because that clock waits for nothing else. */
+  /** The delay of each step. On a fake clock it must be a timer, because that clock waits for nothing else. */
   delay: () => Promise<unknown> = () => setImmediate();
   readonly #memory: PluginMemory = new Map();
 
   constructor(private readonly written: Record<string, unknown> = {}) {}
 
-  /** Changes what DRBD says. */
+  /** Changes the state that DRBD reports. */
   becomes(changed: Partial<PlayedState>): void {
     assert.ok(this.state);
     this.state = { ...this.state, ...changed };
@@ -132,14 +132,14 @@ export class Played {
       this.files.delete(args.at(-1)!);
       return {};
     }
-    // It only moves marks.
+    // This command only moves marker files.
     if (args[2] === "baton-marks") return {};
     const command = [program, ...args].join(" ");
     if (!args.includes("--dry-run")) this.did.push(command);
     return this.does[command]?.() ?? {};
   }
 
-  /** As version 8.4 writes it. */
+  /** Formats the state as `drbdsetup events2` of DRBD 8.4 does. */
   #events(): string {
     if (this.state === undefined) return "exists -\n";
     const { role, suspended, disk, connection, peerRole, peerDisk, differingKiB } = this.state;

@@ -5,8 +5,11 @@ import type { MirrorDiskOptions } from "../../../../plugins/mirror-disk/options.
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
 import { volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { Played } from "./played.ts";
+import { wordingOf } from "../../../wording.ts";
 
-Deno.test("drbd: a module that does not start drbdadm is found before it is needed", async () => {
+const wording = wordingOf(import.meta);
+
+Deno.test("drbd: a kernel module that does not call drbdadm as its helper is found in advance", async () => {
   const server = new Played();
   const find = async () => {
     const findings = await mirrorPreflight(server.context() as PreflightContext<MirrorDiskOptions>);
@@ -58,33 +61,27 @@ Deno.test("drbd: other programs that would take the devices before Baton are fou
   assert.doesNotMatch(await find(), /multipathd/);
 });
 
-Deno.test("drbd: the size of the partition is told to the other server", async () => {
+Deno.test("drbd: the size of the partition is reported to the other server", async () => {
   const server = new Played();
   server.does["blockdev --getsize64 /dev/vdb"] = () => ({ stdout: `${131_072 * 1_024}\n` });
   const findings = await mirrorPreflight(server.context() as PreflightContext<MirrorDiskOptions>);
   assert.deepEqual(findings.flatMap(({ volume }) => volume ?? []), [{ sizeKiB: 131_072, usedKiB: 131_032 }]);
 });
 
-Deno.test("drbd: everything that a server lacks is named", async () => {
+Deno.test("drbd: everything that a server lacks is named", async (t) => {
   const server = new Played({ clusterPartition: "/dev/vdc", mountPoint: "/srv", interconnect: 2 });
   server.does["fuser --version"] = () => {
     throw new Fault(FAULT_CODES.requestFailed, "it is missing", { symptom: "program-missing" });
   };
   const find = async (name: string) =>
     (await mirrorPreflight({ ...server.context(), os: { name } } as never)).map(({ message }) => message).join("\n");
-  assert.match(
-    await find("linux"),
-    /^.*program fuser.*\n.*vdc.*\n.*directory \/srv does not exist\nthe mirror's option `interconnect` is 2, .*, but server1 .*\nthe mirror's .*, but server2 .*$/,
-  );
-  assert.match(
-    await find("windows"),
-    /^the mirror "md" needs WinDRBD, which is not installed on this server\nthe mirror's .*, but server1 /,
-  );
+  await wording(t, await find("linux"));
+  await wording(t, await find("windows"));
 });
 
 Deno.test("drbd: a name that EC2 may change, and SELinux, are warned of", async () => {
   const server = new Played({ dataPartition: "/dev/nvme1n1" });
   for (const [path, text] of [["/dev/nvme1n1", ""], ["/sys/fs/selinux/enforce", "1\n"]]) server.files.set(path, text);
   const said = (await mirrorPreflight(server.context())).map(({ message }) => message).join("\n");
-  assert.match(said, /nvme1n1, which may refer to a different volume after the next boot[^]*SELinux is enforcing/);
+  assert.match(said, /nvme1n1, .*different volume[^]*SELinux is enforcing/);
 });

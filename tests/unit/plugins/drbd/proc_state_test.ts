@@ -4,7 +4,7 @@ import { Played } from "./played.ts";
 
 const device = (line: string) => `${line}\n    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:12\n`;
 
-Deno.test("drbd: only states of rest are read from /proc", () => {
+Deno.test("drbd: only steady states are read from /proc", () => {
   const text = [
     " 0: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r-----",
     " 1: cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----",
@@ -23,7 +23,7 @@ Deno.test("drbd: only states of rest are read from /proc", () => {
   });
 });
 
-Deno.test("drbd: once its device is known, a mirror at rest is read without a program", async () => {
+Deno.test("drbd: once its device is known, a mirror in a steady state is read without running a program", async () => {
   const server = new Played();
   server.files.set("/sys/block/drbd0/size", "262064\n");
   const asked = await readState(server.context());

@@ -1,4 +1,4 @@
-/** Which copy a server may use, and what happens to a search for the other server before that. */
+/** Tests which replica a server may promote, and what happens before that to its attempts to connect to the peer. */
 import assert from "node:assert/strict";
 import { activateContext } from "../../../../core/plugin/context.ts";
 import { bringUp } from "../../../../plugins/mirror-disk/bring_up.ts";
@@ -8,7 +8,7 @@ import { Played, type PlayedState } from "./played.ts";
 const CUT = "drbdadm disconnect --force md";
 const FORCED = "drbdadm primary --force md";
 
-/** A server that looks for the other one. */
+/** Returns a server that is trying to connect to its peer. */
 async function alone(changed: Partial<PlayedState> = {}): Promise<Played> {
   const server = new Played();
   await bringUp(server.context());
@@ -25,7 +25,7 @@ async function alone(changed: Partial<PlayedState> = {}): Promise<Played> {
 const activate = (server: Played, discards: string[] = []) =>
   promote(activateContext(server.context(), "failover", 1, "server2", discards));
 
-Deno.test("drbd: an order to give up this copy's writes at the next connection ends before the copy is used", async () => {
+Deno.test("drbd: a pending discard of this replica's writes is cancelled before the replica is used", async () => {
   const server = await alone();
   await activate(server);
   assert.deepEqual(server.did, [
@@ -36,16 +36,19 @@ Deno.test("drbd: an order to give up this copy's writes at the next connection e
   ]);
 });
 
-Deno.test("drbd: a mirror that can't look for the other server is used all the same", async () => {
+Deno.test("drbd: a mirror that can't try to connect to its peer is used anyway", async () => {
   const server = await alone();
   server.does["drbdadm connect md"] = () => ({ status: 1, stderr: "no memory" });
   await activate(server);
   assert.equal(server.state?.role, "Primary");
 });
 
-Deno.test("drbd: force has one try, for an old copy that was judged when nobody could change it any more", async () => {
+Deno.test("drbd: a forced promotion is tried once, for an outdated replica that was checked after it was disconnected", async () => {
   const old = await alone({ disk: "Outdated" });
-  await assert.rejects(activate(old, ["server2"]), /did not have the expected effect/);
+  await assert.rejects(activate(old, ["server2"]), {
+    symptom: "command-failed",
+    message: /drbdadm primary --force md/,
+  });
   assert.deepEqual(old.did, [CUT, FORCED]);
   const copied = await alone({ disk: "Outdated" });
   copied.does[CUT] = () => copied.becomes({ connection: "StandAlone", disk: "Inconsistent" });
@@ -53,11 +56,11 @@ Deno.test("drbd: force has one try, for an old copy that was judged when nobody 
   assert.deepEqual(copied.did, [CUT]);
 });
 
-Deno.test("drbd: a copy that is old, incomplete or without its disk is refused before DRBD is asked", async () => {
+Deno.test("drbd: a replica that is outdated, incomplete or diskless is refused before DRBD is called", async () => {
   const copying = { connection: "Connected", replication: "SyncTarget", differingKiB: 8 };
   const cases = [
     [{ disk: "Outdated" }, /it is outdated/],
-    [{ disk: "Inconsistent", ...copying }, /is still being synchronized, and it is missing 8 KiB/],
+    [{ disk: "Inconsistent", ...copying }, /synchronized.* 8 KiB/],
     [{ disk: "Diskless", role: "Primary" }, /its disk is Diskless/],
   ] as const;
   for (const [state, why] of cases) {

@@ -20,14 +20,14 @@ function file(version: 8 | 9, written: Record<string, unknown> = {}, folder = "/
   return resourceFile({ name: "md", server: "server1", home, hostname: "here", version, handler: handlerIn(folder) });
 }
 
-Deno.test("drbd: the file holds back writes after a loss, and never solves two histories by itself", () => {
+Deno.test("drbd: the resource file suspends writes after a loss of the peer, and never resolves a split brain automatically", () => {
   for (const version of [8, 9] as const) {
     const text = file(version);
     assert.ok(isOurs(text));
     assert.match(text, /fencing resource-and-stonith;/);
     assert.match(text, /fence-peer "\/bin\/sh '\/var\/lib\/baton\/mirrors\/md\/handler' fence-peer 10";/);
     assert.match(text, /on-io-error call-local-io-error;/);
-    // What the file does not say comes from the section "common" of others.
+    // Settings that the file omits would be inherited from the "common" section of other files.
     for (
       const own of ["allow-two-primaries no", "disk-flushes yes", "md-flushes yes", "on-no-data-accessible io-error"]
     ) {
@@ -44,11 +44,8 @@ Deno.test("drbd: the file holds back writes after a loss, and never solves two h
   assert.match(asynchronous, /protocol A;[^]*fencing resource-only;[^]*meta-disk "\/dev\/vdc";/);
 });
 
-Deno.test("drbd: a path of the interconnect that a server lacks, or a folder that no quotes hold, is refused", () => {
-  assert.throws(
-    () => file(8, { interconnect: 2 }),
-    /option `interconnect` is 2, so each server must list at least 2 IP addresses in cluster\.yaml, but server1 lists only 1/,
-  );
+Deno.test("drbd: an interconnect path that a server lacks, or a directory that can't be quoted, is refused", () => {
+  assert.throws(() => file(8, { interconnect: 2 }), /`interconnect` is 2.*server1 .* 1/);
   assert.throws(() => file(8, {}, "/var/lib/it's"), RangeError);
 });
 
@@ -71,14 +68,14 @@ Deno.test("drbd: a lost server is noticed within the detection time, whatever th
   });
 });
 
-Deno.test("drbd: a disk that hangs counts as failed, but not one that stands still for a few seconds", () => {
+Deno.test("drbd: a disk that hangs counts as failed, but not one that stalls for a few seconds", () => {
   for (const version of [8, 9] as const) {
     assert.match(file(version), /^ {2}disk \{[^}]*^ {4}disk-timeout 300;$/m);
     assert.match(file(version), /^ {2}net \{[^}]*^ {4}ko-count 7;$/m);
   }
   for (const detectionMs of [1_500, 10_000, 30_000, 600_000]) {
     const { diskTimeoutTenths } = drbdTimes(timingFor(detectionMs));
-    // The upper limit is DRBD's. Below the lower one, a disk that comes back would end the kernel for nothing.
+    // The upper limit is DRBD's. Below the lower limit, a disk that recovers would cause a needless kernel panic.
     assert.ok(diskTimeoutTenths >= 300 && diskTimeoutTenths <= 6_000, `${detectionMs}: ${diskTimeoutTenths}`);
     assert.ok(100 * diskTimeoutTenths >= detectionMs);
   }

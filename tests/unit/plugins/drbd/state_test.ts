@@ -1,4 +1,4 @@
-/** The output of DRBD 8.4 in a lab of real kernels, and what follows from it. */
+/** Tests the parsing and evaluation of output that DRBD 8.4 produced on real kernels. */
 import assert from "node:assert/strict";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { judge } from "../../../../plugins/mirror-disk/judgement.ts";
@@ -23,7 +23,7 @@ function judged(...parts: Parameters<typeof said>): string {
   return `${status}, ${own}/${other}, ${remainingKiB} KiB, ${isTogether(state!) ? "together" : "apart"}`;
 }
 
-Deno.test("drbd: a state is judged in the words and colours of the guide", () => {
+Deno.test("drbd: a state is described in the terms and colours of the EXPRESSCLUSTER guide", () => {
   const alone = { peerRole: "Unknown", peerDisk: "DUnknown" };
   assert.equal(judged({}), "normal, green/green, 0 KiB, together");
   assert.equal(
@@ -48,11 +48,11 @@ Deno.test("drbd: a state is judged in the words and colours of the guide", () =>
     "unknown, gray/gray, 0 KiB, apart",
   );
   assert.equal(judged({ disk: "Diskless" }), "abnormal, red/green, 0 KiB, apart");
-  // A verification has found differences: nobody may rely on the other copy before it was copied again.
+  // A verification has found differences, so the other replica can't be trusted until it is resynchronized.
   assert.equal(judged({}, { differing: 8 }), "abnormal, green/green, 8 KiB, apart");
 });
 
-Deno.test("drbd: a mirror that does not run has no state, and one that stands alone has no name for the other", () => {
+Deno.test("drbd: a mirror that is not running has no state, and a standalone one has no peer name", () => {
   assert.equal(parseState("exists -\n"), undefined);
   assert.equal(judge(undefined).status, "not constructed");
   const state = parseState(`exists resource name:md role:Secondary suspended:no
@@ -65,13 +65,13 @@ exists -
   assert.equal(judge({ ...state, disk: "UpToDate" }, true).status, "abnormal");
 });
 
-Deno.test("drbd: writes are held back for several reasons in version 9", () => {
+Deno.test("drbd: version 9 suspends writes for several reasons", () => {
   const state = parseState(said({ suspended: "fencing,quorum" }))!;
   assert.deepEqual(state.suspended, ["fencing", "quorum"]);
   assert.equal(isTogether(state), false);
 });
 
-Deno.test("drbd: only two copies that are connected, and that nobody has used, are new", () => {
+Deno.test("drbd: a mirror is new only if both replicas are connected and were never used", () => {
   const made = { role: "Secondary", disk: "Inconsistent", replication: "Established" };
   const isNewHere = (...parts: Parameters<typeof said>) => isNew(parseState(said(...parts))!);
   assert.ok(isNewHere(made, { peerDisk: "Inconsistent" }));

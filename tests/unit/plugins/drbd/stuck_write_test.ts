@@ -4,15 +4,15 @@ import monitor from "../../../../plugins/mirror-disk/monitor.ts";
 import { Played } from "./played.ts";
 
 /**
- * As a real DRBD has written it after it had lost track of a flush. To get there, call `fsync` on the device in a loop,
- * and repeat `drbdsetup suspend-io` and `resume-io`. It is a race, which some runs miss for minutes.
+ * The output of a real DRBD that had lost track of a flush. To reproduce it, call `fsync` on the device in a loop, and
+ * repeat `drbdsetup suspend-io` and `resume-io`. It is a race, which some runs miss for minutes.
  */
 const STUCK = ` 0: cs:WFConnection ro:Primary/Unknown ds:UpToDate/Outdated C r-----
     ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:1 ep:1 wo:f oos:0
 `;
 const busy = (writtenKiB: number) => STUCK.replace("dw:0", `dw:${writtenKiB}`).replace("lo:0", "lo:1");
 
-Deno.test("drbd: a write is stuck while it waits and nothing is done for it", () => {
+Deno.test("drbd: a write is stuck if it is pending and no I/O is in progress for it", () => {
   const cases: [string, string[], number][] = [
     ["nothing is done", [STUCK, STUCK, STUCK], 2_000],
     ["others go on", [STUCK, STUCK.replace("dw:0", "dw:4"), STUCK.replace("dw:0", "dw:8")], 2_000],

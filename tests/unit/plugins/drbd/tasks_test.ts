@@ -22,7 +22,7 @@ Deno.test("drbd: create finds out that a program is missing before any data is l
   assert.deepEqual(server.did, ["mkfs.ext4 -V"]);
 });
 
-Deno.test("drbd: create waits until DRBD knows the other copy, and then joins the two", async () => {
+Deno.test("drbd: create waits until DRBD knows the other replica, and then joins the two", async () => {
   const server = blank();
   server.does["drbdadm adjust md"] = () => {
     server.becomes({ disk: "Inconsistent", connection: "Connected" });
@@ -38,22 +38,22 @@ Deno.test("drbd: create waits until DRBD knows the other copy, and then joins th
   assert.equal((await look(server.context())).state, "up-to-date");
 });
 
-Deno.test("drbd: recover lets the copies meet anew after a verification, if one of them is in use", async () => {
+Deno.test("drbd: recover reconnects the replicas after a verification, if one of them is in use", async () => {
   const server = new Played();
   server.becomes({ differingKiB: 8 });
   server.does["drbdadm disconnect md"] = () => server.becomes({ connection: "StandAlone" });
   server.does["drbdadm adjust md"] = () => server.becomes({ connection: "Connecting" });
-  await assert.rejects(
-    MIRROR_TASKS.recover.run(server.context()),
-    /The repair copies data from the active server, but neither server is active/,
-  );
+  await assert.rejects(MIRROR_TASKS.recover.run(server.context()), {
+    symptom: "mirror-down",
+    message: /8 KiB.*active/,
+  });
   assert.deepEqual(server.did, []);
   server.becomes({ peerRole: "Primary" });
   await MIRROR_TASKS.recover.run(server.context());
   assert.deepEqual(server.did, ["drbdadm disconnect md", "drbdadm adjust md"]);
 });
 
-Deno.test("drbd: recover gives a failed disk, and copies that were apart, another try", async () => {
+Deno.test("drbd: recover retries a failed disk and diverged replicas", async () => {
   const server = blank();
   const marks = [`${FOLDER}/disk-failed`, `${FOLDER}/two-histories`];
   for (const mark of marks) server.files.set(mark, "");
@@ -62,7 +62,7 @@ Deno.test("drbd: recover gives a failed disk, and copies that were apart, anothe
   assert.deepEqual([server.did, marks.filter((mark) => server.files.has(mark))], [["drbdadm adjust md"], []]);
 });
 
-Deno.test("drbd: a task is done when the state shows it, whatever the command says", async () => {
+Deno.test("drbd: a task is done when the state shows it, whatever the command reports", async () => {
   const tasks = [
     ["resize", "resize", {}, { sizeKiB: 200_000 }, /is now 200000 KiB/],
     ["verify", "verify", {}, { replication: "VerifyS" }, /verification is running/],
@@ -72,17 +72,17 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command sa
   await Promise.all(tasks.map(async ([task, command, before, after, said]) => {
     const server = new Played();
     server.becomes(before);
-    await assert.rejects(
-      MIRROR_TASKS[task].run(server.context()),
-      /did not have the expected effect: exit status 0, no message \(DRBD state: Sec/,
-    );
+    await assert.rejects(MIRROR_TASKS[task].run(server.context()), {
+      symptom: "command-failed",
+      message: new RegExp(`drbdadm ${command} md.*exit status 0.*DRBD state: Sec`),
+    });
     assert.equal(server.did.length, 3);
     server.does[`drbdadm ${command} md`] = () => server.becomes(after);
     assert.match(await MIRROR_TASKS[task].run(server.context()), said);
   }));
 });
 
-timerTest("drbd: only the server that is named gives up its writes, and not while it uses them", async () => {
+timerTest("drbd: only the named server discards its writes, and not while it uses them", async () => {
   const byTimer = () => new Promise((resolve) => setTimeout(resolve));
   const [CUT, GIVE_UP] = ["drbdadm disconnect --force md", "drbdadm connect --discard-my-data md"];
   for (const [victim, expected] of [["server1", [CUT, GIVE_UP]], ["server2", ["drbdadm adjust md"]]] as const) {
@@ -98,12 +98,18 @@ timerTest("drbd: only the server that is named gives up its writes, and not whil
   const server = new Played();
   server.delay = byTimer;
   server.becomes({ role: "Primary" });
-  await assert.rejects(discard(server.context(), "server1"), /server1 is still using the mirror/);
+  await assert.rejects(discard(server.context(), "server1"), {
+    symptom: "mirror-down",
+    message: /server1 .*still using/,
+  });
   server.state = undefined;
-  await assert.rejects(discard(server.context(), "server1"), /server1 is not running the mirror/);
+  await assert.rejects(discard(server.context(), "server1"), {
+    symptom: "mirror-down",
+    message: /server1 .*not running/,
+  });
 });
 
-Deno.test("drbd: a discard after which DRBD turns the other copy away fails, and names the way out", async () => {
+Deno.test("drbd: a discard fails with a remedy if DRBD then rejects the other replica", async () => {
   const server = new Played();
   const { exec: run, ...context } = server.context();
   let looks = 0;
@@ -118,7 +124,7 @@ Deno.test("drbd: a discard after which DRBD turns the other copy away fails, and
   });
 });
 
-Deno.test("drbd: version 9 is told to copy the blocks that differ, from the copy in use", async () => {
+Deno.test("drbd: version 9 is told to copy the blocks that differ from the replica in use", async () => {
   for (
     const [role, peerRole, command] of [["Primary", "Secondary", "invalidate-remote"], [
       "Secondary",
@@ -134,7 +140,7 @@ Deno.test("drbd: version 9 is told to copy the blocks that differ, from the copy
   }
 });
 
-Deno.test("drbd: a copy of version 9 keeps its number when the servers are reordered, also without its file", async () => {
+Deno.test("drbd: a replica of version 9 keeps its node id when the servers are reordered, even without its resource file", async () => {
   const server = new Played();
   server.version = "9.2.4";
   server.disk.superblock = `${"00".repeat(60)}8374026d${"00".repeat(28)}00000001`;

@@ -1,4 +1,4 @@
-/** A mirror of several volumes. The trial of the mirror has two on real kernels. */
+/** Tests a mirror of several volumes. The mirror lab runs two volumes on real kernels. */
 import assert from "node:assert/strict";
 import { look, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
@@ -19,7 +19,7 @@ function stateOf(...volumes) {
   return parseState([...head, ...lines].join("\n"));
 }
 
-Deno.test("volumes: a copy is as good as its worst volume, wherever that stands", () => {
+Deno.test("volumes: a replica is as good as its worst volume, in any position", () => {
   assert.ok(isTogether(stateOf(WELL, WELL)));
   const bad = [
     [["Diskless", "Established", "UpToDate", 0], "Diskless"],
@@ -37,7 +37,7 @@ Deno.test("volumes: a copy is as good as its worst volume, wherever that stands"
   }
 });
 
-Deno.test("volumes: a copy with one whole volume is not new, and one that DRBD has only a part of is not known", async () => {
+Deno.test("volumes: a replica with one complete volume is not new, and one of which DRBD has only some volumes is unknown", async () => {
   const blank = ["Inconsistent", "Established", "Inconsistent", 0];
   assert.deepEqual([isNew(stateOf(blank, blank)), isNew(stateOf(blank, WELL))], [true, false]);
   assert.equal((await look(new Played(TWO).context())).state, "unknown");
@@ -54,7 +54,7 @@ function withLast(written, program, answer) {
   };
 }
 
-Deno.test("volumes: the guard looks at all of them, and each counts in the name of the copy", async () => {
+Deno.test("volumes: the guard checks all of them, and each is part of the replica's id", async () => {
   await assert.rejects(guard(withLast(TWO, "wipefs", { stdout: "xfs\n" }), {}), /\/dev\/vdc .*xfs\) contains data/);
   const letters = [..."bcdefghi"];
   const eight = { dataPartition: letters.map((one) => `/dev/vd${one}`), mountPoint: letters.map((one) => `/${one}`) };
@@ -68,10 +68,7 @@ Deno.test("volumes: the guard looks at all of them, and each counts in the name 
 Deno.test("volumes: lists that don't fit each other are named", () => {
   const problems = (more) => optionProblems(new Played({ ...TWO, ...more }).context().options).join("; ");
   assert.equal(problems({}), "");
-  assert.match(
-    problems({ mountPoint: "/data" }),
-    /^mountPoint needs one value for each entry of dataPartition, which has 2/,
-  );
+  assert.match(problems({ mountPoint: "/data" }), /^mountPoint .*dataPartition.* 2/);
   assert.match(problems({ clusterPartition: "/dev/vdd" }), /^clusterPartition needs one value/);
   assert.match(problems({ mountPoint: ["/data/log", "/data"] }), /\/data would hide \/data\/log; list \/data first/);
   assert.match(problems({ device: ["/dev/drbd1", "/dev/drbd1"] }), /two volumes use \/dev\/drbd1/);

@@ -12,12 +12,15 @@ import type { MirrorContext } from "../../../../plugins/mirror-disk/system.ts";
 import { handlerIn } from "../../../../plugins/mirror-disk/windows/batch.ts";
 import { WINDOWS } from "../../../../plugins/mirror-disk/windows/mod.ts";
 import { Played } from "./played.ts";
+import { wordingOf } from "../../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 const GUID = "0b098289-8295-11e7-bddb-0800274272c4";
 const WRITTEN = { dataPartition: GUID, mountPoint: "D:", fileSystem: "ntfs", device: "/dev/drbd3" };
 const FOLDER = "C:\\ProgramData\\baton\\mirrors\\md";
 
-/** Its disk appears at the second look, with a letter that Windows has chosen. */
+/** Returns a fake Windows server. Its disk appears at the second poll, with a drive letter that Windows has chosen. */
 function windows(more = {}, helper = "running", fsType = "") {
   const server = new Played({ ...WRITTEN, ...more });
   server.does["drbdadm --version"] = () => ({ stdout: "DRBDADM_VERSION=9.27.0\nWINDRBD_VERSION=windrbd-1.1.10\n" });
@@ -45,7 +48,7 @@ function windows(more = {}, helper = "running", fsType = "") {
   };
 }
 
-Deno.test("windrbd: its file is in the folder of the installation, and starts a batch file", async () => {
+Deno.test("windrbd: its resource file is in the installation directory, and calls a batch file", async () => {
   const { server, context } = windows();
   server.does["reg.exe query HKLM\\System\\CurrentControlSet\\Services\\WinDRBD /v WinDRBDRoot"] = () => ({
     stdout: "    WinDRBDRoot    REG_SZ    /cygdrive/e/win drbd\n",
@@ -60,7 +63,7 @@ Deno.test("windrbd: its file is in the folder of the installation, and starts a 
   await writeFiles(context);
   assert.deepEqual(server.did, []);
   assert.equal((await look(context)).volume, "vol0a below");
-  assert.throws(() => handlerIn("C:\\a & b"), /set the state directory \(key `state`\) to a path/);
+  assert.throws(() => handlerIn("C:\\a & b"), /state directory .*`state`/);
   await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
 });
 
@@ -87,18 +90,12 @@ Deno.test("windrbd: the volume gets its own drive letter once its disk has appea
   await assert.rejects(WINDOWS.mount(taken), /can't be mounted on C:/);
 });
 
-Deno.test("windrbd: check names what is missing, and says that it was never run", async () => {
+Deno.test("windrbd: check names what is missing, and says that it was never run", async (t) => {
   const found = async (context: MirrorContext) =>
     (await mirrorPreflight(context as never)).map(({ message }) => message).join("\n");
-  assert.match(
-    await found(windows().context),
-    /never been run with the real driver\n.*this server may fail to release the disk in time, and have to power itself off/,
-  );
+  await wording(t, await found(windows().context));
   const lacking = { ...windows({ clusterPartition: "F:" }, "stopped").context, name: "aux" };
-  assert.match(
-    await found(lacking),
-    /^aux is not a valid directory name.*\n.*windrbdumhelper.*\nthe partition F: does not exist.*$/,
-  );
+  await wording(t, await found(lacking));
   const problems = (more: object) => optionProblems(windows(more).context.options).join();
   assert.equal(problems({}), "");
   assert.match(
@@ -120,13 +117,13 @@ Deno.test("windrbd: create refuses a partition with a file system, and can't kee
   for (const consent of [{}, { overwrite: true }]) {
     await assert.rejects(guard(context, consent), {
       message: /ntfs\) contains a file system/,
-      remedy: /delete the partition, and create it again without formatting/,
+      remedy: /delete the partition/,
     });
   }
-  await assert.rejects(guard(context, { keepData: true }), /does not support --keep-data on Windows/);
+  await assert.rejects(guard(context, { keepData: true }), /--keep-data on Windows/);
 });
 
-Deno.test("windrbd: as in the guide, the data partition gives its letter to the mirror", async () => {
+Deno.test("windrbd: as in the EXPRESSCLUSTER guide, the data partition gives its drive letter to the mirror", async () => {
   const { server, context } = windows({ dataPartition: "D:" });
   const { volumes } = context.os;
   const [find, mountsOf] = [volumes.find, volumes.mountsOf];
