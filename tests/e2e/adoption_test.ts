@@ -1,6 +1,7 @@
 /** Real agents that are installed beside a running service. */
 import assert from "node:assert/strict";
 import { noteInstallation } from "../../core/agent/groups/preexisting.ts";
+import { contains } from "./facts.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
@@ -22,7 +23,11 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
         assert.ok(await noteInstallation({ stateDir: `${pair.folder}/${server}/state`, groups: [{ name: "orders" }] }));
       }
       pair.start("server2");
-      await says("server2", /orders is running on server2, but Baton does not manage it/);
+      const unmanaged = { kind: "service-unmanaged", subject: { name: "orders" }, facts: { servers: ["server2"] } };
+      await until(
+        "server2 reports the unmanaged service",
+        async () => contains(await pair.problems("server2"), unmanaged),
+      );
       assert.equal(Deno.readTextFileSync(file("server2")), "running");
       pair.start("server1");
       await says("server1", new RegExp(`orders +online +${keeper}`));
@@ -30,7 +35,7 @@ for (const [running, keeper] of [[["server2"], "server2"], [["server1", "server2
       const other = keeper === "server1" ? "server2" : "server1";
       assert.equal(Deno.readTextFileSync(file(other)).trim(), "stopped");
 
-      // From now on the service is Baton's, so the switch of a killed agent stops it.
+      // From now on Baton manages the service, so the dead man's switch of a killed agent stops it.
       await pair.end(keeper, "SIGKILL");
       await says(other, new RegExp(`orders +online +${other}`));
       assert.equal(Deno.readTextFileSync(file(keeper)).trim(), "stopped");

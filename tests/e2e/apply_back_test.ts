@@ -3,8 +3,9 @@ import { createSocket } from "node:dgram";
 import { join } from "node:path";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { type ApplyCluster, NAMES, until, withCluster } from "./apply_cluster.ts";
+import { assertContains } from "./facts.ts";
 
-/** Takes a UDP port on loopback until it is disposed of. */
+/** Occupies a UDP port on loopback until it is disposed of. */
 async function taken(port: number): Promise<AsyncDisposable> {
   const socket = createSocket("udp4");
   await new Promise<void>((resolve, reject) => {
@@ -14,7 +15,7 @@ async function taken(port: number): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: () => new Promise<void>((resolve) => socket.close(() => resolve())) };
 }
 
-/** The file with a second path for each server. */
+/** Returns the configuration with a second interconnect path for each server. */
 function twoPaths(cluster: ApplyCluster, ports: Readonly<Record<string, number>>): string {
   return NAMES.reduce(
     (text, name) =>
@@ -26,7 +27,7 @@ function twoPaths(cluster: ApplyCluster, ports: Readonly<Record<string, number>>
   );
 }
 
-/** An apply of a file with which one server can't start, because somebody has the port of its second path. */
+/** Applies a configuration with which one server can't start, because the port of its second path is in use. */
 async function applyThatFails(
   cluster: ApplyCluster,
   failing: string,
@@ -35,13 +36,13 @@ async function applyThatFails(
   const text = twoPaths(cluster, ports);
   await using _ = await taken(ports[failing]!);
   const from = cluster.machine("server3");
-  const { status, text: said } = await cluster.apply(from, text, "--allow-restart", "--wait", "60");
-  // While the port is taken: everybody has, and runs, what was before.
+  const { status, answer: said } = await cluster.apply(from, text, "--allow-restart", "--wait", "60", "--json");
+  // While the port is in use, all servers store and run the previous configuration.
   await cluster.allRun(cluster.file());
   return { said, status, text, port: ports[failing]!, stopFolder: from.folder };
 }
 
-Deno.test("apply: a server that can't start with the new file goes on with the former one, and all go back to it; no group moves", () =>
+Deno.test("apply: if a server can't start with the new configuration, all servers roll back, and no group moves", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server1 = cluster.machine("server1");
@@ -49,10 +50,8 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     const { said, status, text, port } = await applyThatFails(cluster, "server2");
     assert.equal(status, 1, said);
     assert.match(
-      said,
-      new RegExp(
-        `a newer configuration replaced this one: all servers now have generation 2, applied by server2 to undo generation 1, which had failed on server2 \\(.*:${port}`,
-      ),
+      JSON.parse(said).error,
+      new RegExp(`generation 2\\b.*server2.*undo generation 1\\b.*server2.*:${port}`),
     );
     const after = await cluster.answer(server1);
     assert.equal(after.startedAt, before.startedAt);
@@ -60,15 +59,14 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
       [after.view.groups[0]!.carrier, after.view.groups[0]!.epoch],
       ["server1", before.view.groups[0]!.epoch],
     );
-    const reasons = (await cluster.answer(cluster.machine("server2"))).reasons.filter(({ code }) => code === "file");
-    assert.match(
-      reasons.map(({ text }) => text).join("\n"),
-      /Configuration \S+ failed on this server: .*can't be bound/,
-    );
+    assertContains((await cluster.answer(cluster.machine("server2"))).reasons, {
+      kind: "file-rejected",
+      why: { kind: "failed", message: new RegExp(`:${port}\\b`) },
+    });
     for (const { folder } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), cluster.file());
     }
-    // The port is free again: the same file is good now, and nothing is left on trial.
+    // The port is free again: the same configuration now works, and no server is left with a trial configuration.
     const again = await cluster.apply(server1, text, "--allow-restart");
     assert.equal(again.status, 0, again.text);
     await cluster.allRun(text);
@@ -82,12 +80,12 @@ Deno.test("apply: a server that can't start with the new file goes on with the f
     });
   }));
 
-Deno.test("apply: a carrier that can't start with the new file comes back with the former one, after the others have taken it up", () =>
+Deno.test("apply: an active server that can't start with the new configuration rolls back, after the others have applied it", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const { said, status } = await applyThatFails(cluster, "server1");
     assert.equal(status, 1, said);
-    assert.match(said, /server2 uses the new configuration after/);
+    assertContains(JSON.parse(said).results, { about: "server2", state: "done" });
     await until("the group is carried", async () => {
       const seen = await Promise.all(cluster.machines.map((machine) => cluster.seen(machine)));
       return seen.every((one) => one?.view.servers.every(({ status }) => status === "online")) &&
@@ -95,20 +93,19 @@ Deno.test("apply: a carrier that can't start with the new file comes back with t
     });
   }));
 
-Deno.test("apply: a server that could not remember the file refuses it while everybody can, and says where", () =>
+Deno.test("apply: a server that can't persist the configuration refuses it before the commit, and names the path", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
-    // A folder where the note has to go stands for a disk that takes nothing.
+    // A directory in place of the file to write simulates a disk that accepts no writes.
     const obstacle = join(server2.folder, "state", "applied.json.next");
     await Deno.mkdir(join(obstacle, "in the way"), { recursive: true });
     const text = cluster.file({ interval: "3s" });
-    const refused = await cluster.apply(server1, text);
+    const refused = await cluster.apply(server1, text, "--json");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(
-      refused.text,
-      /nothing was changed: server2 did not accept the change \(can't write .*applied\.json\.next in the state directory/,
-    );
+    const { why } = JSON.parse(refused.answer);
+    assert.equal(why.kind, "not-accepted");
+    assertContains(why.servers, { server: "server2", why: { message: /applied\.json\.next/ } });
     assert.equal((await cluster.answer(server1)).file.generation, 0);
     await Deno.remove(obstacle, { recursive: true });
     const { status, text: said } = await cluster.apply(server1, text);
@@ -116,7 +113,7 @@ Deno.test("apply: a server that could not remember the file refuses it while eve
     await cluster.allRun(text);
   }));
 
-Deno.test("status and operations work while cluster.yaml can't be read, and status says that it was changed by hand", () =>
+Deno.test("status and operations work while cluster.yaml can't be read, and status reports that it was changed by hand", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server2 = cluster.machine("server2");
@@ -125,11 +122,11 @@ Deno.test("status and operations work while cluster.yaml can't be read, and stat
     const shown = await server2.baton("status", "--url", server2.statusUrl);
     assert.equal(shown.status, 0, shown.text);
     const said = shown.text.replace(/\s+/g, " ");
-    assert.match(said, /WARNING: the cluster\.yaml of server2 can't be used .*cluster\.yaml:\d+:\d+: .*baton reload/);
-    assert.match(shown.text, /warning: .*cluster\.yaml:\d+:\d+: .* is still running with the previous configuration/);
+    assert.match(said, /WARNING: .*server2.*cluster\.yaml:\d+:\d+: .*baton reload/);
+    assert.match(shown.text, new RegExp(`warning: .*cluster\\.yaml:\\d+:\\d+: .*${server2.statusUrl}`));
     const moved = await server2.baton("move", "failover1", "server2", "--url", server2.statusUrl);
     assert.equal(moved.status, 0, moved.text);
-    // Without an agent it is the file that counts.
+    // Without an agent, the command has to read cluster.yaml.
     await server2.kill();
     const silent = await server2.baton("status", "--url", server2.statusUrl);
     assert.equal(silent.status, 2, silent.text);

@@ -1,4 +1,7 @@
-/** Servers with one and the same file, each an agent process on the sandbox: three, or two with a tie-breaker. */
+/**
+ * A cluster for the tests of `baton apply`: three agent processes on the sandbox, or two with a tie-breaker, all with
+ * the same configuration.
+ */
 import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
@@ -8,13 +11,13 @@ import { Cluster } from "../kit/cluster.ts";
 import { loopback } from "../kit/loopback.ts";
 import { until as waitUntil } from "./waiting.ts";
 
-/** Nothing here takes that long; what does has failed. In milliseconds. */
+/** The timeout of every wait. */
 const PATIENCE_MS = 240_000;
 export const NAMES = ["server1", "server2", "server3"] as const;
-/** Where a tie-breaker answers, in clusters of two. */
+/** The addresses of reachable tie-breakers, for clusters of two. */
 export const TIE_BREAKERS = ["10.0.10.100", "10.0.20.100"] as const;
 
-/** The file as the status has it. */
+/** The state of the configuration, as the status reports it. */
 interface SeenFile {
   generation: number;
   digest: string;
@@ -36,13 +39,13 @@ export interface Seen {
   reasons: { code: string; text: string }[];
 }
 
-/** When each agent has started: another time is another start. */
+/** Returns the start time of each agent. A changed time means a restart. */
 export async function startedAt(cluster: ApplyCluster): Promise<Record<string, string>> {
   const seen = await Promise.all(cluster.machines.map((machine) => cluster.answer(machine)));
   return Object.fromEntries(seen.map(({ server, startedAt }) => [server, startedAt]));
 }
 
-/** Waits for what three agents have to agree on. */
+/** Waits for a condition, with a polling interval that suits three agents. */
 export async function until(what: string, met: () => boolean | Promise<boolean>): Promise<void> {
   await waitUntil(what, met, { withinMs: PATIENCE_MS, everyMs: 50 });
 }
@@ -73,7 +76,7 @@ export class ApplyCluster {
     return this.machines.find((machine) => machine.name === name)!;
   }
 
-  /** The file of all servers. */
+  /** Returns the text of the shared configuration. */
   file(
     parts: {
       interval?: string;
@@ -131,26 +134,26 @@ ${groups}monitors:
   }
 
   /** `baton apply` of a text, on one server. */
-  async apply(machine: Machine, text: string, ...options: string[]): Promise<{ status: number; text: string }> {
-    // In the folder of the server: paths in the file are relative to it.
+  async apply(machine: Machine, text: string, ...options: string[]): ReturnType<Machine["baton"]> {
+    // Paths in a configuration are relative to its directory, so it goes into the server's.
     const path = join(machine.folder, "wanted.yaml");
     await Deno.writeTextFile(path, text);
     return await machine.baton("apply", path, "--url", machine.statusUrl, ...options);
   }
 
-  /** The status by its own agent; null when it does not run, or has not answered in time. */
+  /** Returns the status from a machine's agent; null if the agent does not run, or does not respond in time. */
   async seen(machine: Machine): Promise<Seen | null> {
     return await machine.status() as unknown as Seen | null;
   }
 
-  /** The status by the agent that runs there: asked again where it has not answered in time. */
+  /** Returns the status from a machine's agent, and retries until it responds. */
   async answer(machine: Machine): Promise<Seen> {
     let seen: Seen | null = null;
     await until(`${machine.name} answers`, async () => (seen = await this.seen(machine)) !== null);
     return seen!;
   }
 
-  /** All servers run this text. */
+  /** Waits until the named servers run this configuration. */
   async allRun(text: string, names = this.machines.map(({ name }) => name)): Promise<void> {
     const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
     await until(`${names.join(", ")} run ${digest.slice(0, 12)}`, async () => {
@@ -160,7 +163,8 @@ ${groups}monitors:
   }
 
   /**
-   * Starts all agents and waits until all are heard and server1 carries: on a busy machine another may have been first.
+   * Starts all agents, and waits until all are reachable and server1 runs the group. On a busy machine another server
+   * may have acquired it first.
    */
   async start(): Promise<void> {
     for (const machine of this.machines) machine.start();
@@ -191,7 +195,7 @@ ${groups}monitors:
   }
 }
 
-/** A cluster in a folder of its own, gone afterwards. */
+/** Runs `work` with a cluster in a temporary directory. */
 export async function withCluster(work: (cluster: ApplyCluster) => Promise<void>, servers: 2 | 3 = 3): Promise<void> {
   const kit = await Cluster.on(loopback);
   const cluster = await ApplyCluster.make(kit, servers);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type ApplyCluster, NAMES, startedAt, until, withCluster } from "./apply_cluster.ts";
+import { assertContains } from "./facts.ts";
 import { ON_WINDOWS, shellText } from "./system.ts";
 
 /** The additional time that Wine needs to start the process of a drop-in, in milliseconds. */
@@ -12,20 +13,18 @@ const ADDED = `  failover2:
       app2: { type: script, start: ["true"], stop: ["true"] }
 `;
 
-Deno.test("apply: other intervals of a monitor are taken up at once, in agents that go on, with the group where it is", () =>
+Deno.test("apply: a changed monitor interval takes effect at once, without an agent restart or a group move", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server2 = cluster.machine("server2");
     const before = await startedAt(cluster);
     const epoch = (await cluster.answer(server2)).view.groups[0]!.epoch;
     const text = cluster.file({ interval: "3s" });
-    const { status, text: said } = await cluster.apply(server2, text);
+    const { status, text: said, answer } = await cluster.apply(server2, text, "--json");
     assert.equal(status, 0, said);
-    assert.match(said, /^~ monitors\.awsazw1\.interval: 2s -> 3s$/m);
-    assert.match(
-      said,
-      /The agents apply the new configuration immediately, without restarting\s+themselves or any group/,
-    );
+    const { keys, change } = JSON.parse(answer);
+    assert.deepEqual(keys, [{ key: "monitors.awsazw1.interval", from: "2s", to: "3s" }]);
+    assert.equal(change.reach, "live");
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
@@ -38,42 +37,41 @@ Deno.test("apply: other intervals of a monitor are taken up at once, in agents t
         cluster.file(),
       );
     }
-    // A file with the same meaning is a new generation, and nothing else.
+    // An equivalent configuration only increases the generation.
     const again = await cluster.apply(server2, `# a comment\n${text}`);
     assert.equal(again.status, 0, again.text);
     assert.deepEqual(await startedAt(cluster), before);
   }));
 
-Deno.test("apply: a new group comes into agents that go on; for another last resort they start again one after the other, the carrier last and only if allowed", () =>
+Deno.test("apply: a new group needs no agent restart; a changed emergencyStop needs --allow-restart, and restarts the active servers last", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server3 = cluster.machine("server3");
     const [before, text] = [await startedAt(cluster), cluster.file({ groups: ADDED })];
     const epoch = (await cluster.answer(server3)).view.groups[0]!.epoch;
-    const added = await cluster.apply(server3, text);
+    const added = await cluster.apply(server3, text, "--json");
     assert.equal(added.status, 0, added.text);
-    assert.match(
-      added.text,
-      /The agents apply the new configuration immediately, without restarting\s+themselves or any group/,
-    );
-    // It ends when the new group is up.
-    assert.match(added.text, /^failover2 is online on server\d after [\d.]+ m?s$/m);
+    const { change, results } = JSON.parse(added.answer);
+    assert.equal(change.reach, "live");
+    // The command returns when the new group is up.
+    assertContains(results, { about: "failover2", state: "done", text: /server\d/ });
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const [first] = (await cluster.answer(server3)).view.groups;
     assert.deepEqual([first!.carrier, first!.epoch], ["server1", epoch]);
 
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
-    const refused = await cluster.apply(server3, four);
+    const refused = await cluster.apply(server3, four, "--json");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(
-      refused.text,
-      /would interrupt the group failover1 on server1 and the group failover2 on server\d\. To allow this, add --allow-restart/,
-    );
+    const { why, error } = JSON.parse(refused.answer);
+    assertContains(why, { kind: "has-to-move" });
+    assertContains(why, { group: "failover1", server: "server1" });
+    assertContains(why, { group: "failover2", server: /^server\d$/ });
+    assert.match(error, /--allow-restart/);
     const carriers = (await cluster.answer(server3)).view.groups.map(({ carrier }) => carrier);
-    const grown = await cluster.apply(server3, four, "--allow-restart");
+    const grown = await cluster.apply(server3, four, "--allow-restart", "--json");
     assert.equal(grown.status, 0, grown.text);
-    const order = [...grown.text.matchAll(/^(server\d) uses the new configuration/gm)].map((match) => match[1]);
+    const order = JSON.parse(grown.answer).results.map(({ about }) => about).filter((name) => NAMES.includes(name));
     const wanted = [...NAMES].sort((a, b) => Number(carriers.includes(a)) - Number(carriers.includes(b)));
     assert.deepEqual(order, wanted, `carriers: ${carriers.join(", ")}`);
     await cluster.allRun(four);
@@ -83,11 +81,11 @@ Deno.test("apply: a new group comes into agents that go on; for another last res
     });
   }));
 
-Deno.test("apply: what one server refuses, and what is not sound in a running cluster, changes nothing anywhere", () =>
+Deno.test("apply: a change that one server refuses, or that is unsafe in a running cluster, changes nothing anywhere", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const [server1, server2] = [cluster.machine("server1"), cluster.machine("server2")];
-    // A drop-in that two servers have and the third has not, and that is too large to travel with the file.
+    // A drop-in that the third server lacks, and that is too large to be sent with the configuration.
     for (const { folder } of [server1, server2]) {
       await Deno.mkdir(join(folder, "plugins"));
       await Deno.writeTextFile(
@@ -98,9 +96,11 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     }
     const before = await startedAt(cluster);
     const odd = `${cluster.file()}  well1: { type: well, recovery: { target: LocalServer } }\n`;
-    const refused = await cluster.apply(server1, odd, "--allow-restart");
+    const refused = await cluster.apply(server1, odd, "--allow-restart", "--json");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(refused.text, /nothing was changed: server3 did not accept the change \(.*cluster\.yaml:.*well/);
+    const { why } = JSON.parse(refused.answer);
+    assert.equal(why.kind, "not-accepted");
+    assertContains(why.servers, { server: "server3", why: { message: /cluster\.yaml:.*well/ } });
 
     const two = cluster.file().replace("  server3:", "  server5:").replaceAll(
       /server3: \{ (start|eni)/g,
@@ -108,10 +108,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     ).replace("[server1, server2, server3]", "[server1, server2, server5]");
     const votes = await cluster.apply(server1, two, "--allow-restart");
     assert.equal(votes.status, 1, votes.text);
-    assert.match(
-      votes.text,
-      /makes 2 changes to the quorum voters \(removes server3, adds server5\)\. Add or remove only one voter at a time/,
-    );
+    assert.match(votes.text, /\b2 changes.*removes server3, adds server5/);
 
     assert.deepEqual(await startedAt(cluster), before);
     for (const { folder } of cluster.machines) {
@@ -121,7 +118,7 @@ Deno.test("apply: what one server refuses, and what is not sound in a running cl
     assert.equal((await cluster.answer(server1)).file.generation, 0);
   }));
 
-Deno.test("apply: a server that was dead, and one that dies before the file counts for it, fetch it when they are back", () =>
+Deno.test("apply: a server that was down during the change fetches the configuration when it returns", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const [server1, server2, server3] = NAMES.map((name) => cluster.machine(name)) as [
@@ -136,11 +133,12 @@ Deno.test("apply: a server that was dead, and one that dies before the file coun
         (await cluster.seen(server1))?.view.servers.find(({ name }) => name === "server3")?.status === "offline",
     );
     const text = cluster.file({ interval: "3s" });
-    const missed = await cluster.apply(server1, text);
+    const missed = await cluster.apply(server1, text, "--json");
     assert.equal(missed.status, 1, missed.text);
-    assert.match(missed.text, /server3 is unreachable: start its agent, or skip it with --without server3/);
-    const wrong = await cluster.apply(server1, text, "--without", "server2");
-    assert.match(wrong.text, /--without server2: that server is reachable, so it must not be skipped/);
+    assertContains(JSON.parse(missed.answer).why, { kind: "unheard", server: "server3" });
+    assert.match(missed.answer, /--without server3/);
+    const wrong = await cluster.apply(server1, text, "--without", "server2", "--json");
+    assert.deepEqual(JSON.parse(wrong.answer).why, { kind: "not-absent", server: "server2" });
     const { status, text: said } = await cluster.apply(server1, text, "--without", "server3");
     assert.equal(status, 0, said);
     await cluster.allRun(text, ["server1", "server2"]);
@@ -148,21 +146,22 @@ Deno.test("apply: a server that was dead, and one that dies before the file coun
     await cluster.allRun(text);
     const seen = await cluster.answer(server3);
     assert.equal(seen.file.generation, 1);
-    assert.match(
-      seen.reasons.find(({ code }) => code === "file")?.text ?? "",
-      /had an older cluster\.yaml; it has fetched generation 1 from server[12]\./,
-    );
+    assertContains(seen.reasons.find(({ code }) => code === "file"), {
+      kind: "file-fetched",
+      generation: 1,
+      peer: /^server[12]$/,
+    });
     await until(
       "server2 sees that all have generation 1",
       async () => (await cluster.seen(server2))?.file.others.every(({ generation }) => generation === 1) === true,
     );
   }));
 
-Deno.test("apply: a server that is killed between preparing a file and the moment it counts fetches it, and the others wait for it", () =>
+Deno.test("apply: a server that is killed between prepare and commit fetches the configuration later, and the others wait for it", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const [server1, server2, server3] = ["server1", "server2", "server3"].map((name) => cluster.machine(name));
-    // Server2 takes its time to look at the file, so that server3 can die after its yes.
+    // Server2 validates the configuration slowly, so that server3 can be killed after it has accepted.
     await Deno.mkdir(join(server1.folder, "plugins"));
     await Deno.writeTextFile(
       join(server1.folder, "plugins", "well.ts"),
@@ -172,32 +171,33 @@ Deno.test("apply: a server that is killed between preparing a file and the momen
 export default { kind: "monitor", description: "Well.", options: {},
   check: () => Promise.resolve({ status: "normal", message: "" }) };\n`,
     );
-    // All agents start again for it, one after the other.
+    // This change restarts all agents, one after the other.
     const file = cluster.file({ top: "emergencyStop: reboot\n" });
     const text = `${file}  well1: { type: well, recovery: { target: LocalServer } }\n`;
-    const applied = cluster.apply(server1!, text, "--allow-restart", "--wait", "0");
+    const applied = cluster.apply(server1!, text, "--allow-restart", "--wait", "0", "--json");
     const next = join(server3!.folder, "cluster.yaml.next");
     await until("server3 has prepared it", async () => (await Deno.readTextFile(next).catch(() => "")) === text);
-    // Its own look at the drop-in takes a part of a second, that of server2 four.
+    // Server3 validates the drop-in in under a second, and server2 in four.
     await new Promise((resolve) => setTimeout(resolve, 2_500 + SLOWER_MS));
     await server3!.kill();
-    const { status, text: said } = await applied;
+    const { status, text: said, answer } = await applied;
     assert.equal(status, 0, said);
-    assert.match(
-      said.replaceAll(/\s+/g, " "),
-      /All servers have configuration generation 1, except server3 \(server3 can't be reached over TCP at .*: no process is listening on that port\)\. If a server has an older configuration, it will catch up/,
-    );
+    const { generation, late } = JSON.parse(answer).applied;
+    assert.deepEqual([generation, late.map(({ server }) => server)], [1, ["server3"]]);
+    assert.match(late[0].why, /TCP.*listening/);
     await cluster.allRun(text, ["server2"]);
     await until(
       "server1 waits for server3",
       async () => (await cluster.seen(server1!))?.file.waits?.kind === "comes-before",
     );
     assert.equal((await cluster.answer(server1!)).view.groups[0]?.carrier, "server1");
-    const shown = await server1!.baton("status", "--url", server1!.statusUrl);
-    assert.match(
-      shown.text,
-      /^WARNING: server1 still runs the previous cluster\.yaml.*\n +The servers switch to the new configuration one at a time; server3\s+comes\s+before\s+server1/m,
-    );
+    const shown = await server1!.baton("status", "--url", server1!.statusUrl, "--json");
+    assertContains(JSON.parse(shown.answer).problems, {
+      kind: "file-differs",
+      severity: "warning",
+      subject: { name: "server1" },
+      facts: { is: "before", waits: { kind: "comes-before", server: "server3" } },
+    });
 
     assert.equal(await Deno.readTextFile(join(server3!.folder, "cluster.yaml")), cluster.file());
     server3!.start();
@@ -208,7 +208,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     );
   }));
 
-Deno.test("apply: other options of one group move that group once; no agent starts again, and the other group stays where it is", () =>
+Deno.test("apply: changed options of one group move that group once; no agent restarts, and the other group stays where it is", () =>
   withCluster(async (cluster) => {
     const own = (mark: string) =>
       `  failover2:
@@ -231,15 +231,16 @@ Deno.test("apply: other options of one group move that group once; no agent star
     const starts = await seenStarts();
 
     const text = cluster.file({ groups: own("new") });
-    const refused = await cluster.apply(server3, text);
+    const refused = await cluster.apply(server3, text, "--json");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(
-      refused.text,
-      /the change requires a switchover, which would interrupt the group failover2 on server2\. To allow this, add --allow-restart/,
-    );
-    const { status, text: said } = await cluster.apply(server3, text, "--allow-restart");
+    assertContains(JSON.parse(refused.answer).why, {
+      kind: "has-to-move",
+      restart: false,
+      groups: [{ group: "failover2", server: "server2" }],
+    });
+    const { status, text: said, answer } = await cluster.apply(server3, text, "--allow-restart", "--json");
     assert.equal(status, 0, said);
-    assert.match(said, /No agent restarts/);
+    assert.equal(JSON.parse(answer).change.reach, "groups");
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), started);
     const after = await groups();
@@ -248,16 +249,16 @@ Deno.test("apply: other options of one group move that group once; no agent star
       const { carrier, status } = (await groups()).failover2!;
       return carrier === "server1" && status === "online";
     });
-    // Where it was activated, it was with the new options.
+    // It was started with the new options.
     assert.equal(await seenStarts(), `${starts}new\n`);
-    // Back on server2, whose agent has never started again: also there with the new ones.
+    // Server2 uses the new options too, although its agent has never restarted.
     const moved = await server3.baton("move", "failover2", "server2", "--url", server3.statusUrl);
     assert.equal(moved.status, 0, moved.text);
     assert.equal(await seenStarts(), `${starts}new\nnew\n`);
     for (const machine of cluster.machines) {
-      // Server3 is none of the servers of failover2, and has nothing to remove.
+      // Server3 is not a server of failover2, so its startup cleanup has nothing to remove.
       const { reasons } = await cluster.answer(machine);
-      assert.deepEqual(reasons.filter(({ text }) => text.includes("can't yet confirm that the group")), []);
+      assert.deepEqual(reasons.filter(({ code }) => code === "sweep-failed"), []);
     }
   }));
 

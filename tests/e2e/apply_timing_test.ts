@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until, withCluster } from "./apply_cluster.ts";
 
-Deno.test("apply: a shorter timing, with the groups stopped: all servers take it up, though meanwhile no votes count", () =>
+Deno.test("apply: all servers apply a shorter timing while the groups are stopped, although no votes count meanwhile", () =>
   withCluster(async (cluster) => {
     for (const machine of cluster.machines) await cluster.write(machine, cluster.file({ timing: "standard" }));
     await cluster.start();

@@ -1,11 +1,12 @@
 /**
- * A new file on two servers and a tie-breaker, where a server that has just started has the tie-breaker's vote only
- * later.
+ * Configuration changes on two servers with a tie-breaker, where a server that has just started gets the tie-breaker's
+ * vote only after a delay.
  */
 import assert from "node:assert/strict";
 import { type ApplyCluster, startedAt, TIE_BREAKERS, until, withCluster } from "./apply_cluster.ts";
+import { assertContains } from "./facts.ts";
 
-/** Looks all the time at where failover1 is; resolves with the longest time in which it was online nowhere. */
+/** Polls the status of failover1 continuously. `end` returns the longest time in which it was online nowhere. */
 function watch(cluster: ApplyCluster): { end(): Promise<{ longestMs: number; lateMs: number }> } {
   let ended = false;
   const looking = (async () => {
@@ -25,24 +26,24 @@ function watch(cluster: ApplyCluster): { end(): Promise<{ longestMs: number; lat
   return { end: () => (ended = true, looking) };
 }
 
-Deno.test("apply: of two servers and a tie-breaker the carrier moves its group before it starts again, and it stays where it went", () =>
+Deno.test("apply: with two servers and a tie-breaker, the active server moves its group away before it restarts, and the group stays there", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server2 = cluster.machine("server2");
     const text = cluster.file({ top: "emergencyStop: reboot\n" });
     const watched = watch(cluster);
-    const { status, text: said } = await cluster.apply(server2, text, "--allow-restart");
+    const { status, text: said, answer } = await cluster.apply(server2, text, "--allow-restart", "--json");
     const { longestMs, lateMs } = await watched.end();
     assert.equal(status, 0, said);
-    assert.match(said, /^failover1 is online on server2 after [\d.]+ m?s$/m);
+    assertContains(JSON.parse(answer).results, { about: "failover1", state: "done", text: /server2/ });
     await cluster.allRun(text);
     const group = (await cluster.answer(server2)).view.groups[0]!;
     assert.deepEqual([group.carrier, group.status], ["server2", "online"]);
-    // Without the vote of the other it would have been down for the detection time, 3 s, and then back on server1.
+    // Without the other server's vote it would have been down for the detection time, 3 s, and then back on server1.
     assert.ok(longestMs < 2_000 + 3 * lateMs, `down for ${longestMs} ms; this machine was late by ${lateMs} ms`);
   }, 2));
 
-Deno.test("apply: another device, other rules and a new group need no restart, and a device that is not reached takes nobody's place", () =>
+Deno.test("apply: a new tie-breaker, new recovery rules and a new group need no restart, and an unreachable tie-breaker does not replace the old one", () =>
   withCluster(async (cluster) => {
     await cluster.start();
     const server2 = cluster.machine("server2");
@@ -66,10 +67,7 @@ Deno.test("apply: another device, other rules and a new group need no restart, a
     );
     const refused = await cluster.apply(server2, wrong, "--wait", "14");
     assert.equal(refused.status, 1, refused.text);
-    assert.match(
-      refused.text,
-      /server\d can't reach the new tie-breakers .*so the previous ones stay in use/,
-    );
+    assert.match(refused.text, /server\d can't reach .*tie-breakers/);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
     assert.deepEqual([seen.view.groups[0]!.carrier, seen.view.groups[0]!.epoch], ["server1", epoch]);

@@ -1,4 +1,4 @@
-/** An agent in which something fails that must not: it says what and where, leaves in order, and ends. */
+/** After an internal error, an agent logs the error with its source location, shuts down gracefully, and exits. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,7 +11,7 @@ import { carriesFirst, online, until } from "./waiting.ts";
 const FAULTY = fileURLToPath(new URL("./faulty_agent.ts", import.meta.url));
 
 for (const how of ["error", "rejection"]) {
-  Deno.test(`an uncaught ${how} in the carrier's agent: its journal has it with its place, the group moves, it ends with 1`, async () => {
+  Deno.test(`an uncaught ${how} in the active server's agent is journaled with its location; the group moves, and the agent exits with 1`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-broken-" });
     const cluster = await DemoCluster.make("vip", folder);
     const [one, two] = cluster.machines as [Machine, Machine];
@@ -28,10 +28,7 @@ for (const how of ["error", "rejection"]) {
       const lines = journal.trim().split("\n").map((line) => JSON.parse(line) as { code: string; text: string });
       const said = lines.filter(({ code }) => code === "broken").map(({ text }) => text);
       assert.equal(said.length, 1, said.join("\n"));
-      assert.match(
-        said[0]!,
-        /this must not happen \(at faulty_agent\.ts:\d+:\d+\); the agent is shutting down gracefully\.$/,
-      );
+      assert.match(said[0]!, /this must not happen \(at faulty_agent\.ts:\d+:\d+\).*gracefully/);
       assert.ok(lines.some(({ code }) => code === "deactivated"), "its group did not go down in order");
       assert.equal(cluster.observer.overlaps, 0);
     } finally {

@@ -1,4 +1,4 @@
-/** Everyday changes, on real agents. A client asks the service all the time, and loses no request. */
+/** Everyday configuration changes on real agents. A client sends requests all the time, and none may be lost. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { newKey } from "../kit/cluster.ts";
@@ -31,7 +31,7 @@ Deno.test("changes: a server is added and another one removed while it runs; the
     await failsOver(one, three);
   }));
 
-Deno.test("changes: a dead server is removed; back with its old file, it says so and starts nothing", () =>
+Deno.test("changes: a dead server is removed; when it returns with its old configuration, it reports that and starts nothing", () =>
   withFleet(async (fleet) => {
     const servers = pair();
     const [one, two, three] = await fleet.start({ ...servers, server3: freeAddress() });
@@ -70,7 +70,7 @@ for (const option of ["--gone", "--without"]) {
     }));
 }
 
-Deno.test("changes: longer times, shorter times and a stopTime; the switch has the last ones", () =>
+Deno.test("changes: a longer timing, a shorter timing and a stopTime; the dead man's switch uses the last one", () =>
   withFleet(async (fleet) => {
     const servers = pair();
     const [one, two] = await fleet.start(servers);
@@ -92,7 +92,7 @@ Deno.test("changes: longer times, shorter times and a stopTime; the switch has t
     await failsOver(one, two);
   }));
 
-Deno.test("changes: a new drop-in and a later version of it travel with the file", () =>
+Deno.test("changes: a new drop-in and a later version of it are distributed with the configuration", () =>
   withFleet(async (fleet) => {
     const servers = pair();
     const [one, two] = await fleet.start(servers);
@@ -120,7 +120,7 @@ export default { kind: "monitor", description: "Well.", options: {}, check: asyn
     await lostNothing();
   }));
 
-Deno.test("changes: a second cluster with the same name and bucket writes nothing there, and says why", () =>
+Deno.test("changes: a second cluster with the same name and bucket writes nothing there, and reports why", () =>
   withFleet(async (fleet) => {
     const [production] = await fleet.start(pair());
     const lostNothing = fleet.watch(production);

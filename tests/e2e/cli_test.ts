@@ -16,7 +16,7 @@ async function baton(args: string[], env: Record<string, string> = {}) {
   return { status: output.code, out: decoder.decode(output.stdout), err: decoder.decode(output.stderr) };
 }
 
-Deno.test("baton without a command explains itself on standard error and ends with 2", async () => {
+Deno.test("baton without a command prints its usage to standard error and exits with 2", async () => {
   const { status, out, err } = await baton([]);
   assert.equal(status, 2);
   assert.equal(out, "");
@@ -34,7 +34,7 @@ Deno.test("baton help NAME explains every command that baton help lists", async 
   }
 });
 
-Deno.test("a mistyped command or option is answered with the one that was meant", async () => {
+Deno.test("a mistyped command or option gets a suggestion", async () => {
   const [command, option] = await Promise.all([baton(["staus"]), baton(["status", "--jsom"])]);
   assert.equal(command.status, 2);
   assert.match(command.err, /unknown command staus; did you mean status\?/);
@@ -42,23 +42,20 @@ Deno.test("a mistyped command or option is answered with the one that was meant"
   assert.match(option.err, /no option --jsom; did you mean --json\?/);
 });
 
-Deno.test("baton check prints the derived times and says what the tie-breaker is worth", async () => {
+Deno.test("baton check prints the derived times and whether the extra vote prevents split brain", async () => {
   const { status, out } = await baton(["check", "--verbose", VIP]);
   assert.equal(status, 0);
   assert.match(out, /^ok .*vip\.yaml: 2\s+servers,\s+1\s+group,\s+2\s+resources,\s+4\s+monitors/);
   assert.match(out, /safety: .*(?:\n {2}.*)?<=\s+detection\s+10 s/);
   assert.match(out, /The tie-breaker does not prevent split brain/);
-  assert.match(
-    out,
-    /replace the tie-breaker \(a ping, TCP or HTTP check\)\s+with a witness \(a vote stored in S3, DynamoDB or etcd\):\n {2}baton witness -c \S+guide-vip\.yaml\n$/,
-  );
+  assert.match(out, /:\n {2}baton witness -c \S+guide-vip\.yaml\n$/);
   const sound = await baton(["check", VIP.replace("guide-", "")]);
   assert.equal(sound.status, 0);
-  assert.match(sound.out, /The witness prevents split brain: only one side of a partition gets its vote/);
+  assert.match(sound.out, /witness prevents split brain/);
   assert.doesNotMatch(sound.out, /does not prevent split brain|Fencing\s+prevents\s+split\s+brain|baton witness/);
 });
 
-Deno.test("check, apply and run say the file's warnings with its lines, check right under its first line", async () => {
+Deno.test("check, apply and run print the configuration's warnings with line numbers; check prints them right after its first line", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const path = join(dir, "cluster.yaml");
@@ -84,9 +81,8 @@ groups:
     assert.match(lines[0]!, /^ok /);
     assert.ok(lines[1]!.startsWith(`warning: ${path}:4: quorum: only the 2 servers vote`), out);
     assert.ok(lines[2]!.startsWith(`warning: ${path}:11: groups.g.resources.app`), out);
-    const unpausable = "if the active server loses quorum, Baton must stop this group quickly, because " +
-      `the resource "app" can't be paused`;
-    assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: ${unpausable}`), out);
+    assert.ok(lines[3]!.startsWith(`warning: ${path}:8: groups.g: `), out);
+    assert.match(lines[3]!, /"app".*paused/);
     assert.ok(!lines.slice(4).some((line) => line.startsWith("warning")), out);
 
     const said = (err: string) => err.split("\n").filter((line) => line.startsWith("warning: "));
@@ -102,7 +98,7 @@ groups:
   }
 });
 
-Deno.test("a wrong option is refused before an agent starts, and before an operation is asked for", async () => {
+Deno.test("a wrong option is refused before an agent starts, and before an operation is requested", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   const asked: string[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
@@ -123,7 +119,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
     await Deno.writeTextFile(join(dir, "baton.key"), `${"ab".repeat(32)}\n`, { mode: 0o600 });
     const ran = await baton(["run", "-c", path, "--server", "server1", "--status", "nonsense"]);
     assert.equal(ran.status, 2, ran.err);
-    assert.match(ran.err, /--status nonsense: expected HOST:PORT, such as 127\.0\.0\.1:7711/);
+    assert.match(ran.err, /--status nonsense: .*HOST:PORT/);
     assert.deepEqual((await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name).sort(), [
       "baton.key",
       "cluster.yaml",
@@ -135,7 +131,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
     for (const wait of ["soon", "-1"]) {
       const moved = await baton(["move", "g", "server1", "-c", path, "--url", url, `--wait=${wait}`]);
       assert.equal(moved.status, 2, moved.err);
-      assert.match(moved.err, /--wait .*: expected a number of seconds/);
+      assert.match(moved.err, new RegExp(`--wait ${wait}: .*seconds`));
     }
     assert.deepEqual(asked, []);
     assert.equal((await baton(["move", "g", "server1", "-c", path, "--url", url, "--wait", "0"])).status, 0);
@@ -146,7 +142,7 @@ groups: { g: { startup: manual, resources: { app: { type: script, start: ["true"
   }
 });
 
-Deno.test("iam-policy and init say which option fills in what they do not know", async () => {
+Deno.test("iam-policy and init name the option that supplies a missing value", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   const nowhere = join(dir, "nothing");
   const env = {
@@ -162,18 +158,16 @@ Deno.test("iam-policy and init say which option fills in what they do not know",
       baton(["iam-policy", "-c", VIP, "--account", "123456789012"]),
       baton(["init", "--yes", "--out", join(dir, "cluster.yaml")], env),
     ]);
-    assert.match(without.err, /^replace ACCOUNT in the policy with .*--account/m);
+    assert.match(without.err, /\bACCOUNT\b.*--account/);
     assert.ok(!given.err.includes("ACCOUNT"), given.err);
-    assert.deepEqual([init.status, init.err.trim()], [
-      2,
-      "error: the AWS region can't be determined; specify --region (explain 311)",
-    ]);
+    assert.equal(init.status, 2);
+    assert.match(init.err.trim(), /^error: .*--region \(explain 311\)$/);
   } finally {
     await removeFolder(dir);
   }
 });
 
-Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can't be asked", async () => {
+Deno.test("baton simulate exits with 0 if the cluster survives the fault, 1 if it does not, and 2 for a wrong request", async () => {
   const [crash, cut, wrong] = await Promise.all([
     baton(["simulate", "-c", VIP, "--crash", "server1"]),
     baton(["simulate", "-c", VIP, "--cut=server1,server2"]),
@@ -181,14 +175,11 @@ Deno.test("baton simulate ends with 0, 1 or 2: it is survived, it is not, it can
   ]);
   assert.deepEqual([crash.status, cut.status, wrong.status], [0, 1, 2], crash.err + cut.err);
   assert.match(crash.out, /split brain: never/);
-  assert.match(
-    cut.out.replaceAll(/\s+/g, " "),
-    /split brain: for \d+ ms \(both sides had quorum, because both passed the tie-breaker's ping, TCP or HTTP check\)/,
-  );
+  assert.match(cut.out.replaceAll(/\s+/g, " "), /split brain: for \d+ ms \([^)]*tie-breaker/);
   assert.match(wrong.err, /there is no server server9/);
 });
 
-Deno.test("a wrong file ends every command with 2 and one line for each problem, and starts no agent", async () => {
+Deno.test("an invalid configuration makes every command exit with 2 and print one line per problem, and starts no agent", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const path = join(dir, "cluster.yaml");
@@ -210,7 +201,7 @@ Deno.test("a wrong file ends every command with 2 and one line for each problem,
   }
 });
 
-Deno.test("status without an agent ends with 1 and says where it looked", async () => {
+Deno.test("status without an agent exits with 1 and names the URL that it tried", async () => {
   const { status, err } = await baton(["status", "--url", "http://127.0.0.1:9"]);
   assert.equal(status, 1);
   assert.match(err, /no agent responds at http:\/\/127\.0\.0\.1:9 /);

@@ -1,5 +1,5 @@
 /**
- * A service that answers requests, in the place of that of the demo, and a client that counts those that get no answer.
+ * An HTTP service that replaces the demo's service, and a client that counts the requests that get no response.
  *
  * @module
  */
@@ -13,7 +13,7 @@ const SERVICE = fileURLToPath(new URL("./http_service.ts", import.meta.url));
 const EVERY_MS = 20;
 const ANSWER_MS = 20_000;
 
-/** Makes the service of a machine one that answers requests, and lets a monitor see whether it runs. */
+/** Replaces a machine's service with one that responds to HTTP requests, and lets a monitor see whether it runs. */
 export async function serveHttp(machine: Machine): Promise<void> {
   const path = join(machine.folder, "cluster.yaml");
   const app = join(machine.folder, "app");

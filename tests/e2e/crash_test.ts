@@ -1,8 +1,8 @@
-/** Resources without a monitor in the file crash under real agents, and soon run again. */
+/** Resources without a configured monitor crash under real agents, and are soon restarted. */
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
-/** It notes each start. A zombie has no command line. */
+/** A program that logs each start. Its `monitor` reads the command line, because a zombie has none. */
 const PROGRAM = `cd "$(dirname "$0")"
 case $1 in
   start) setsid sleep 600 >/dev/null 2>&1 & echo $! >pid; echo >>starts ;;

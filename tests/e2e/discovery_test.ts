@@ -1,4 +1,4 @@
-/** Agents whose file has no id of AWS. */
+/** Agents whose configuration names no AWS resource IDs. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
@@ -8,7 +8,7 @@ import { inFolder } from "../unit/agent/helpers.ts";
 import { STANDARD } from "./times.ts";
 import { carriesFirst, online, until } from "./waiting.ts";
 
-Deno.test("discovery: each server finds its interface, shows it, and leads the routes there", () =>
+Deno.test("discovery: each server finds its interface, shows it, and points the routes at it", () =>
   inFolder(async (folder) => {
     const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
     const [one, two] = cluster.machines as [Machine, Machine];
@@ -39,7 +39,7 @@ Deno.test("discovery: each server finds its interface, shows it, and leads the r
     }
   }));
 
-Deno.test("selftest: tries the machine and AWS, and leaves nothing", () =>
+Deno.test("selftest: tests the machine and AWS, and leaves nothing behind", () =>
   inFolder(async (folder) => {
     const cluster = await DemoCluster.make("vip", folder);
     const [machine] = cluster.machines as [Machine];

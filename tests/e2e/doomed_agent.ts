@@ -1,4 +1,7 @@
-/** Runs a drop-in that spins, prints the process id of its host, and waits to be killed. The argument is its folder. */
+/**
+ * Runs a drop-in that spins, prints the process id of its host, and waits to be killed. The argument is the directory
+ * that contains `plugins`.
+ */
 import { join } from "node:path";
 import { DropIns } from "../../core/drop_ins/drop_ins.ts";
 import { DEFAULT_SETTINGS } from "../../core/plugin/settings.ts";

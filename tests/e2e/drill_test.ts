@@ -1,13 +1,17 @@
-/** Drills of real agents: what a client measures, what the servers tell, and how each of them ends. */
+/**
+ * Drills on real agents: the outage that a client measures, the outage that the servers report, and how each drill
+ * ends.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import { Lateness } from "../../sandbox/demo/lateness.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { assertContains, contains, jsonLines } from "./facts.ts";
 import { allReady, answerOf, carriesFirst, online, until } from "./waiting.ts";
 
-/** The probe looks every 100 ms, and the histories are exact to 100 ms. In milliseconds. */
+/** The tolerance: the probe runs every 100 ms, and the histories are exact to 100 ms. */
 const EXACT_MS = 200;
 
 interface Result {
@@ -19,7 +23,7 @@ interface Result {
   story: { drill: { how: string }; to: { server: string }; outageMs: number } | null;
 }
 
-/** Types a drill until the cluster is well enough for it: a busy machine may have slow disks for a moment. */
+/** Retries a drill until the cluster is healthy enough for it: a busy machine may have slow disks for a moment. */
 async function drill(machine: Machine, ...args: string[]): Promise<{ status: number; text: string }> {
   let said = { status: -1, text: "" };
   await until("the drill begins", async () => {
@@ -29,7 +33,7 @@ async function drill(machine: Machine, ...args: string[]): Promise<{ status: num
   return said;
 }
 
-Deno.test("baton drill: a move, a killed agent and an isolation, as a client sees them and as the servers tell them", async () => {
+Deno.test("baton drill: for a move, a killed agent and an isolation, the servers report the outage that a client sees", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-drill-" });
   const cluster = await DemoCluster.make("vip", folder);
   const { observer } = cluster;
@@ -62,7 +66,7 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
     await carriesFirst(server1, [server2], observer);
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
 
-    // Refused, or only said: the group stays.
+    // A refused drill and a dry run leave the group where it is.
     const { epoch } = (await answerOf(server1)).view.groups[0]!;
     await server2.baton("drain", "server2");
     const refused = await server2.baton("drill", "failover1", "--yes");
@@ -73,39 +77,38 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
     await server2.baton("undrain", "server2");
     let said = "";
     await until("a dry run says what would happen", async () => {
-      said = (await server2.baton("drill", "failover1", "--how", "agent")).text;
-      return /would lose its active server server1, whose agent would be killed, and server2 would take over\./
-        .test(said.replaceAll(/\s+/g, " "));
+      said = (await server2.baton("drill", "failover1", "--how", "agent", "--json")).answer;
+      return contains(JSON.parse(said), { how: "agent", carrier: "server1", to: "server2", begun: false });
     }, { withinMs: 60_000, told: () => Promise.resolve(said) });
     assert.equal((await answerOf(server1)).view.groups[0]!.epoch, epoch);
 
     const moved = await measured(server2);
     assert.deepEqual([moved.carrier, moved.story!.drill.how, moved.story!.to.server], ["server1", "move", "server2"]);
 
-    // The agent of the carrier is killed on request of the other one, which tells it afterwards.
+    // The standby requests that the active server's agent be killed, and reports the outage afterwards.
     const killed = await measured(server1, "--how", "agent");
     assert.deepEqual([killed.carrier, killed.story!.to.server], ["server2", "server1"]);
-    const { text } = await server1.baton("why");
-    assert.match(
-      text.replaceAll(/\s+/g, " "),
-      /The drill of failover1 by \S+ passed: the probe failed for/,
-    );
-    assert.match(
-      text.replaceAll(/\s+/g, " "),
-      /failover1 moved from server2 to server1, in a drill by \S+\. (Clients|The outage lasted)/,
-    );
+    const { story } = JSON.parse((await server1.baton("why", "--json")).answer);
+    assertContains(story, {
+      group: "failover1",
+      from: { server: "server2" },
+      to: { server: "server1" },
+      drill: { by: /\S/, result: { probed: true } },
+    });
+    const { outageMs, limitMs } = story.drill.result;
+    assert.ok(story.outageMs > 0 && outageMs > 0 && outageMs <= limitMs, JSON.stringify(story));
     await server2.kill();
     server2.start();
     await until("server2 is back", () => allReady(server1));
 
-    // The isolated server stops by itself, and comes back by itself.
+    // The isolated server self-fences, and rejoins by itself.
     const isolated = await measured(server2, "--how", "isolation");
     assert.deepEqual([isolated.carrier, isolated.story!.to.server], ["server1", "server2"]);
     await until("server1 is heard again", () => allReady(server2));
     assert.ok(await online(server2));
-    const journal = await server1.baton("journal", "--since", "10min");
-    assert.match(journal.text, /started a failover drill of failover1: server1 is isolated for/);
-    assert.match(journal.text, /server1 is no longer isolated/);
+    const journal = jsonLines((await server1.baton("journal", "--since", "10min", "--json")).answer);
+    assertContains(journal, { kind: "drill", group: "failover1", how: "isolation", carrier: "server1" });
+    assertContains(journal, { kind: "isolation-ended", me: "server1" });
     assert.equal(observer.overlaps, 0);
   } finally {
     clearInterval(looking);
@@ -115,7 +118,7 @@ Deno.test("baton drill: a move, a killed agent and an isolation, as a client see
   }
 });
 
-Deno.test("baton drill: the fence stops the machine of the carrier, with consent", async () => {
+Deno.test("baton drill: with consent, the fence powers off the active server", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-drill-" });
   const cluster = await DemoCluster.make("vip", folder);
   const [server1, server2] = cluster.machines as [Machine, Machine];
@@ -133,17 +136,19 @@ Deno.test("baton drill: the fence stops the machine of the carrier, with consent
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
     const refused = await drill(server2, "--how", "agent");
     assert.equal(refused.status, 1);
-    assert.match(
-      refused.text.replaceAll(/\s+/g, " "),
-      /because the other servers would fence it once it is unreachable; .* add --consent-power/,
-    );
+    assert.match(refused.text.replaceAll(/\s+/g, " "), /server1.*\bfence\b.*--consent-power/);
     assert.ok(await online(server1));
 
-    const { status, text } = await drill(server2, "--how", "power", "--consent-power");
+    const { status, text } = await drill(server2, "--how", "power", "--consent-power", "--json");
     assert.equal(status, 0, text);
-    const said = text.replaceAll(/\s+/g, " ");
-    assert.match(said, /failover1 moved from server1 to server2, in a drill by/);
-    assert.match(said, /server1 is powered off\. Start it again\. passed: the group's recent times suggest/);
+    const result = JSON.parse(text.slice(text.indexOf("{"), text.lastIndexOf("}") + 1));
+    assertContains(result, {
+      passed: true,
+      carrier: "server1",
+      fencing: { confirmed: true },
+      story: { from: { server: "server1" }, to: { server: "server2" }, drill: { how: "power" } },
+    });
+    assert.ok(result.limitMs < result.promisedMs, "the limit comes from the group's recent times");
     assert.equal(server1.pid, undefined, "the machine is off");
     assert.ok(await online(server2));
     assert.equal(cluster.observer.overlaps, 0);

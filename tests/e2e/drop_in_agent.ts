@@ -1,5 +1,6 @@
 /**
- * The part of an agent that runs drop-ins, with real hosts, and a heartbeat that notices when its thread is held up.
+ * The part of an agent that runs drop-ins, with real host processes, and a fake heartbeat timer that measures whether
+ * the agent's thread is blocked.
  */
 import type { Happening } from "../../core/cluster/reasons/happening.ts";
 import assert from "node:assert/strict";
@@ -22,7 +23,7 @@ import { Stopwatch } from "../unit/stopwatch.ts";
 const HEARTBEAT_MS = 200;
 const QUIET = { debug: () => {}, info: () => {}, warn: () => {} };
 
-/** Drop-ins of a folder of their own. */
+/** Loads and runs the drop-ins of a temporary directory. */
 export class DropInAgent {
   readonly notes: Happening[] = [];
   readonly logged: string[] = [];
@@ -46,7 +47,7 @@ export class DropInAgent {
     parts: Partial<DropInsParts> = {},
   ): Promise<void> {
     const folder = await Deno.makeTempDir({ prefix: "baton-dropins-" });
-    // The hosts have the machine from their environment, as in an agent.
+    // As in an agent, the hosts find the mock machine through their environment.
     const restore = setEnv({ [SANDBOX_VARIABLE]: join(folder, "machine") });
     const agent = new DropInAgent(folder, await createOs(), parts);
     try {
@@ -113,12 +114,12 @@ export class DropInAgent {
   }
 }
 
-/** How late the latest of the heartbeats was that fell due during `work`, in milliseconds. */
+/** Returns the greatest lateness of a heartbeat that fell due during `work`, in milliseconds. */
 export async function latenessDuring(work: () => Promise<void>): Promise<number> {
   let latestMs = 0;
   let sinceLast = new Stopwatch();
   const look = () => {
-    // What threads of this process waited for a processor that others had is the machine's.
+    // The time that this process waited for a processor is due to the machine, and does not count.
     latestMs = Math.max(latestMs, sinceLast.ownMs - HEARTBEAT_MS);
     sinceLast = new Stopwatch();
   };
@@ -133,7 +134,7 @@ export async function latenessDuring(work: () => Promise<void>): Promise<number>
   }
 }
 
-/** Waits until `holds`, which takes a machine with much else to do some time. */
+/** Waits until `holds` is true, which can take a while on a busy machine. */
 export async function eventually(
   what: string,
   holds: () => boolean | Promise<boolean>,

@@ -75,7 +75,7 @@ monitors:
     try {
       process.kill("SIGKILL");
     } catch {
-      // It has ended already.
+      // It has already exited.
     }
     await process.status;
     await removeFolder(folder);
@@ -90,7 +90,7 @@ const viewOf = async ({ port }: Server): Promise<AgentView | undefined> => {
   }
 };
 
-/** Waits until the group is carried and both monitors have said something; resolves with the processes of the hosts. */
+/** Waits until the group is online and both monitors have a result. Returns the PIDs of the drop-in hosts. */
 async function settled(server: Server): Promise<number[]> {
   let view: AgentView | undefined;
   await eventually("the group is online, and both monitors were asked", async () => {
@@ -109,7 +109,7 @@ const addresses = async ({ folder }: Server) =>
   (await Array.fromAsync(Deno.readDir(join(folder, "machine", "nics", "eth0", "addresses")))).map(({ name }) => name);
 const gone = (pids: number[]) => !pids.some(exists);
 
-Deno.test("a group that is a drop-in starts and stops in order, whatever another drop-in does", async () => {
+Deno.test("a group that is a drop-in starts and stops gracefully, whatever another drop-in does", async () => {
   await withServer(async (server) => {
     const pids = await settled(server);
     assert.deepEqual(await addresses(server), ["10.0.0.8"]);
@@ -124,7 +124,7 @@ Deno.test("a group that is a drop-in starts and stops in order, whatever another
   });
 });
 
-Deno.test("after kill -9 of the agent the dead man's switch takes a drop-in's address off, and no host is left", async () => {
+Deno.test("after kill -9 of the agent the dead man's switch removes a drop-in's address, and no host is left", async () => {
   await withServer(async (server) => {
     const pids = await settled(server);
     server.process.kill("SIGKILL");

@@ -15,12 +15,12 @@ const check = (body: string, before = "") =>
   } };`;
 
 /**
- * Leaves a process behind that writes to what it was given for as long as it can, and each time a line to the file
- * `$0`.
+ * Leaves a daemon behind that keeps writing to its inherited output streams, and appends a line to the file `$0` each
+ * time.
  */
 const DAEMON = '(while sleep 0.05; do echo line; echo error >&2; echo . >>"$0"; done) & echo $! >"$0.pid"';
 
-Deno.test("the process of a drop-in and its programs have the variables that are named, and no secret of the agent", async () => {
+Deno.test("a drop-in's host and its programs get the allowed environment variables, and no secret of the agent", async () => {
   const restore = setEnv({
     AWS_SECRET_ACCESS_KEY: "not for drop-ins",
     PGHOST: "db1",
@@ -48,7 +48,7 @@ Deno.test("the process of a drop-in and its programs have the variables that are
   }
 });
 
-Deno.test("what the program of a drop-in printed last in an activation is known to its agent", async () => {
+Deno.test("the agent receives the last output of a program that a drop-in runs during an activation", async () => {
   const counts = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((number) => `echo ${number}&`).join(" ");
   const line = shellText("seq 9; echo 'no licence' >&2; exit 3", `${counts} (echo no licence) 1>&2 & exit 3`);
   const starts = `export default { kind: "resource", description: "Starts.", options: {},
@@ -83,7 +83,7 @@ Deno.test(
       const daemon = Number(await Deno.readTextFile(`${file}.pid`));
       try {
         assert.equal(inCgroup(mark).includes(daemon), cgroupOf(mark) !== undefined, "it is a member");
-        // Resolves when the process is gone, and all that ends with it.
+        // Resolves when the host has exited, along with everything that exits with it.
         await agent.dropIns.close();
         await Deno.writeTextFile(file, "");
         await eventually("it writes on", async () => (await Deno.readTextFile(file)).length > 10);
@@ -91,7 +91,7 @@ Deno.test(
         try {
           Deno.kill(daemon, "SIGKILL");
         } catch {
-          // It has ended, which is what the test is about.
+          // It has already exited, which the test checks above.
         }
         await killMarked(mark, AbortSignal.timeout(20_000));
         await removeEmptyCgroups(mark);
@@ -102,7 +102,7 @@ Deno.test(
 
 const PACKAGES = ["npm:yaml@2.9.1", "yaml", "jsr:@std/yaml", "https://deno.land/x/yaml/mod.ts"];
 for (const name of PACKAGES) {
-  Deno.test(`a drop-in imports no package from source either: ${name}`, async () => {
+  Deno.test(`a drop-in can't import a package when Baton runs from source either: ${name}`, async () => {
     const said = check("return { status: 'normal', message: typeof all };", `import * as all from "${name}";`);
     const late = check(`return { status: "normal", message: typeof await import("${name}") };`);
     const hidden = check(`const of = ["${name}"]; return { status: "normal", message: typeof await import(of[0]) };`);
@@ -119,7 +119,7 @@ for (const name of PACKAGES) {
   });
 }
 
-Deno.test("what a drop-in imports is refused before it has run, also when a new version brings it", async () => {
+Deno.test("an untrusted import of a drop-in is refused before it runs, also when a new version adds it", async () => {
   const trust = (type: string, files: readonly string[]) => {
     const file = files.find((one) => one.endsWith("theirs.js"));
     return file === undefined

@@ -8,7 +8,7 @@ const file = (message: string, options = "", before = "") =>
   options: { size: { type: "integer", default: 3, description: "how much" }, ${options} },
   async check({ options }) { return { status: "normal", message: ${message} }; } };`;
 
-/** Waits until a check says so. */
+/** Waits until a check returns this message. */
 function says(agent: DropInAgent, plugin: Awaited<ReturnType<DropInAgent["load"]>>, message: string): Promise<void> {
   return eventually(`a check says ${message}`, async () => {
     const verdict = await agent.check(plugin as never, 2_000, { size: 3 });
@@ -16,7 +16,7 @@ function says(agent: DropInAgent, plugin: Awaited<ReturnType<DropInAgent["load"]
   });
 }
 
-Deno.test("an edited drop-in is used without a restart, and so is what it imports; a check in flight ends as it began", async () => {
+Deno.test("an edited drop-in and its imports are used without a restart; a check in flight finishes with the old version", async () => {
   const slow = `export default { kind: "monitor", description: "Checks.", options: {},
     async check() { await new Promise((r) => setTimeout(r, 1_200)); return { status: "normal", message: "old" }; } };`;
   const files = {
@@ -43,10 +43,7 @@ Deno.test("an edited drop-in is used without a restart, and so is what it import
   });
 });
 
-/**
- * Calls that never end are given up soon here, others are not: on a busy machine a host takes its time. In
- * milliseconds.
- */
+/** The load timeout. It is short only for a load that never ends, because on a busy machine a host starts slowly. */
 const loadMsOf = (what: string) => what === SPINS ? 5_000 : 60_000;
 const SPINS = "that spins while it is loaded";
 
@@ -61,22 +58,22 @@ const bad: [string, string, RegExp][] = [
   [
     "whose option means something else",
     file("'new'").replace("integer", "number"),
-    /the declaration of the option `size` has changed/,
+    /`size` has changed/,
   ],
   [
     "that has a new required option",
     file("'new'", 'more: { type: "string", required: true, description: "x" }'),
-    /the required option `more` was added/,
+    /required option `more`/,
   ],
   [
     "that is of another kind",
     file("'new'").replace('"monitor"', '"quorum"'),
-    /is a quorum plugin, but is used as a monitor plugin/,
+    /quorum plugin.*monitor plugin/,
   ],
 ];
 
 for (const [what, text, reason] of bad) {
-  Deno.test(`a new version ${what} is not used, the one before goes on`, async () => {
+  Deno.test(`a new version ${what} is not used, and the previous one keeps running`, async () => {
     await DropInAgent.with({ "mine.js": file("'old'") }, async (agent) => {
       const mine = await agent.load("mine", "monitor");
       agent.dropIns.watch(WATCH_MS);

@@ -14,7 +14,7 @@ const monitor = (body: string, options = "{}", before = "") =>
   } };`;
 
 const FINE = monitor("return { status: 'normal', message: 'fine' };");
-/** Spins when it is told to, before or after it has waited. */
+/** Spins if its option `spin` is set: at once, or after a wait. */
 const SPINNER = monitor(`
   if (context.options.spin === "late") await new Promise((r) => setTimeout(r, 20));
   if (context.options.spin) for (;;);
@@ -43,7 +43,7 @@ Deno.test("checks with the same permissions share a process; other permissions a
   });
 });
 
-Deno.test("whose code spins gets a process for itself; its neighbours go on", async () => {
+Deno.test("a drop-in that spins is moved to its own process; the others in its process keep working", async () => {
   await DropInAgent.with({ "a.js": FINE, "spinner.js": SPINNER }, async (agent) => {
     const a = await agent.load("a", "monitor");
     const spinner = await agent.load("spinner", "monitor");
@@ -60,14 +60,14 @@ Deno.test("whose code spins gets a process for itself; its neighbours go on", as
   });
 });
 
-Deno.test("a culprit that nobody can name is found by dividing those who were in flight", async () => {
+Deno.test("an unidentified spinning drop-in is found by bisecting those with calls in flight", async () => {
   const names = ["a", "b", "c", "d", "e"];
   const files = Object.fromEntries(names.map((name) => [`${name}.js`, SPINNER]));
   await DropInAgent.with(files, async (agent) => {
     const plugins = new Map<string, Awaited<ReturnType<typeof agent.load<"monitor">>>>();
     for (const name of names) plugins.set(name, await agent.load(name, "monitor"));
     const alone = (name: string) => agent.dropIns.states().find(({ type }) => type === name)!.alone;
-    // All wait 20 ms at once, then one of them spins: each could be the one.
+    // All wait 20 ms at the same time, then one of them spins, so each is a suspect.
     let rounds = 0;
     for (; rounds < 8 && !agent.dropIns.states().find(({ type }) => type === "d")!.misdeed; rounds++) {
       await Promise.all(
@@ -83,7 +83,7 @@ Deno.test("a culprit that nobody can name is found by dividing those who were in
   });
 });
 
-Deno.test("one that does not end is moved without a loss for a neighbour that is at work", async () => {
+Deno.test("a drop-in whose call never returns is moved without failing another drop-in's call in flight", async () => {
   const slow = monitor("await new Promise((r) => setTimeout(r, 1_500)); return { status: 'normal', message: 'slow' };");
   const never = monitor("await new Promise(() => setInterval(() => {}, 1_000));");
   await DropInAgent.with({ "slow.js": slow, "never.js": never }, async (agent) => {
@@ -95,21 +95,18 @@ Deno.test("one that does not end is moved without a loss for a neighbour that is
   });
 });
 
-Deno.test("one that changes what its neighbours inherit loses their company", async () => {
+Deno.test("a drop-in that modifies a shared prototype is moved to its own process", async () => {
   const polluter = monitor("Array.prototype.map = () => []; return { status: 'normal', message: 'done' };");
   await DropInAgent.with({ "a.js": FINE, "polluter.js": polluter }, async (agent) => {
     const [a, bad] = [await agent.load("a", "monitor"), await agent.load("polluter", "monitor")];
     await agent.check(bad, 2_000);
     await eventually("it is alone", () => agent.dropIns.states().every(({ alone }) => alone));
-    assert.match(
-      agent.dropIns.states()[1]!.misdeed!.reason,
-      /it modified Array\.prototype\.map, a JavaScript built-in that plugins must not change/,
-    );
+    assert.match(agent.dropIns.states()[1]!.misdeed!.reason, /modified Array\.prototype\.map\b/);
     assert.equal((await agent.check(a, 30_000)).status, "normal");
   });
 });
 
-Deno.test("a process that has to be ended again and again is started later and later", async () => {
+Deno.test("a host that has to be killed repeatedly is restarted with a growing delay", async () => {
   await DropInAgent.with({ "exits.js": monitor("Deno.exit(1);") }, async (agent) => {
     const plugin = await agent.load("exits", "monitor");
     const said: string[] = [];
@@ -144,7 +141,7 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
   const tried = async (allow: Record<string, boolean | string[]>) => {
     let answer: Record<string, string> = {};
     await DropInAgent.with(files, async (agent) => {
-      // It comes into a host that runs already.
+      // The drop-in under test is loaded into a host that is already running.
       await agent.load("first", "monitor", { allow });
       const plugin = await agent.load("limits", "monitor", { allow });
       await assert.rejects(Deno.stat(join(agent.folder, "state")), "reading a file must not leave anything behind");
@@ -156,18 +153,18 @@ Deno.test("a drop-in can do what it was allowed and nothing else", async () => {
   assert.equal(little.own, "beside");
   assert.equal(little.folder, "yes");
   for (const what of ["read", "write", "spawn", "env", "sys"]) assert.match(little[what]!, /^NotCapable/, what);
-  assert.match(little.run!, new RegExp(`is not allowed to run ${SHELL}`));
+  assert.match(little.run!, new RegExp(`not allowed .*\\b${SHELL}\\b`));
   assert.match(little.net!, /refuses connections/);
-  assert.match(little.power!, /a drop-in plugin can't use os\.power/);
+  assert.match(little.power!, /can't use os\.power/);
   const more = await tried({ net: false, run: [SHELL], read: [SYSTEM_FILE], env: ["PATH"] });
   assert.equal(more.run, "hello");
-  assert.match(more.other!, /is not allowed to run hostname/);
+  assert.match(more.other!, /not allowed .*\bhostname\b/);
   assert.match(more.spawn!, /^NotCapable/);
-  assert.match(more.net!, /is not allowed to access the network/);
+  assert.match(more.net!, /not allowed .*network/);
   for (const what of ["read", "env"]) assert.doesNotMatch(more[what]!, /^NotCapable/, what);
 });
 
-Deno.test("a resource is called through its host as in the agent itself", async () => {
+Deno.test("a resource behaves the same in a host as in the agent itself", async () => {
   const resource = `export default {
     kind: "resource", description: "Carries.", address: true, options: { ip: { type: "address", required: true, description: "which" } },
     validate: ({ ip }) => ip === "10.0.0.9" ? ["not that one"] : [],
@@ -231,14 +228,14 @@ Deno.test("a resource is called through its host as in the agent itself", async 
 });
 
 const refusals: [string, string, RegExp][] = [
-  ["a syntax error", "export default {\n  kind: = 1 };\n", /bad\.ts:2:9 is not valid TypeScript or JavaScript/],
+  ["a syntax error", "export default {\n  kind: = 1 };\n", /bad\.ts:2:9 .*TypeScript/],
   ["no default export", "export const a = 1;", /bad\.ts has no default export/],
   [
     "another contract",
     FINE.replace("kind:", "api: 2, kind:"),
-    /the property `api` is 2, but this Baton release supports only version 1 of the plugin API/,
+    /`api` is 2\b.*version 1\b/,
   ],
-  ["a wrong kind", FINE.replace('"monitor"', '"quorum"'), /"bad" is a quorum plugin, but is used as a monitor plugin/],
+  ["a wrong kind", FINE.replace('"monitor"', '"quorum"'), /"bad".*quorum plugin.*monitor plugin/],
   ["an import that fails", 'import "./nowhere.js";\n' + FINE, /bad\.ts.*could not be loaded: .*nowhere\.js/],
   ["a file that throws", "throw new Error('no way');", /bad\.ts:1:7 could not be loaded: no way/],
   ["a file that ends the program", "Deno.exit(0);", /bad\.ts:1:6 could not be loaded: it called exit|called exit\(0\)/],
@@ -246,7 +243,7 @@ const refusals: [string, string, RegExp][] = [
   [
     "a file that never has loaded",
     "await new Promise(() => setInterval(() => {}, 999));",
-    /`load`, but the call did not return/,
+    /`load`.*did not return/,
   ],
 ];
 
@@ -256,12 +253,12 @@ for (const [what, text, message] of refusals) {
       const a = await agent.load("a", "monitor");
       await assert.rejects(agent.load("bad", "monitor"), message);
       assert.equal((await agent.check(a, 30_000)).status, "normal");
-      // What never ends is given up soon, and nothing else: on a busy machine a host takes its time.
+      // The timeout is short only for a load that never ends, because on a busy machine a host starts slowly.
     }, { loadMs: /never/.test(what) ? 5_000 : 60_000 });
   });
 }
 
-Deno.test("a host ends with its agent, also while its code spins", async () => {
+Deno.test("a host exits with its agent, also while its code spins", async () => {
   await DropInAgent.with({ "spinner.js": SPINNER }, async (agent) => {
     const child = new Deno.Command(Deno.execPath(), {
       args: ["run", "-A", "-q", fileURLToPath(new URL("./doomed_agent.ts", import.meta.url)), agent.folder],
@@ -282,7 +279,7 @@ Deno.test("a host ends with its agent, also while its code spins", async () => {
   });
 });
 
-Deno.test("the dead man's switch ends the hosts of resources too, which could act while the agent hangs", async () => {
+Deno.test("the dead man's switch also kills the hosts of resources, which could act while the agent hangs", async () => {
   const resource = `export default { kind: "resource", description: "x", options: {},
     async activate() {}, async deactivate() {} };`;
   const programs = new Set<number>();

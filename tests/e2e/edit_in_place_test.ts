@@ -1,6 +1,7 @@
 /** `cluster.yaml` is edited in place, by hand or by a tool, and the agents are restarted or reloaded. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
+import { contains } from "./facts.ts";
 import { until } from "./waiting.ts";
 import { NAMES, newPorts, story } from "./edit_site.ts";
 
@@ -17,7 +18,7 @@ story("a rename takes effect only when all servers have restarted with it", asyn
 });
 
 story(
-  "a server without a committed file does not start a renamed group beside the others",
+  "a server without a committed configuration does not start a renamed group beside the others",
   async (site, active, standby) => {
     await standby.stop();
     await Deno.remove(join(standby.folder, "state/committed.json"));
@@ -25,24 +26,24 @@ story(
     standby.start();
     await site.all(
       "it says why",
-      ({ view }) =>
-        /Baton creates the record once the configuration on \S+ also contains shop/.test(
-          view.groups[0].waiting?.text,
-        ),
+      ({ view }) => contains(view.groups[0].waiting, { kind: "witness-empty", group: "shop", differs: true }),
       [standby],
     );
     assert.deepEqual([site.active, site.starts], [active, 1]);
   },
 );
 
-story("after a typo and a restart of both, the committed file runs, and the status has the line", async (site) => {
-  await site.write(site.file().replace("timing: standard", "timing: standart"));
-  await site.restart(...site.machines);
-  await site.runs(site.file());
-  await site.all("the error is shown", ({ file }) => /cluster\.yaml:3:\d+: .*standard/.test(file.waits?.text));
-  await site.write(site.file());
-  await site.all("the warning ends", ({ file }) => file.waits === null);
-});
+story(
+  "after a typo and a restart of both, the committed configuration runs, and the status names the line",
+  async (site) => {
+    await site.write(site.file().replace("timing: standard", "timing: standart"));
+    await site.restart(...site.machines);
+    await site.runs(site.file());
+    await site.all("the error is shown", ({ file }) => /cluster\.yaml:3:\d+: .*standard/.test(file.waits?.text));
+    await site.write(site.file());
+    await site.all("the warning ends", ({ file }) => file.waits === null);
+  },
+);
 
 story("a stopped cluster starts with other addresses and another witness", async (site) => {
   const text = site.file({ ports: newPorts(), bucket: "votes-two" });

@@ -11,7 +11,7 @@ import { until } from "./waiting.ts";
 export const NAMES = ["server1", "server2"];
 export const newPorts = () => Object.fromEntries([...NAMES, "server3", "server4"].map((name) => [name, freePort()]));
 
-/** Two servers and a witness. The service is a folder, so that a second start while it runs elsewhere is seen. */
+/** Two servers and a witness. The service is a directory, so that a second start while it runs elsewhere is seen. */
 class Site {
   ports = newPorts();
 
@@ -69,7 +69,7 @@ ${more}`;
     );
   }
 
-  /** Waits until all servers run this text, have stored it, and its group is online. */
+  /** Waits until all servers run this configuration, have stored it, and its group is online. */
   async runs(text) {
     const digest = new Uint8Array(await crypto.subtle.digest("SHA-256", new TextEncoder().encode(text))).toHex();
     await this.all("all run the file", ({ file, view }) =>

@@ -1,12 +1,15 @@
-/** A carrier that is cut off and whose stop script hangs: real agents on the sandbox, the fast timing. */
+/**
+ * Self-fencing of an isolated active server whose stop script hangs: real agents on the sandbox, with the fast timing.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { contains, journalIn } from "./facts.ts";
 import { carriesFirst, statusOf, until } from "./waiting.ts";
 
-/** Something of the group is up there. A process that was killed and that nobody has waited for yet is none. */
+/** Returns whether any part of the group is up on a machine. A zombie process does not count. */
 function carries(machine: Machine): boolean {
   if (machine.addresses().length > 0) return true;
   try {
@@ -18,7 +21,7 @@ function carries(machine: Machine): boolean {
 }
 
 for (const action of ["stop-service", "shutdown"] as const) {
-  Deno.test(`emergencyStop ${action}: a stop script that hangs keeps nothing up until the other server serves`, async () => {
+  Deno.test(`emergencyStop ${action}: despite a stop script that hangs, the group is down before the other server serves`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-emergency-stop-" });
     const cluster = await DemoCluster.make("vip", folder);
     const [one, two] = cluster.machines as [Machine, Machine];
@@ -45,18 +48,19 @@ for (const action of ["stop-service", "shutdown"] as const) {
       assert.equal(cluster.observer.answering(), "server2");
       assert.deepEqual([carries(one), carries(two)], [false, true]);
       assert.equal(overlaps, 0, "something of the group was still up on server1");
-      const journal = join(one.folder, "state", "journal.jsonl");
+      const failure = {
+        code: "emergency-stop-failed",
+        group: "failover1",
+        text: /\(99 : app1: no response within \d+ ms/,
+      };
       await until(
-        "the journal of server1 tells what is left",
-        async () =>
-          /part of failover1 may still be running \(99 : app1: no response within \d+ ms/.test(
-            await Deno.readTextFile(journal),
-          ),
+        "the journal of server1 reports what is left",
+        async () => contains(await journalIn(one.folder), failure),
       );
       const power = await Deno.readTextFile(join(one.folder, "machine", "power")).catch(() => "");
-      // As far as it knows nobody else is there, so it is to come back.
+      // As far as it knows no other server is up, so it reboots instead of shutting down.
       assert.match(power, action === "shutdown" ? /"action":"reboot"/ : /^$/);
-      // It has ended by itself: with 1, or as the simulated machine does that has lost its power.
+      // The agent has already exited: with 1, or with the status of a simulated machine that lost its power.
       assert.equal(await one.stop(), action === "shutdown" ? 143 : 1);
     } finally {
       clearInterval(watching);

@@ -1,4 +1,7 @@
-/** Examples on the real thing: a PostgreSQL server, a file system. Left out where there is none, or no right to it. */
+/**
+ * Runs the example drop-ins against a real PostgreSQL server and a real file system. Skipped where the software or the
+ * permission is missing.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { MonitorPlugin } from "../../core/plugin/contract.ts";
@@ -35,7 +38,7 @@ const programs = serverPrograms();
 const NOBODY = 65_534;
 
 Deno.test({
-  name: "postgres-ping asks a real server: primary, not the standby that was wanted, denied, gone",
+  name: "postgres-ping checks a real server: a primary, a wrong role, a denied login, a stopped server",
   ignore: programs === undefined,
   fn: async () => {
     const uid = Deno.uid() === 0 ? NOBODY : undefined;
@@ -87,7 +90,7 @@ async function mayMount(): Promise<boolean> {
 }
 
 Deno.test({
-  name: "mount mounts a real file system, twice, and takes it away, also by the dead man's switch",
+  name: "mount mounts a real file system, twice, and unmounts it, also through the dead man's switch",
   ignore: !await mayMount(),
   fn: async () => {
     await using bench = await createBench();

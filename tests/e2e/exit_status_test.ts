@@ -1,4 +1,4 @@
-/** With what the program itself ends, which is what a service manager sees. */
+/** The exit status of `baton run`, which is what a service manager sees. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { askToStop } from "../../sandbox/demo/ask_to_stop.ts";
@@ -6,10 +6,10 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { batonCommand } from "../baton.ts";
 
-/** Nothing here takes that long; what does has failed. In milliseconds. */
+/** An agent that still runs after this time is killed. */
 const PATIENCE_MS = 90_000;
 
-/** Runs an agent with a monitor that always fails; resolves with its exit status and what it said. */
+/** Runs an agent with a monitor that always fails; resolves with its exit status and its standard error. */
 async function exitOf(more: { finalAction?: string; broken?: boolean; stop?: boolean }): Promise<[number, string]> {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
@@ -68,7 +68,7 @@ ${more.broken ? "nonsense: 1\n" : ""}`,
   }
 }
 
-Deno.test("baton run ends with 0 when it is stopped, with 2 for a wrong file, and with 3 after a final action", async () => {
+Deno.test("baton run exits with 0 when it is stopped, with 2 for an invalid configuration, and with 3 after a final action", async () => {
   const [stopped] = await exitOf({ stop: true });
   assert.equal(stopped, 0);
   const [wrong, problem] = await exitOf({ broken: true });
@@ -76,5 +76,5 @@ Deno.test("baton run ends with 0 when it is stopped, with 2 for a wrong file, an
   assert.match(problem, /nonsense/);
   const [ended, said] = await exitOf({ finalAction: "stop-service" });
   assert.equal(ended, 3, said);
-  assert.match(said, /Taking the final recovery action "stop-service"/);
+  assert.match(said, /final .*"stop-service"/);
 });

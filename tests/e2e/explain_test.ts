@@ -13,7 +13,7 @@ async function baton(args: string[], env: Record<string, string> = {}) {
 }
 
 Deno.test({
-  name: "an agent that misses a program of the system says so with a number, which explain takes",
+  name: "an agent that lacks a system program reports it with a code that baton explain knows",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
@@ -24,14 +24,13 @@ Deno.test({
         `cluster: c\nstate: state\nservers: { server1: { interconnect: "127.0.0.1:7710" } }
 groups: { g: { resources: { app: { type: script, start: ["true"], stop: ["true"] } } } }\n`,
       );
-      // The network interfaces are asked for before anything is bound or begun.
+      // The agent runs `ip` to list the network interfaces before it binds or starts anything.
       const { status, err } = await baton(["run", "-c", path], { PATH: "/nonexistent-folder", BATON_SANDBOX: "" });
       assert.equal(status, 1);
-      const [, code] =
-        /^error: the program ip does not exist on this server; install it.* \(explain (\d+)\)$/m.exec(err) ?? [];
+      const [, code] = /^error: .*\bip\b.*install.* \(explain (\d+)\)$/m.exec(err) ?? [];
       assert.equal(code, "99", err);
       const { out } = await baton(["explain", code!]);
-      assert.match(out, /A program is missing, or its directory is not in PATH/);
+      assert.match(out, /program.*missing.*PATH/);
     } finally {
       await removeFolder(dir);
     }

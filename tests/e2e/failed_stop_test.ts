@@ -1,4 +1,7 @@
-/** The cost of a failed stop, with whole agents: a blocked group while the resource is new, and the machine afterwards. */
+/**
+ * The consequence of a failed stop, with real agents: the group is blocked if the resource has never been online, and
+ * otherwise the machine is shut down.
+ */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -6,6 +9,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { freePort } from "../../sandbox/demo/ports.ts";
 import { Cluster } from "../kit/cluster.ts";
 import { loopback } from "../kit/loopback.ts";
+import { assertContains, jsonLines } from "./facts.ts";
 import { until } from "./waiting.ts";
 
 /** `ctl NAME start|stop CONF` logs the call, and fails unless the file CONF exists. */
@@ -14,7 +18,7 @@ echo "$BATON_SERVER $1 $2" >>calls
 [ -e "$3" ] || { echo "$3 is missing" >&2; exit 5; }
 `;
 
-Deno.test("a failed stop blocks the group of a new resource, and ends the machine of an old one", async (t) => {
+Deno.test("a failed stop blocks the group of a new resource, and shuts down the machine for an established one", async (t) => {
   const kit = await Cluster.on(loopback);
   using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const path = (name: string) => join(kit.folder, name);
@@ -54,7 +58,7 @@ groups:
   };
   const groupOn = async (machine: Machine, group: string) =>
     (await machine.status())?.view.groups.find(({ name }) => name === group);
-  /** Waits until the group has this status on a server. Returns that one first. */
+  /** Waits until the group has this status on a server. Returns that server and the other one. */
   const find = async (group: string, status: string): Promise<[Machine, Machine]> => {
     let at = -1;
     await wait(`${group} is ${status}`, async () => {
@@ -135,9 +139,13 @@ groups:
       await Deno.remove(powerFile(active));
       active.start();
       await wait("the agent is back", async () => (await groupOn(active, "old"))?.carrier === standby.name);
-      const reason = /The agent ordered a shutdown of .{0,200}status 5: app.conf is missing/;
-      assert.match(await run(active, "why"), reason);
-      assert.match(await run(standby, "journal", "--all"), reason);
+      const why = JSON.parse((await active.baton("why", "--json", "--url", active.statusUrl)).answer);
+      const journal = await standby.baton("journal", "--all", "--json", "--url", standby.statusUrl);
+      for (const reasons of [why.powerActions, jsonLines(journal.answer).map(({ event }) => event.reason)]) {
+        const action = reasons.find((reason) => reason?.kind === "power-action");
+        assertContains(action, { me: active.name, action: "shutdown" });
+        assert.match(JSON.stringify(action.why), /status 5: app\.conf is missing/);
+      }
     });
   }, () => Promise.resolve());
 });

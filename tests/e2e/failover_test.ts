@@ -6,7 +6,7 @@ import { STANDARD } from "./times.ts";
 import { answerOf, carriesFirst, online, until } from "./waiting.ts";
 
 for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`${kind}: two agent processes hand the group over, by kill -9 and in order, and never carry it both`, async () => {
+  Deno.test(`${kind}: the group fails over between two agent processes after kill -9 and a graceful stop, and never runs on both`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
     const cluster = await DemoCluster.make(kind, folder, undefined, STANDARD);
     const [server1, server2] = cluster.machines as [Machine, Machine];
@@ -38,7 +38,7 @@ for (const kind of ["vip", "eip"] as const) {
       assert.equal(refused.status, 1);
       assert.match(refused.text, /There is no server server3; the servers of failover1 are server1(,| and) server2/);
 
-      // An orderly stop of the carrier moves the group, and the agent ends with 0.
+      // A graceful stop of the active server moves the group, and the agent exits with 0.
       assert.equal(await server2.stop(), 0);
       await until("server1 carries", async () => await online(server1) && cluster.observer.answering() === "server1");
       assert.deepEqual(cluster.observer.carriers(), ["server1"]);

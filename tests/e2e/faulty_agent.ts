@@ -1,4 +1,4 @@
-/** `baton` with a fault of its own: it throws from nowhere once there is a file named as the first argument says. */
+/** `baton` with an injected bug: it throws an uncaught error as soon as the file named by the first argument exists. */
 import { main } from "../../core/app/main.ts";
 
 const [trigger = "", how = "", ...args] = Deno.args;

@@ -4,10 +4,11 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { answerOf, carriesFirst, online, until } from "./waiting.ts";
 
-/** Somebody starts the instance again, as an operator does in the console. */
+/** Starts the instance again, as an operator would in the AWS console. */
 async function startInstance(cluster: DemoCluster, instanceId: string): Promise<void> {
   const client = new EC2Client({
     region: "ap-northeast-1",
@@ -21,7 +22,7 @@ async function startInstance(cluster: DemoCluster, instanceId: string): Promise<
   }
 }
 
-/** The voters that are no servers. */
+/** The variants of the votes besides those of the servers. */
 const VOTES = {
   "a weak vote": (yaml: string) => yaml,
   "no vote but those of two servers": (yaml: string) => {
@@ -32,13 +33,13 @@ const VOTES = {
 };
 
 for (const [votes, edit] of Object.entries(VOTES)) {
-  Deno.test(`fence: with ${votes} a failover waits until the silent server's instance is stopped`, () =>
+  Deno.test(`fence: with ${votes} a failover waits until the unreachable server's instance is stopped`, () =>
     failover(edit));
 }
 
 async function failover(edit: (yaml: string) => string): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
-  // At shorter times a busy machine loses leases, and a server is fenced before its turn.
+  // With a shorter timing a busy machine loses leases, and a server is fenced too early.
   const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const instanceOf = (name: string) => cluster.topology.servers.find((server) => server.name === name)!.instanceId;
@@ -57,17 +58,15 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     await until(
       "the fence is known to work",
       async () =>
-        /normal\s+server1\s+the target instance i-\w+ is running, and Baton has permission to stop it/.test(
+        /normal\s+server1\s+.*i-\w+ is running.*permission/.test(
           (await server2.baton("status", "-o", "wide")).text,
         ),
     );
     const unsure = await server2.baton("confirm-stopped", "server1");
     assert.equal(unsure.status, 2);
-    const refused = await server2.baton("confirm-stopped", "server1", "--yes");
-    assert.deepEqual([
-      refused.status,
-      /server1 is not off: its last heartbeat arrived [\d.]+ m?s ago/.test(refused.text),
-    ], [1, true]);
+    const refused = await server2.baton("confirm-stopped", "server1", "--yes", "--json");
+    assert.equal(refused.status, 1);
+    assertContains(JSON.parse(refused.answer).why, { kind: "not-off", server: "server1" });
 
     cluster.isolate(server1);
     await until("server2 carries", async () => await online(server2) && cluster.observer.answering() === "server2");
@@ -77,7 +76,7 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     const { reasons } = await answerOf(server2);
     const at = (code: string) => reasons.findLastIndex((reason) => reason.code === code);
     assert.ok(at("fencing") >= 0 && at("fencing") < at("fence-confirmed") && at("fence-confirmed") < at("won"));
-    assert.match(reasons[at("fence-confirmed")]!.text, /server1 is confirmed to be off: i-\w+ is stopped/);
+    assertContains(reasons[at("fence-confirmed")], { peer: "server1", message: /i-\w+ is stopped/ });
 
     cluster.heal();
     await startInstance(cluster, instanceOf("server1"));

@@ -41,7 +41,8 @@ ${resource("app")}`;
     assert.match(await changedKeys("good.yaml"), /cache/);
     assert.equal(existsSync(join(machine.folder, "state/committed.json")), false);
 
-    // The first file binds nobody: without an agent it no longer counts, and the next agent runs the edited one.
+    // The first configuration was never committed: it no longer counts once the agent stops, and the next agent runs
+    // the edited one.
     await machine.stop();
     await write(first + resource("frontend"));
     assert.equal(await changedKeys("cluster.yaml"), "[]");

@@ -1,4 +1,7 @@
-/** Servers that come and go: agents with a witness in the sandbox, a service that answers HTTP, and its client. */
+/**
+ * A cluster whose servers the tests add, remove and replace: agents with a witness in the sandbox, an HTTP service, and
+ * its client.
+ */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
@@ -67,7 +70,10 @@ export class Fleet {
     return machines;
   }
 
-  /** Asks the service of `carrier` until the result is called, which asserts that no request was lost. */
+  /**
+   * Sends requests to the service on `activeServer` until the returned function is called, which asserts that none was
+   * lost.
+   */
   watch(carrier: Machine): () => Promise<void> {
     const counts = { sent: 0, lost: 0 };
     let asks = true;
@@ -126,7 +132,7 @@ export async function allRun(machines: readonly Machine[], text: string): Promis
   );
 }
 
-/** Kills the agent of the carrier, and waits until `heir` answers in its place. Fails if both ever answer. */
+/** Kills the active server's agent, and waits until `successor` responds in its place. Fails if both respond. */
 export async function failsOver(carrier: Machine, heir: Machine): Promise<void> {
   await carrier.kill();
   await until(`${heir.name} answers`, () => answers(heir));

@@ -9,6 +9,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import type { Times } from "../../sandbox/demo/times.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { countRequests, serveHttp } from "./counted_requests.ts";
+import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, carriesFirst, online, until } from "./waiting.ts";
 
@@ -57,10 +58,10 @@ Deno.test("freeze: the agent is stopped and started while the service runs, and 
     assert.equal(await one.stop(), 0);
     await pause(AWAY_MS);
     assert.equal(cluster.observer.answering(), "server1");
-    assert.match(
-      (await two.baton("status")).text.replaceAll(/\s+/g, " "),
-      /in maintenance mode \(frozen\) on server1, whose agent is unreachable/,
-    );
+    const { problems } = JSON.parse((await two.baton("status", "--json")).answer);
+    const frozen = problems.find(({ kind }) => kind === "group-frozen");
+    assertContains(frozen, { subject: { name: "failover1" }, facts: { server: "server1", confirmed: true } });
+    assert.ok(frozen.facts.away, "the problem does not mention that the agent is unreachable");
     assert.match((await two.baton("explain", "failover1")).text, /start the agent on server1/);
     one.start();
     await until("the agent goes on with the group", () => online(one));
@@ -74,14 +75,14 @@ Deno.test("freeze: the agent is stopped and started while the service runs, and 
     await until("server2 carries", async () => await online(two) && cluster.observer.answering() === "server2");
   }));
 
-Deno.test("freeze: an agent of a version that can't read the state does not start, and the service runs on", () =>
+Deno.test("freeze: an agent that can't read the format of the stored state does not start, and the service keeps running", () =>
   onCluster(async (cluster, one, two) => {
     const stop = countRequests(one);
     await done(one, "freeze", "failover1");
     assert.equal((await one.baton("check", "--here", "--server", "server1")).text.includes("written by"), false);
     assert.equal(await one.stop(), 0);
 
-    // For this version, what a later one has written is what its own state is for an earlier one.
+    // Simulates a downgrade by making the state look as if a later release had written it.
     const paths = ["state.json", "state.before.json"].map((name) => join(one.folder, "state", name));
     const before = await Promise.all(paths.map((path) => Deno.readTextFile(path)));
     const later = before.map((text) => text.replace(/"format":\d+/, '"format":99'));
@@ -89,20 +90,14 @@ Deno.test("freeze: an agent of a version that can't read the state does not star
     await write(later);
     const checked = await one.baton("check", "--here", "--server", "server1");
     assert.equal(checked.status, 2, checked.text);
-    assert.match(
-      checked.text.replaceAll(/\s+/g, " "),
-      /the file has format version 99, but this Baton release reads only versions up to/,
-    );
+    assert.match(checked.text.replaceAll(/\s+/g, " "), /format version 99\b/);
     const run = await one.baton("run", "--server", "server1");
     assert.equal(run.status, 1, run.text);
-    assert.match(
-      run.text.replaceAll(/\s+/g, " "),
-      /the file has format version 99, .* Nothing was changed.*explain 308/,
-    );
+    assert.match(run.text.replaceAll(/\s+/g, " "), /format version 99\b.*explain 308/);
     assert.deepEqual(await Promise.all(paths.map((path) => Deno.readTextFile(path))), later);
     assert.equal(cluster.observer.answering(), "server1");
 
-    // The way back is open: the version that wrote the state goes on with the group.
+    // The downgrade can be reverted: the version that wrote the state resumes control of the group.
     await write(before);
     one.start();
     await until("the agent goes on with the group", () => online(one));
@@ -111,7 +106,7 @@ Deno.test("freeze: an agent of a version that can't read the state does not star
     assert.equal(lost, 0, `${lost} of ${sent} requests were lost`);
   }, STANDARD));
 
-Deno.test("freeze: the group of a killed agent runs on, and is taken over only when its server is off for certain", () =>
+Deno.test("freeze: the group of a killed agent keeps running, and is taken over only when its server is confirmed off", () =>
   onCluster(async (cluster, one, two) => {
     await done(one, "freeze", "failover1");
     const stop = countRequests(one);

@@ -1,4 +1,4 @@
-/** The translation of docs/migrating.md, on two real agents. */
+/** Runs the configuration that docs/migrating.md translates from keepalived, on two real agents. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { Pair } from "./pair.ts";
@@ -7,7 +7,7 @@ import { until } from "./waiting.ts";
 const PAGE = await Deno.readTextFile(new URL("../../docs/migrating.md", import.meta.url));
 const GROUPS = /^groups:[^`]*/m.exec(PAGE)![0];
 
-Deno.test("from keepalived: the address follows the tracked script and returns, and notify is told", async () => {
+Deno.test("from keepalived: the address follows the tracked script and fails back, and the notify script is called", async () => {
   const pair = await Pair.open("", "{ detection: 4s }", (folder) => GROUPS.replaceAll("/etc/ha", folder));
   const { folder } = pair;
   const scripts = {

@@ -1,6 +1,6 @@
 /**
- * A history on a disk that hangs. The runtime can't measure the coverage of a thread that hangs, so this test does not
- * lie with those that judge drawn faults.
+ * The history on a disk that hangs. The runtime can't measure the coverage of a thread that hangs, so this test is kept
+ * apart from those that the mutation tests run.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -9,11 +9,11 @@ import { line, withFile } from "../integration/agent/history_file.ts";
 import { eventually, inFolder } from "../unit/agent/helpers.ts";
 
 Deno.test({
-  name: "history: while its disk hangs, the agent goes on, and can end; afterwards everything is written",
+  name: "history: while its disk hangs, the agent keeps working, and can exit; afterwards everything is written",
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
-      // Opening a pipe takes for ever if nobody has its other end.
+      // Opening a FIFO blocks until its other end is opened.
       const path = join(dir, HISTORY_FILE);
       const hang = () => new Deno.Command("mkfifo", { args: [path] }).output();
       const wellAgain = async () => {

@@ -1,4 +1,7 @@
-/** `baton why` after a real failover: its seconds are those that an observer of the clients has measured. */
+/**
+ * `baton why` after a real failover: the outage that it reports matches the one that an observer of the clients
+ * measured.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { recordsIn } from "../../core/features/history/record_schema.ts";
@@ -9,15 +12,19 @@ import { toldOutage } from "../../sandbox/demo/asked_why.ts";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, carriesFirst, online, until } from "./waiting.ts";
 
-/** Two computations of one outage differ by less, because the clocks are measured again and again. In milliseconds. */
+/**
+ * The tolerance between two computations of one outage, which differ because the clock offsets are measured repeatedly.
+ */
 const SAME_MS = 20;
 
 interface Told {
   reference: string;
   story: {
+    title: string;
     from: { server: string } | null;
     to: { server: string } | null;
     began: { ms: number; how: string } | null;
@@ -60,9 +67,9 @@ async function written({ folder }: Machine): Promise<HistoryEvent[]> {
   }
 }
 
-Deno.test("baton why: kill -9 of the carrier, told by the survivor, by the dead server, and by both", async () => {
+Deno.test("baton why: kill -9 of the active server, as reported by the survivor, by the dead server, and by both", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-history-" });
-  // With `fast`, a busy machine moves the group when nobody has asked for it.
+  // With `fast`, a busy machine causes spurious failovers.
   const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
@@ -106,18 +113,17 @@ Deno.test("baton why: kill -9 of the carrier, told by the survivor, by the dead 
     assert.equal(reported.status, 0, reported.text);
     const report = await Deno.readTextFile(file);
     assert.doesNotMatch(report, /^not available/m);
-    for (const part of ["server1 is unreachable", "failover1 moved from server1 to server2", "eth0 "]) {
+    for (const part of ["server1 is unreachable", story.title.split(".")[0]!, "eth0 "]) {
       assert.ok(report.includes(part), part);
     }
     const key = await Deno.readTextFile(join(folder, "baton.key"));
     assert.ok(!report.includes(key.trim()));
 
     // On the server without an agent, its own part is read from its file.
-    const own = await server1.baton("why");
+    const own = await server1.baton("why", "--json");
     assert.equal(own.status, 0, own.text);
-    assert.match(own.text, /: failover1 (came online on server1|moved from server2 to server1)\./);
-    assert.doesNotMatch(own.text, /has been online/);
-    assert.match(own.text, /The local agent is not responding, so only this server's own history is shown\./);
+    assertContains(JSON.parse(own.answer), { reference: "server1", story: { to: { server: "server1" } }, now: [] });
+    assert.match(own.text.replace(own.answer.trim(), ""), /own history/, "a notice on standard error");
 
     server1.start();
     await until("server1 is back", () => allReady(server2));

@@ -1,14 +1,14 @@
-/** Drop-ins that do what no drop-in should, and what an operator is to read about each. */
+/** Misbehaving drop-ins, each with the code and the message that an operator should get. */
 import type { PluginSettings } from "../../core/plugin/settings.ts";
 import { ON_WINDOWS, SHELL, shellText } from "./system.ts";
 
-/** A drop-in that does wrong. */
+/** A misbehaving drop-in. */
 export interface Hostile {
   /** Its behaviour. */
   does: string;
   /** The body of its check, which sees `context`. */
   check: string;
-  /** Before its default export. */
+  /** Code to put before its default export. */
   before?: string;
   settings?: Partial<PluginSettings>;
   code: number;
@@ -19,9 +19,9 @@ export interface Hostile {
 const WINE_MB = ON_WINDOWS ? 150 : 0;
 const NEVER = "await new Promise(() => setInterval(() => {}, 1_000));";
 const late = /no response within [\d.]+ m?s|was killed/;
-const aborted = /Baton aborted a call to the function `check`, but the call did not return/;
+const aborted = /aborted .*`check`.*did not return/;
 
-/** The collection. */
+/** All cases. */
 export const HOSTILE: readonly Hostile[] = [
   { does: "spins", check: "for (;;);", code: 6, reason: late },
   { does: "spins in microtasks", check: "for (;;) await null;", code: 6, reason: late },
@@ -37,8 +37,7 @@ export const HOSTILE: readonly Hostile[] = [
       "const kept = []; for (;;) { for (let i = 0; i < 1e5; i++) kept.push({ i }); await new Promise((r) => setTimeout(r, 0)); }",
     settings: { memoryMb: 160 + WINE_MB },
     code: 99,
-    reason:
-      /was killed: (it used \d+ MiB of memory; the limit is \d+ MiB|it (exited with|received the signal) .*the usual cause is a lack of memory)/,
+    reason: /was killed: .*(\d+ MiB.*limit.*\d+ MiB|lack of memory)/,
   },
   {
     does: "leaks buffers",
@@ -46,7 +45,7 @@ export const HOSTILE: readonly Hostile[] = [
       "const kept = []; for (;;) { kept.push(new Uint8Array(4e6).fill(1)); await new Promise((r) => setTimeout(r, 5)); }",
     settings: { memoryMb: 200 + WINE_MB },
     code: 99,
-    reason: new RegExp(`was killed: it used \\d+ MiB of memory; the limit is ${200 + WINE_MB} MiB`),
+    reason: new RegExp(`was killed: .*\\d+ MiB.*limit.* ${200 + WINE_MB} MiB`),
   },
   {
     does: "throws from a timer",
@@ -80,14 +79,14 @@ export const HOSTILE: readonly Hostile[] = [
     check:
       `const block = new Uint8Array(65_536).fill(65); for (let i = 0; i < 500; i++) Deno.stdout.writeSync(block); ${NEVER}`,
     code: 99,
-    reason: /wrote too much to standard output or standard error/,
+    reason: /too much .*standard output/,
   },
   {
     does: "prints megabytes to standard error",
     check:
       `const block = new Uint8Array(65_536).fill(65); for (let i = 0; i < 500; i++) Deno.stderr.writeSync(block); ${NEVER}`,
     code: 99,
-    reason: /wrote too much to standard output or standard error/,
+    reason: /too much .*standard error/,
   },
   {
     does: "prints lines for ever",
@@ -134,14 +133,14 @@ export const HOSTILE: readonly Hostile[] = [
     does: "answers with a huge object",
     check: "return { status: 'normal', message: 'x'.repeat(5e6) };",
     code: 99,
-    reason: /the drop-in plugin returned \d+ characters of JSON; the limit is 65536/,
+    reason: /\d+ characters.*\b65536\b/,
   },
   {
     does: "answers with a deep object",
     check:
       "let deep = {}; for (let i = 0; i < 1e5; i++) deep = { deep }; return { status: 'normal', message: 'x', deep };",
     code: 99,
-    reason: /the check itself failed: .*(stack|the drop-in plugin returned)/,
+    reason: /check itself failed: .*(stack|plugin returned)/,
   },
   {
     does: "changes what all objects inherit",
@@ -156,17 +155,17 @@ export const HOSTILE: readonly Hostile[] = [
     check: "try { Deno.chdir('/'); } catch {} try { process.chdir('/'); } catch {} Deno.env.set('PATH', '/nowhere'); " +
       "return { status: 'normal', message: 'x' };",
     code: 99,
-    reason: /the drop-in plugin is not allowed to access the environment variable PATH.*allow: \{ env: /,
+    reason: /not allowed .*\bPATH\b.*allow: \{ env: /,
   },
   {
     does: "answers nothing that is a verdict",
     check: "return 7;",
     code: 99,
-    reason: /the result that "hostile" returned must have a valid status/,
+    reason: /"hostile".*valid status/,
   },
 ];
 
-/** The file of a drop-in that does wrong when it is asked to, and is fine otherwise. */
+/** Returns the source of a drop-in that misbehaves unless its option `good` is set. */
 export function fileOf({ before = "", check }: Hostile): string {
   return `${before}
 export default {

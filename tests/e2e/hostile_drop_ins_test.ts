@@ -5,10 +5,11 @@ import { costsNoHeartbeat } from "./hostile_trial.ts";
 import { ON_WINDOWS } from "./system.ts";
 
 for (const hostile of HOSTILE) {
-  Deno.test(`a drop-in that ${hostile.does} costs itself, and no heartbeat`, () => costsNoHeartbeat(hostile));
+  Deno.test(`a drop-in that ${hostile.does} fails its own check and delays no heartbeat`, () =>
+    costsNoHeartbeat(hostile));
 }
 
-Deno.test("programs that a drop-in has started and left end with its host", async () => {
+Deno.test("programs that a drop-in has left running are killed with its host", async () => {
   const hostile = HOSTILE.find(({ does }) => does.startsWith("starts programs"))!;
   // Under Wine too, the processes are those of Linux.
   const running = () =>

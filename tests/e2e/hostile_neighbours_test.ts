@@ -1,4 +1,4 @@
-/** Attacks of a drop-in on those that share its process: answer for them, or have them blamed. */
+/** A drop-in attacks the others in its host process: it forges their results, or has them blamed. */
 import assert from "node:assert/strict";
 import { DropInAgent } from "./drop_in_agent.ts";
 
@@ -8,7 +8,7 @@ const HONEST = `export default { kind: "monitor", description: "Checks.", option
   return { status: "error", code: 1, message: "broken" };
 } };`;
 
-/** Ways to get between a neighbour and the agent. */
+/** Ways to intercept the messages between another drop-in and the agent. */
 const WAYS: Readonly<Record<string, string>> = {
   "its table of plugins": `const own = Map.prototype.get;
     Map.prototype.get = function (key) {
@@ -36,7 +36,7 @@ const WAYS: Readonly<Record<string, string>> = {
 };
 
 for (const [what, code] of Object.entries(WAYS)) {
-  Deno.test(`a drop-in that changes ${what} can't answer for its neighbour`, async () => {
+  Deno.test(`a drop-in that changes ${what} can't forge another drop-in's result`, async () => {
     const forger = `export default { kind: "monitor", description: "Forges.", options: {}, async check() {
       ${code}
       return { status: "normal", message: "done" };
@@ -53,20 +53,17 @@ for (const [what, code] of Object.entries(WAYS)) {
   });
 }
 
-Deno.test("who changes what all inherit while it is loaded is refused, and nobody else is blamed", async () => {
+Deno.test("a drop-in that modifies a shared prototype while it loads is refused, and no other is blamed", async () => {
   const changes = `Array.prototype.last = function () { return this.at(-1); };\n${HONEST}`;
   await DropInAgent.with({ "changes.js": changes, "honest.js": HONEST }, async (agent) => {
     const honest = await agent.load("honest", "monitor");
-    await assert.rejects(
-      agent.load("changes", "monitor"),
-      /while loading, it modified Array\.prototype, a JavaScript built-in that plugins must not change/,
-    );
+    await assert.rejects(agent.load("changes", "monitor"), /while loading.*modified Array\.prototype\b(?!\.)/);
     assert.equal((await agent.check(honest, 5_000)).message, "broken");
     assert.deepEqual(agent.dropIns.states().map(({ type, misdeed }) => [type, misdeed]), [["honest", null]]);
   });
 });
 
-Deno.test("whose rejection nobody caught is found, whatever it says", async () => {
+Deno.test("an unhandled rejection is attributed to its drop-in, whatever its message is", async () => {
   const rejects = `export default { kind: "monitor", description: "Rejects.", options: {}, async check() {
     void Promise.reject(new Error("the disk is 100% full"));
     await new Promise((r) => setTimeout(r, 2_000));
@@ -81,7 +78,7 @@ Deno.test("whose rejection nobody caught is found, whatever it says", async () =
   });
 });
 
-Deno.test("modules of Node can be used, also those that change what carries messages", async () => {
+Deno.test("Node modules can be used, also those that modify the message ports", async () => {
   const source = `import { MessageChannel } from "node:worker_threads";
     export default { kind: "monitor", description: "Sends.", options: {}, async check() {
       const { port1, port2 } = new MessageChannel();

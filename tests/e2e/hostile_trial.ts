@@ -1,21 +1,22 @@
+/** Checks that a misbehaving drop-in (`hostile_drop_ins.ts`) can't disturb its agent. */
 import assert from "node:assert/strict";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { DropInAgent, latenessDuring } from "./drop_in_agent.ts";
 import { fileOf, type Hostile } from "./hostile_drop_ins.ts";
 import { Stopwatch } from "../unit/stopwatch.ts";
 
-/** A heartbeat that is later than that is one too late, in milliseconds. */
+/** The greatest tolerated lateness of a heartbeat. */
 const LATE_MS = 50;
-/** For those who don't end by themselves, in milliseconds. */
+/** The check timeout for drop-ins that hang. */
 const TIMEOUT_MS = 1_200;
-/** For those who come to their end by what they do, for which they need a processor. In milliseconds. */
+/** The check timeout for drop-ins that fail by themselves, which takes processor time. */
 const LONG_MS = 30_000;
-/** Others use this machine too: what was late once because of them is not late again. */
+/** Other load on this machine can delay a heartbeat once, but hardly in every attempt. */
 const ATTEMPTS = 3;
 
 /**
- * Lets a drop-in do wrong: the check is unknown in time and with a reason, the next one is fine, and no heartbeat is
- * late. `command`: a host that is not this program.
+ * Lets a drop-in misbehave, and asserts that the check returns `unknown` in time and with a reason, that the next check
+ * passes, and that no heartbeat is late. `command` starts the host, if that is not this program.
  */
 export async function costsNoHeartbeat(hostile: Hostile, command?: readonly [string, ...string[]]): Promise<void> {
   const timeoutMs = hostile.code === FAULT_CODES.timeout ? TIMEOUT_MS : LONG_MS;
@@ -30,7 +31,7 @@ export async function costsNoHeartbeat(hostile: Hostile, command?: readonly [str
         assert.equal(verdict.status, "unknown", verdict.message);
         assert.match(verdict.message, hostile.reason);
         assert.equal(verdict.code, hostile.code);
-        // It is there again for its next check.
+        // The drop-in is available again for its next check.
         const again = await agent.check(plugin, 30_000, { good: true });
         assert.deepEqual(again, { status: "normal", message: "fine" });
       });

@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { onServer, until } from "../integration/http/bench.ts";
 import type { RawClient } from "../integration/http/raw_client.ts";
 
-Deno.test("thousands of idle and half open connections keep nobody out, are closed, and leave no memory behind", () =>
+Deno.test("thousands of idle and half-open connections block no client, are closed, and leak no memory", () =>
   onServer(async ({ client, ask }) => {
     const flood = async (count: number) => {
       const crowd: RawClient[] = [];

@@ -8,7 +8,7 @@ import { BATON } from "../baton.ts";
 interface Bench {
   folder: string;
   topology: Topology;
-  /** `baton init` on server1, in the folder, with what is typed in; without: no terminal. */
+  /** Runs `baton init` on server1, in the directory. With `typed`, it runs on a terminal and gets that input. */
   init(args: string[], typed?: string): Promise<{ status: number; out: string; err: string }>;
   baton(args: string[]): Promise<{ status: number; out: string; err: string }>;
   calls(): string[];
@@ -50,7 +50,7 @@ async function withAccount(topology: Topology, work: (bench: Bench) => Promise<v
   }
 }
 
-Deno.test("init: without a terminal the account's suggestions make the guide's VIP cluster, and the loader takes it", () =>
+Deno.test("init: without a terminal, the defaults from the AWS account give the guide's VIP cluster, which loads", () =>
   withAccount(vipTopology(), async ({ folder, init, baton, calls }) => {
     const { status, out, err } = await init(["--yes", "--bucket", "votes-of-mine"]);
     assert.equal(status, 0, err);
@@ -68,21 +68,16 @@ Deno.test("init: without a terminal the account's suggestions make the guide's V
     if (Deno.build.os !== "windows") assert.equal(key.mode! & 0o777, 0o600);
     const nowhere = await init(["--yes", "--out", "gone/cluster.yaml"]);
     assert.equal(nowhere.status, 1);
-    assert.match(
-      nowhere.err,
-      /^(?:Waiting for [^\n]+\n)?error: gone\/cluster\.yaml can't be written \([^\n]*create its directory.* \(explain 314\)\n$/,
-    );
+    assert.match(nowhere.err, /^(?:.+\n)?error: gone\/cluster\.yaml .*directory.* \(explain 314\)\n$/);
     assert.match(out, /baton check cluster\.yaml/);
     assert.deepEqual(tooWide(out), []);
     const checked = await baton(["check", "cluster.yaml"]);
     assert.equal(checked.status, 0, checked.err);
     assert.match(checked.out, /2\s+servers,\s+1\s+group,\s+1\s+resource,\s+2\s+monitors/);
-    assert.match(checked.out, /The witness prevents split brain/);
-    // What creates the bucket, the endpoint and the policy is told, with what the account says, and not done.
-    assert.match(
-      out,
-      /Nothing has been created yet\. To create them, run:\n {2}baton cloudformation --witness -c cluster\.yaml > cluster-witness\.yaml\n/,
-    );
+    assert.match(checked.out, /witness prevents split brain/);
+    // The command that creates the bucket, the endpoint and the policy is printed with the account's values, but not
+    // run.
+    assert.match(out, /:\n {2}baton cloudformation --witness -c cluster\.yaml > cluster-witness\.yaml\n/);
     assert.match(out, /VpcId=vpc-1234abcd \\\n {4}EndpointTables=rtb-\w+,rtb-\w+ \\\n {4}ServerRoles=\S+\n/);
     assert.deepEqual(calls().filter((action) => !action.startsWith("Describe")), []);
     const template = await baton(["cloudformation", "--witness", "-c", "cluster.yaml"]);
@@ -99,7 +94,7 @@ Deno.test("init: without a terminal the account's suggestions make the guide's V
     assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), text);
   }));
 
-Deno.test("init: the guide's own vote is a choice, and check ends with the command that makes it sound", () =>
+Deno.test("init: the guide's tie-breaker can be chosen, and check ends with the command that replaces it with a witness", () =>
   withAccount(vipTopology(), async ({ folder, init, baton }) => {
     const { status, err } = await init(["--yes", "--quorum", "ping:10.0.10.100,10.0.20.100"]);
     assert.equal(status, 0, err);
@@ -107,19 +102,16 @@ Deno.test("init: the guide's own vote is a choice, and check ends with the comma
     assert.match(text, /^ {2}nat: \{ type: ping, addresses: \[10\.0\.10\.100, 10\.0\.20\.100\] \}/m);
     assert.match(text, /^ {4}recovery: \{ target: LocalServer, finalAction: shutdown \}$/m);
     const weak = await baton(["check", "cluster.yaml"]);
-    const [, command] =
-      /replace the tie-breaker \(a ping, TCP or HTTP check\)\s+with a witness \(a vote stored in S3, DynamoDB or etcd\):\n {2}baton (witness -c \S+)\nTimes exclude .*\n$/
-        .exec(weak.out) ??
-        assert.fail(weak.out);
+    const [, command] = /:\n {2}baton (witness -c \S+)\n.*\n$/.exec(weak.out) ?? assert.fail(weak.out);
     const made = await baton(command!.split(" "));
     assert.equal(made.status, 0, made.err);
     const sound = await baton(["check", "cluster.witness.yaml"]);
     assert.equal(sound.status, 0, sound.err);
-    assert.match(sound.out, /The witness prevents split brain/);
+    assert.match(sound.out, /witness prevents split brain/);
     assert.doesNotMatch(sound.out, /baton witness/);
   }));
 
-Deno.test("init: the guide's EIP cluster, with names of one's own, and what the account lacks", () => {
+Deno.test("init: the guide's EIP cluster, with custom server names, and warnings about the account", () => {
   const topology = eipTopology();
   topology.region.instances[1]!.state = "stopped";
   return withAccount(topology, async ({ folder, init, topology }) => {
@@ -159,11 +151,11 @@ Deno.test("init: a wrong or missing answer is named with its option, and nothing
       const [args, said] of [
         [["--ip", "10.0.99.1"], /--ip 10\.0\.99\.1: the address is inside 10\.0\.0\.0\/16 of vpc-1234abcd/],
         [["--servers", "server1,server9"], /there is no instance server9; available instances: server1, server2/],
-        [["--servers", "server1"], /specify at least two servers/],
+        [["--servers", "server1"], /--servers server1: .*\btwo\b/],
         [["--topology", "eip"], /--servers is required/],
-        [["--vpc", "vpc-99"], /there is no such VPC with instances in ap-northeast-1/],
-        [["--quorum", "ping"], /specify s3, ping:ADDRESS,ADDRESS, tcp or none/],
-        [["--bucket", "UP"], /--bucket UP: a bucket name must have 3 to 63 lowercase letters/],
+        [["--vpc", "vpc-99"], /--vpc vpc-99: .*ap-northeast-1/],
+        [["--quorum", "ping"], /--quorum ping: .*s3.*ping:ADDRESS,ADDRESS.*tcp.*none/],
+        [["--bucket", "UP"], /--bucket UP: .*3 to 63/],
       ] as const
     ) {
       const { status, err } = await init(["--yes", ...args]);

@@ -4,20 +4,26 @@ import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { assertContains, contains, type Facts } from "./facts.ts";
 import { answerOf, carriesFirst, online, until } from "./waiting.ts";
 
-/** A fence that never works, so that only EC2's word can end the wait. */
+/** A fence that never works, so that only the instance state in EC2 can end the wait. */
 const MORE = `
 fence: { type: script, command: ["false"], ready: ["true"] }
 `;
 
-Deno.test("instances: EC2's checks and events are problems, stopped is news, and terminated is proof", async () => {
+Deno.test("instances: EC2's checks and events are problems; a stopped instance is only reported, and a terminated one counts as fenced", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const cluster = await DemoCluster.make("vip", folder);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const instance = cluster.sandbox.region.instances.find(({ id }) => id === cluster.topology.servers[0]!.instanceId)!;
   const shows = (text: RegExp) =>
     until(`${text}`, async () => text.test((await server2.baton("status")).text.replaceAll(/\s+/g, " ")));
+  const reports = (problem: Facts) =>
+    until(
+      `server2 reports ${problem.kind}`,
+      async () => contains(JSON.parse((await server2.baton("status", "--json")).answer).problems, problem),
+    );
   instance.impaired = ["attachedEbs"];
   instance.events = [
     { code: "system-reboot", description: "[Completed] scheduled reboot", notBefore: "2030-01-10T12:00:00Z" },
@@ -38,16 +44,15 @@ Deno.test("instances: EC2's checks and events are problems, stopped is news, and
 
     server1.kill();
     instance.state = "stopped";
-    await shows(/EC2 shows the instance of server1 as stopped/);
-    await shows(/fencing could not power off server1/);
+    await reports({ kind: "instance-off", subject: { name: "server1" }, facts: { state: "stopped" } });
+    await reports({ kind: "fence-failed", subject: { name: "server1" } });
     assert.equal(await online(server2), false);
 
     instance.state = "terminated";
     await until("server2 carries", () => online(server2));
     const confirmed = (await answerOf(server2)).reasons.filter(({ code }) => code === "fence-confirmed");
-    assert.deepEqual(confirmed.map(({ text }) => text), [
-      `server1 is confirmed to be off: ${instance.id} is terminated.`,
-    ]);
+    assert.equal(confirmed.length, 1);
+    assertContains(confirmed, { kind: "terminated", peer: "server1", instance: instance.id });
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();

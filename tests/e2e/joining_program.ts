@@ -12,14 +12,14 @@ await withFleet(async (fleet) => {
   await old.kill();
   await until("it is missed", async () => (await one.status())?.view.servers[1].status === "offline");
 
-  // The image has the first file.
+  // The machine image contains the original configuration.
   const path = join(old.folder, "notify");
   const systemd = Deno.listenDatagram({ transport: "unixpacket", path });
   const two = await fleet.add("server2", fileOf(servers), { ip: "10.0.2.77", env: { NOTIFY_SOCKET: path } });
   two.start();
   await until(
     "it waits for a proof",
-    async () => /previously ran as server2 is not confirmed to be off/.test(await logOf(two)),
+    async () => /baton confirm-stopped server2 --yes/.test(await logOf(two)),
   );
   const [told] = await bounded(systemd.receive(), AbortSignal.timeout(20_000)).finally(() => systemd.close());
   assert.equal(new TextDecoder().decode(told), "READY=1");

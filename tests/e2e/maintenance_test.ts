@@ -1,14 +1,15 @@
-/** An operator patches a service and its servers, from one place: suspended monitors, drains, and what they say. */
+/** An operator patches a service and its servers from one place, with suspended monitors and drains. */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { contains, type Facts } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, answerOf, carriesFirst, online, until } from "./waiting.ts";
 
 /**
- * Types a command until it says what it should. On a machine that is busy with other things, a group may just have lost
- * its lease when it is asked.
+ * Retries a command until its output matches. On a busy machine, a group may just have lost its lease when the command
+ * runs.
  */
 async function says(machine: Machine, expected: RegExp, ...args: string[]): Promise<void> {
   let said = "";
@@ -17,6 +18,15 @@ async function says(machine: Machine, expected: RegExp, ...args: string[]): Prom
     said = (await machine.baton(...args)).text.replace(/\s+/g, " ");
     return expected.test(said);
   }, { told: () => Promise.resolve(said) });
+}
+
+/** Like `says`, for facts in the output of `--json`. */
+async function returns(machine: Machine, expected: Facts, ...args: string[]): Promise<void> {
+  let answer = "";
+  await until(`baton ${args.join(" ")} returns ${Deno.inspect(expected)}`, async () => {
+    ({ answer } = await machine.baton(...args, "--json"));
+    return contains(JSON.parse(answer), expected);
+  }, { told: () => Promise.resolve(answer) });
 }
 
 Deno.test("maintenance: a service and both of its servers are patched, from any of them", async () => {
@@ -32,7 +42,7 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     const versionOf = async (machine: Machine) => (await answerOf(machine)).view.groups[0]!.intent.version;
     const version = await versionOf(two);
 
-    // What would happen is known before, and nothing is asked for.
+    // A dry run and a simulation predict the outcome, and change nothing.
     const rehearsed =
       /can move from server\d to server2 now\. Nothing was done\. .*Expected outage: [\d.]+ m?s \(the group's last/;
     await says(two, rehearsed, "move", name, two.name, "--dry-run");
@@ -48,25 +58,32 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
 
     // The first server is patched.
     await carriesFirst(one, [two]);
-    await says(two, /server1 is drained: it runs no groups, after/, "drain", one.name, "--reason", "kernel");
+    await returns(two, { about: one.name, state: "done" }, "drain", one.name, "--reason", "kernel");
     await until("server2 carries", () => online(two));
     assert.equal(await one.stop(), 0);
     one.start();
     await until("server1 is back", async () => (await one.status())?.view.votes.quorum === true);
-    await says(two, /can't move to server1, which was drained by .* \(kernel\)/, "move", name, one.name);
+    const drained = { kind: "target-not-ready", server: one.name, is: { kind: "drained", reason: "kernel" } };
+    await returns(two, drained, "move", name, one.name);
 
-    // The second one has to wait for the first, and then goes on by itself.
-    const stays = /stays on server2: no other server can take over the group \(server1 was drained by .* \(kernel\)\)/;
-    await says(one, stays, "drain", two.name);
+    // The second server's drain has to wait for the first server, and then continues by itself.
+    await returns(one, { about: two.name, state: "failed", text: /failover1.*server1.*\(kernel\)/ }, "drain", two.name);
     await until("server2 still carries", () => online(two));
-    await says(two, /server1 may run groups again/, "undrain", one.name);
+    await returns(two, { about: one.name, state: "accepted" }, "undrain", one.name);
     await until("the drain goes on", () => online(one));
-    await says(one, /server2 may run groups again/, "undrain", two.name);
+    await returns(one, { about: two.name, state: "accepted" }, "undrain", two.name);
 
     // All groups, from any server.
-    await says(two, /failover1 is offline, after/, "stop", "--all");
-    await says(two, /failover1 is online on server\d, epoch \d+, after/, "start", "--all", "--on", one.name);
-    await says(two, /clearing the errors, retry delays and recovery progress of failover1/, "reset", name);
+    await returns(two, { about: name, state: "done", text: /offline/ }, "stop", "--all");
+    await returns(
+      two,
+      { about: name, state: "done", text: /online.*server\d.*epoch \d/ },
+      "start",
+      "--all",
+      "--on",
+      one.name,
+    );
+    await returns(two, { about: name, state: "accepted" }, "reset", name);
   } finally {
     await cluster.close();
     await removeFolder(folder);

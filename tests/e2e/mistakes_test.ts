@@ -1,4 +1,4 @@
-/** A change that is valid and wrong is refused or undone, and an operator can go back. */
+/** A change that is valid but wrong is refused or undone, and an operator can roll back. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -84,7 +84,7 @@ story("a script that does not parse is not used, and a good edit is", async (sit
   await save("second");
   await ran("second");
   const text = await succeeds(site.baton(active, "reload"));
-  assert.match(text, /to copy to all servers: mine\.sh/);
+  assert.match(text, /copy.*: mine\.sh/);
   assert.doesNotMatch(text, /no effect/);
   assert.equal(site.starts, 1);
 });

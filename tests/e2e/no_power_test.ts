@@ -1,12 +1,13 @@
-/** Agents that are tried out with `--no-power`: nothing is turned off, and nothing counts as turned off. */
+/** Agents that run with `--no-power`: no machine is powered off, and none counts as powered off. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { assertContains } from "./facts.ts";
 import { answerOf, carriesFirst, online, statusOf, until, withheldBy } from "./waiting.ts";
 
-/** For so long a failover that must not happen is watched for, in milliseconds. */
+/** How long to watch for a failover that must not happen. */
 const WATCHED_MS = 4_000;
 
 async function onCluster(
@@ -31,7 +32,7 @@ async function edit(machine: Machine, change: (yaml: string) => string): Promise
   await Deno.writeTextFile(path, changed);
 }
 
-Deno.test("--no-power: a server that can't stop its group stays on, says what it would have done, and goes on trying", () =>
+Deno.test("--no-power: a server that can't stop its group stays on, reports the skipped action, and keeps retrying", () =>
   onCluster(async (cluster, one, two) => {
     // As long as this file is there, stopping the service on server1 takes for ever.
     const up = join(one.folder, "up");
@@ -49,16 +50,14 @@ Deno.test("--no-power: a server that can't stop its group stays on, says what it
     await until("server2 carries", () => online(two));
     await until("server1 says it", async () => ((await withheldBy(one))?.length ?? 0) > 0);
     const [said] = await withheldBy(one) ?? [];
-    assert.match(
-      said!,
-      /app1: no response .* The final action "reboot" is skipped because of --no-power, so failover1 may be active/,
-    );
+    assertContains(said, { text: /app1: no response/ });
+    assertContains(said, { kind: "power-withheld", action: "reboot", group: "failover1" });
     assert.equal((await answerOf(one)).view.groups[0]?.status, "offline-failure");
     const { text } = await one.baton("status", "-o", "wide");
-    assert.match(text, /^Power actions: DISABLED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*because of --no-power/m);
+    assert.match(text, /^Power actions: DISABLED \(--no-power\).*\n {2}\d\d:\d\d:\d\d .*--no-power/m);
     const power = join(one.folder, "machine", "power");
     await assert.rejects(Deno.stat(power), Deno.errors.NotFound, "the machine was turned off");
-    // What hung lets go.
+    // The stop script no longer hangs.
     await Deno.remove(up);
     await until("everything is down on server1", async () => await statusOf(one) === "offline");
     assert.deepEqual([one.addresses(), one.appRuns()], [[], false]);
@@ -72,7 +71,7 @@ Deno.test("--no-power: a server that can't stop its group stays on, says what it
     await assert.rejects(Deno.stat(power), Deno.errors.NotFound);
   }));
 
-Deno.test("--no-power: a fence that is only said stops nobody and confirms nothing, until an operator does", () =>
+Deno.test("--no-power: skipped fencing stops no server and confirms nothing, until an operator confirms the stop", () =>
   onCluster(async (cluster, one, two) => {
     const instanceOf = (name: string) => cluster.topology.servers.find((server) => server.name === name)!.instanceId;
     const stateOf = (name: string) => cluster.sandbox.region.instances.find(({ id }) => id === instanceOf(name))!.state;
@@ -88,17 +87,12 @@ Deno.test("--no-power: a fence that is only said stops nobody and confirms nothi
     await carriesFirst(one, [two]);
     cluster.isolate(one);
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
-    assert.match(
-      (await withheldBy(two))![0]!,
-      /^server2 needs to fence server1: .+\. Fencing was skipped because of --no-power\./,
-    );
+    assertContains((await withheldBy(two))![0], { kind: "fencing-withheld", me: "server2", peer: "server1" });
     await new Promise((resolve) => setTimeout(resolve, WATCHED_MS));
     const group = (await answerOf(two)).view.groups[0]!;
     assert.equal(group.status, "offline");
-    assert.match(
-      group.waiting!.text,
-      /server1 must be fenced first, .*--no-power .*; once you are sure that server1 is off, run: baton confirm/,
-    );
+    assertContains(group.waiting, { kind: "failed", server: "server1", said: { kind: "confirm-by-hand" } });
+    assert.match(group.waiting!.text, /baton confirm-stopped server1/);
     assert.equal(stateOf("server1"), "running");
     assert.ok(one.pid !== undefined);
     await one.powerOff();

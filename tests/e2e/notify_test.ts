@@ -1,10 +1,11 @@
 /** Two real agents, one receiver that works and one that never answers. */
 import assert from "node:assert/strict";
 import type { Alert, Notification } from "../../core/features/notify/alert.ts";
+import { assertContains, journalIn } from "./facts.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
-Deno.test("notify: a failover and the lost server are told once, and so is its return", async () => {
+Deno.test("notify: a failover, the lost server and its return are each reported once", async () => {
   const alerts: (Alert & { server: string })[] = [];
   await using hook = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
     const { server, alerts: news }: Notification = await request.json();
@@ -28,7 +29,7 @@ Deno.test("notify: a failover and the lost server are told once, and so is its r
     const [lost, left] = view.groups[0].carrier === "server1"
       ? ["server1", "server2"] as const
       : ["server2", "server1"] as const;
-    // A slow start may have looked like silence.
+    // During a slow start a server may have seemed unreachable.
     const open = () => alerts.reduce((sum, { status }) => sum + { firing: 1, resolved: -1, event: 0 }[status], 0);
     await until("nothing is open", () => open() === 0, { told });
     alerts.length = 0;
@@ -43,8 +44,8 @@ Deno.test("notify: a failover and the lost server are told once, and so is its r
     const aboutLost = () => alerts.filter(({ subject }) => subject.name === lost).map(({ status }) => status);
     await until("its return is told", () => aboutLost().includes("resolved"), { told });
     assert.deepEqual(aboutLost(), ["firing", "resolved"]);
-    const journal = await Deno.readTextFile(`${pair.folder}/${left}/state/journal.jsonl`);
-    assert.match(journal, /A notification could not be delivered to deaf; .*\(6 : Timeout/);
+    const journal = await journalIn(`${pair.folder}/${left}`);
+    assertContains(journal, { kind: "receiver-fails", receiver: "deaf", message: /\(6 : Timeout/ });
   } finally {
     await pair.close();
   }

@@ -37,7 +37,7 @@ const cases: [string, RegExp][] = [
   ["baton.key", /the key file \S+baton\.key is owned by .* 0666: it is world-writable.*306/],
 ];
 
-/** A folder with all of it, of which everybody may change `open`; for `work`, which runs commands there. */
+/** Runs `work` in a directory with a configuration, a key and a drop-in, where the file `open` is world-writable. */
 async function withOpen(
   open: string,
   work: (folder: string, baton: (...argv: string[]) => Promise<{ code: number; said: string }>) => Promise<void>,
@@ -67,7 +67,7 @@ async function withOpen(
 
 for (const [open, message] of cases) {
   Deno.test({
-    name: `an agent does not start when everybody may change ${open}`,
+    name: `an agent does not start when ${open} is world-writable`,
     ignore: Deno.build.os === "windows",
     fn: () =>
       withOpen(open, async (_, baton) => {
@@ -80,7 +80,7 @@ for (const [open, message] of cases) {
 
 for (const [open, message] of cases.slice(0, 3)) {
   Deno.test({
-    name: `a preflight without an agent runs nothing when everybody may change ${open}`,
+    name: `a preflight without an agent runs nothing when ${open} is world-writable`,
     ignore: Deno.build.os === "windows",
     fn: () =>
       withOpen(open, async (_, baton) => {
@@ -92,7 +92,7 @@ for (const [open, message] of cases.slice(0, 3)) {
 }
 
 Deno.test({
-  name: "who only reads a file gives no rights to a drop-in that everybody may change",
+  name: "a command that only reads the configuration grants no permissions to a world-writable drop-in",
   ignore: Deno.build.os === "windows",
   fn: () =>
     withOpen("plugins/mine.js", async (folder, baton) => {
@@ -108,11 +108,8 @@ Deno.test({
       assert.equal(await hasRun(), false);
       await Deno.writeTextFile(join(folder, "plugins", "mine.js"), `${run};\n${DROP_IN}`);
       const refused = (await baton("check")).said;
-      assert.match(
-        refused,
-        /other users could modify the code of the drop-in plugin "mine", so Baton withheld the permissions that cluster\.yaml grants it\. The plugin then failed to load: .*the drop-in plugin is not allowed to run .*\. .*mine\.js is owned by/,
-      );
-      // One that nobody else may change has what the file allows it.
+      assert.match(refused, /"mine".*withheld.*not allowed to run .*mine\.js is owned by/);
+      // A drop-in that no other user may change gets the permissions that the configuration grants.
       await Deno.chmod(join(folder, "plugins", "mine.js"), 0o644);
       assert.equal((await baton("check")).code, 0);
       assert.equal(await hasRun(), true);

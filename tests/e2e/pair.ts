@@ -5,7 +5,7 @@ import { BATON } from "../baton.ts";
 import { Cluster } from "../kit/cluster.ts";
 import { loopback } from "../kit/loopback.ts";
 
-/** Two servers with the same file, each in a folder of its own, and a port that both reach as a tie-breaker. */
+/** Two servers with the same configuration, each in its own directory, and a port that both reach as a tie-breaker. */
 export class Pair {
   private constructor(private readonly kit: Cluster<Machine>, private readonly tieBreaker: Deno.Listener) {}
 
@@ -13,7 +13,7 @@ export class Pair {
     return this.kit.folder;
   }
 
-  /** `more`: further lines of the file. `groups`: returns other groups and monitors. */
+  /** `more`: further lines of the configuration. `groups`: returns other groups and monitors. */
   static async open(more = "", timing = SHORTEST.timing, groups?: (folder: string) => string): Promise<Pair> {
     const kit = await Cluster.on(loopback);
     const tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -49,11 +49,16 @@ ${more}`;
     await this.kit.host(server)[signal === "SIGKILL" ? "kill" : "stop"]();
   }
 
-  /** Runs a command that asks a server. */
+  /** Runs a command against a server's agent. */
   async ask(server: "server1" | "server2", ...words: string[]): Promise<{ status: number; text: string }> {
     const args = [...BATON.slice(1), ...words, "--url", `http://${this.at(server)}`];
     const { code, stdout } = await new Deno.Command(BATON[0]!, { args, stderr: "null" }).output();
     return { status: code, text: new TextDecoder().decode(stdout) };
+  }
+
+  /** Returns the problems in a server's status; none while its agent does not respond. */
+  async problems(server: "server1" | "server2"): Promise<unknown[]> {
+    return JSON.parse((await this.ask(server, "status", "--json")).text).problems ?? [];
   }
 
   async close(): Promise<void> {

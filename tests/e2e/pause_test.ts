@@ -1,4 +1,4 @@
-/** The first actions of a carrier that wakes up: real agents on the sandbox, the fast timing. */
+/** The first actions of an active server after a stall: real agents on the sandbox, with the fast timing. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
@@ -6,6 +6,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
+import { assertContains, jsonLines } from "./facts.ts";
 import { answerOf, carriesFirst, statusOf, until } from "./waiting.ts";
 
 const MUTATING = ["ReplaceRoute", "CreateRoute", "AssociateAddress", "DisassociateAddress"];
@@ -32,16 +33,14 @@ async function journal(machine: Machine, fromMs: number): Promise<{ code: string
   return text.split("\n").slice(0, -1).map((line) => JSON.parse(line)).filter(({ time }) => Date.parse(time) >= fromMs);
 }
 
-/**
- * The calls of a server that change anything and came after `sinceMs`; the sandbox lists each once it has answered it.
- */
+/** Returns a server's mutating EC2 calls after `sinceMs`. The sandbox lists a call once it has responded to it. */
 function changes(cluster: DemoCluster, { name }: Machine, sinceMs: number) {
   return cluster.sandbox.calls.list({ server: name }).filter(({ action, at, params }) =>
     MUTATING.includes(action) && params.DryRun !== "true" && at > sinceMs
   );
 }
 
-/** Stops the agent; resolves with the time from which on nothing arrives that it sent before. */
+/** Sends SIGSTOP to the agent. Returns a time by which everything that it had sent has arrived. */
 async function stop({ pid }: Machine): Promise<number> {
   Deno.kill(pid!, "SIGSTOP");
   await new Promise((resolve) => setTimeout(resolve, 500));
@@ -71,7 +70,7 @@ async function wakes(cluster: DemoCluster, one: Machine, two: Machine, stoppedMs
   assert.equal(cluster.observer.answering(), two.name);
 }
 
-Deno.test("SIGSTOP of the carrier until the other serves: when it goes on it stops its group, raises nothing and changes nothing", () =>
+Deno.test("after a SIGSTOP that lasts until the failover, the old active server stops its group, starts nothing and changes nothing", () =>
   withCluster(async (cluster, one, two) => {
     one.start();
     two.start();
@@ -85,15 +84,15 @@ Deno.test("SIGSTOP of the carrier until the other serves: when it goes on it sto
     await wakes(cluster, one, two, stoppedMs);
   }));
 
-Deno.test("SIGSTOP in the middle of an activation: what was to follow does not follow when it goes on", () =>
+Deno.test("after a SIGSTOP in the middle of an activation, the remaining steps do not run", () =>
   withCluster(async (cluster, ...both) => {
-    // Its reads take long enough to be stopped between one of them and the change that would follow.
+    // Slow EC2 reads leave time to stop the agent between a read and the change that would follow.
     cluster.sandbox.faults.add({ kind: "latency", ms: 700 });
     both.forEach((machine) => machine.start());
     // On a busy machine either may be the first.
     await until("a server is activating", () => both.some((machine) => machine.appRuns()), { everyMs: 10 });
     const [one, two] = both[0].appRuns() ? both : [both[1], both[0]];
-    // A stop in the middle of the step that follows the service would date its line after the stop.
+    // A SIGSTOP during the step after the service's start would give its journal line a time after the stop.
     await until("the service is up", async () => (await journal(one, 0)).some(({ code }) => code === "activated"), {
       everyMs: 10,
     });
@@ -103,9 +102,9 @@ Deno.test("SIGSTOP in the middle of an activation: what was to follow does not f
     await wakes(cluster, one, two, stoppedMs);
   }));
 
-Deno.test("a dead man's switch that was stopped fires beside its agent, and the group starts anew", async () => {
+Deno.test("a dead man's switch that was stalled fires although its agent is alive, and the group restarts", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-pause-" });
-  // An emergency stop of `fast` may not end in time on a busy machine.
+  // With `fast`, self-fencing may not finish in time on a busy machine.
   const cluster = await DemoCluster.make("vip", folder, undefined, { ...SHORTEST, timing: "standard" });
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const epochOf = async () => (await answerOf(server1)).view.groups[0]!.epoch;
@@ -116,15 +115,15 @@ Deno.test("a dead man's switch that was stopped fires beside its agent, and the 
     const epoch = await epochOf();
     const pid = Number(await Deno.readTextFile(join(server1.folder, "state", "switch.failover1.pid")));
     Deno.kill(pid, "SIGSTOP");
-    // It never waits longer than a lease and a pause.
+    // The switch never waits longer than a lease plus the tolerated stall.
     const { leaseMs, pauseMs } = TIMING_PRESETS.standard;
     await new Promise((resolve) => setTimeout(resolve, leaseMs + 2 * pauseMs));
     Deno.kill(pid, "SIGCONT");
     await until("it serves under a later epoch", async () => await epochOf() > epoch && !!cluster.observer.answering());
-    assert.match(
-      (await server1.baton("journal")).text.replaceAll(/\s+/g, " "),
-      /helper process got no keepalive signal from the agent in time, and stopped the group\. The agent is still/,
-    );
+    assertContains(jsonLines((await server1.baton("journal", "--json")).answer), {
+      kind: "switch-fired",
+      group: "failover1",
+    });
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();

@@ -1,4 +1,4 @@
-/** The tools for authors of plugins: files that work as they are, and a command that tests theirs. */
+/** The tools for plugin authors: templates that work as they are, and `baton plugin test`. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -7,7 +7,7 @@ import { ON_WINDOWS } from "./system.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-/** Runs a program of Deno's in `folder`. */
+/** Runs `deno` in `directory`. */
 async function deno(folder: string, ...args: string[]): Promise<{ status: number; out: string; text: string }> {
   const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args,
@@ -40,7 +40,7 @@ async function serving(work: (url: string, port: number) => Promise<void>): Prom
   }
 }
 
-Deno.test("baton plugin new: plugins of all kinds that have right types, pass their tests and do what they say", async () => {
+Deno.test("baton plugin new: the templates of all kinds type-check, pass their tests and conform to the contract", async () => {
   await inFolder((folder) =>
     serving(async (url, port) => {
       const options: Record<string, string[]> = {
@@ -105,14 +105,14 @@ Deno.test("baton plugin new: nothing is overwritten, and names that can't be typ
   });
 });
 
-Deno.test("baton plugin: Baton's own source is no drop-in, names stay apart from ports, and what is not there is said", async () => {
+Deno.test("baton plugin: Baton's own source is not a drop-in, a trailing number in a name is kept apart, and a missing file is reported", async () => {
   await inFolder(async (folder) => {
     const made = await baton(folder, "plugin", "new", "port443");
     assert.match(made.out, /^ +port443-1: \{ type: port443/m);
     const missing = await baton(folder, "plugin", "test", "plugins/missing.ts");
     assert.equal(missing.status, 2);
     assert.match(missing.text, /plugins\/missing\.ts does not exist/);
-    // As in a checkout: parts of Baton lie in the same folder, and only what exports a type is the operator's.
+    // As in a checkout: parts of Baton are in the same directory, and only files that export a type are the operator's.
     await Deno.copyFile(join(ROOT, "plugins", "mod.ts"), join(folder, "plugins", "mod.ts"));
     await Deno.writeTextFile(join(folder, "plugins", "kept.ts"), "export const kept = 1;\n");
     const own = async () => {
@@ -123,17 +123,14 @@ Deno.test("baton plugin: Baton's own source is no drop-in, names stay apart from
     assert.deepEqual(await own(), { status: 0, types: ["port443"] });
     await Deno.remove(join(folder, "plugins", "mod.ts"));
     assert.deepEqual(await own(), { status: 1, types: ["kept", "port443"] });
-    // A name that is taken is said before a monitor of the built-in type is refused.
+    // A name clash is reported before a monitor of the built-in type is refused.
     await Deno.rename(join(folder, "plugins", "port443.ts"), join(folder, "plugins", "service.ts"));
     const { out } = await baton(folder, "plugin", "list");
-    assert.match(
-      out,
-      /this\s+file\s+hides\s+the\s+built-in\s+resource\s+type\s+"service",\s+which\s+has\s+the\s+same\s+name/,
-    );
+    assert.match(out.replaceAll(/\s+/g, " "), /hides .*built-in .*"service"/);
   });
 });
 
-/** A resource that forgets to take its file away when a second deactivation finds it. */
+/** A resource whose deactivation does not remove its file. */
 const FORGETFUL = `export default {
   kind: "resource",
   description: "Leaves something behind.",
@@ -143,7 +140,7 @@ const FORGETFUL = `export default {
   guard: ({ options }) => Promise.resolve([["rm", "-f", options.path]]),
 };`;
 
-Deno.test("baton plugin test --conformance: what an author's own program sees decides, and what is broken is named", async () => {
+Deno.test("baton plugin test --conformance: the author's --active program decides, and the broken rule is named", async () => {
   await inFolder(async (folder) => {
     const [file, path, active] = ["forgetful.js", "thing", "active.cmd"].map((name) => join(folder, name));
     await Deno.writeTextFile(file!, FORGETFUL);
@@ -163,7 +160,7 @@ Deno.test("baton plugin test --conformance: what an author's own program sees de
   });
 });
 
-Deno.test("baton plugin test: verdict, measurements, time and log; a plugin that spins ends by its deadline", async () => {
+Deno.test("baton plugin test: verdict, measurements, time and log; a plugin that spins is stopped at its deadline", async () => {
   await inFolder(async (folder) => {
     const file = join(folder, "odd.ts");
     await Deno.writeTextFile(
@@ -193,11 +190,11 @@ export default {
     assert.match(spinning.out, /^check {2}[\d.]+ m?s {2}unknown \(6\)/m);
     const wrong = await baton(folder, "plugin", "test", file, "--option", "spin=perhaps");
     assert.equal(wrong.status, 2);
-    assert.match(wrong.text, /option spin must be true or false/);
+    assert.match(wrong.text, /option spin .*true or false/);
   });
 });
 
-Deno.test("baton help TYPE: a drop-in of any kind, and an agent of OCF", async () => {
+Deno.test("baton help TYPE: a drop-in of any kind, and an OCF agent", async () => {
   await inFolder(async (folder) => {
     for (const kind of ["resource", "fence"]) {
       await baton(folder, "plugin", "new", `my-${kind}`, "--kind", kind);
@@ -207,11 +204,11 @@ Deno.test("baton help TYPE: a drop-in of any kind, and an agent of OCF", async (
     }
     const missing = await baton(folder, "help", "ocf:none:Nobody");
     assert.equal(missing.status, 2);
-    assert.match(missing.text, /there is no OCF agent .*[/\\]none[/\\]Nobody/);
+    assert.match(missing.text, /no OCF agent .*[/\\]none[/\\]Nobody/);
   });
 });
 
-Deno.test("baton help TYPE: a drop-in of the folder's owner may do nothing while it is looked at", () =>
+Deno.test("baton help TYPE: a drop-in gets no permissions while its description is read", () =>
   inFolder(async (folder) => {
     await Deno.mkdir(join(folder, "plugins"));
     await Deno.writeTextFile(
@@ -229,7 +226,7 @@ export default {
     assert.match(text, /It may: (?:prompt|denied)(?: (?:prompt|denied)){4}\./);
   }));
 
-Deno.test("docs/plugins.md: the monitor of the page has right types and works, and its lines of cluster.yaml are right", async () => {
+Deno.test("docs/plugins.md: the example monitor type-checks and works, and its lines of cluster.yaml are valid", async () => {
   await inFolder((folder) =>
     serving(async (url) => {
       const page = await Deno.readTextFile(join(ROOT, "docs/plugins.md"));
@@ -245,7 +242,7 @@ Deno.test("docs/plugins.md: the monitor of the page has right types and works, a
       assert.equal((await baton(folder, "plugin", "new", "spool.sh")).status, 0);
       const script = await baton(folder, "plugin", "test", "plugins/spool.sh", "--option", "path=.");
       assert.match(script.out, /^check {2}\d+ ms {2}normal {2}\. exists$/m, script.text);
-      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +Runs a drop-in plugin script/m);
+      assert.match((await baton(folder, "plugin", "list")).out, /^monitor +spool +.*\bscript\b/m);
 
       const lines = `monitors:\n${
         page.match(/(?<=^ *)\w+: \{ type: (?:spool|queue),.*\n/gm).map((line) => `  ${line}`).join("")

@@ -1,4 +1,4 @@
-/** The functions of contexts for plugins, used by a drop-in in its host. */
+/** The helper functions of a plugin's context, used by a drop-in in its host. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
@@ -17,7 +17,7 @@ const COUNTER =
       measurements: { count, refused: denied.includes("allow: { read") ? 1 : 0 } };
   } };`;
 
-Deno.test("helpers work in a host; what a drop-in keeps survives its process and its agent", async () => {
+Deno.test("helpers work in a host; a drop-in's stored state survives its process and its agent", async () => {
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
     return new Response(`pong to ${await request.text()}`, { status: 201 });
   });

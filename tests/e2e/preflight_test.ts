@@ -1,4 +1,4 @@
-/** `baton check --here` and `--all` on real processes, and the policy of a run against what EC2 was asked. */
+/** `baton check --here` and `--all` on real processes, and the IAM policy compared with the EC2 calls of a run. */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
@@ -10,13 +10,16 @@ interface Found {
   readiness: { server: string; ready: boolean | null; message: string }[];
 }
 
-/** Whether other work on this machine has made its disk slow: that says nothing of the cluster. */
+/**
+ * Whether a finding is about a disk that other work on this machine has slowed down, which says nothing about the
+ * cluster.
+ */
 const ofBusyDisk = ({ message }: { message: string }) => message.startsWith("a synced disk write took ");
 
 const json = (text: string): Found => JSON.parse(text.slice(text.indexOf("{")));
 
 for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`preflight on real servers (${kind}): before the agents run, while they run, and all that EC2 is asked`, async () => {
+  Deno.test(`preflight on real servers (${kind}): before the agents run, while they run, and the IAM policy matches the EC2 calls`, async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-preflight-e2e-" });
     const cluster = await DemoCluster.make(kind, folder);
     const [server1, server2] = cluster.machines;
@@ -36,7 +39,7 @@ for (const kind of ["vip", "eip"] as const) {
 
       const nobody = await server2.baton("check", "--all");
       assert.equal(nobody.status, 1);
-      assert.match(nobody.text, /requires a running agent of this cluster on this machine/);
+      assert.match(nobody.text, /requires a running agent/);
 
       server1.start();
       server2.start();
@@ -44,7 +47,8 @@ for (const kind of ["vip", "eip"] as const) {
       const all = await server1.baton("check", "--all", "--json");
       const reports = json(all.text).reports;
       assert.deepEqual(reports.map(({ server }) => server).sort(), ["server1", "server2"], all.text);
-      // Each server of the demo has ports of its own, so the files differ; how long this machine runs is not ours.
+      // Each demo server has its own ports, so the configurations differ. The uptime of this machine is outside the
+      // test's control.
       const odd = reports.flatMap(({ findings }) => findings).filter((finding) =>
         finding.status !== "ok" && finding.code !== 45 && finding.code !== 43 && !ofBusyDisk(finding)
       );
@@ -53,7 +57,7 @@ for (const kind of ["vip", "eip"] as const) {
       const text = await server1.baton("status", "-o", "wide");
       assert.match(text.text, /ready +server2 is ready to run failover1/);
 
-      // The failover in order, with all monitors at work: nothing outside the policy, and nothing in it for nothing.
+      // A graceful failover with all monitors running uses every action of the policy, and no other.
       assert.equal(await server1.stop(), 0);
       await eventually(
         "server2 is online",

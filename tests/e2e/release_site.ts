@@ -1,6 +1,6 @@
 /**
- * Two servers with the file `examples/vip.yaml` of a release. Only the addresses and the state folder differ, and a service
- * with its monitor stands where the example asks for one. The service is a file that exists while it runs.
+ * Two servers with the file `examples/vip.yaml` of a release. Only the addresses and the state directory differ, and a
+ * service with its monitor stands where the example asks for one. The service is a file that exists while it runs.
  */
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, rmSync } from "node:fs";
@@ -97,7 +97,7 @@ class Site {
   async ready() {
     const isReady = (_, text) => JSON.parse(text).view?.groups[0].servers.every(({ ready }) => ready);
     for (const machine of this.machines) {
-      // No route of the status is in all releases.
+      // The releases have no status route in common.
       const sees = async () => {
         assert.doesNotMatch(await this.kit.logs(), RUNTIME_CRASH);
         return await this.#get(machine, "/api/v1/status", isReady) ?? this.#get(machine, "/status", isReady);
@@ -134,7 +134,7 @@ class Site {
 }
 
 /**
- * Plays a story with the example of `release`. `executable`: undefined for today's code. A released executable whose
+ * Runs a scenario with the example of `release`. `executable`: undefined for today's code. A released executable whose
  * runtime crashed gets another attempt; today's code never does.
  */
 export async function play(story, release, executable, attempts = executable === undefined ? 1 : ATTEMPTS) {

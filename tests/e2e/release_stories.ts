@@ -1,14 +1,14 @@
-/** Short stories of everyday operation, each with an outcome that a client or a script can see. */
+/** Short scenarios of everyday operation, each with an outcome that a client or a script can see. */
 import { join } from "node:path";
 import { pause } from "./release_site.ts";
 
 const WAIT = ["--wait", "60"];
-/** Longer than the recovery of a monitor that checks every second needs to begin. In milliseconds. */
+/** Long enough for a monitor that checks every second to begin its recovery. */
 const CALM_MS = 5_000;
 
 /**
  * `play` gets a cluster whose group runs on server1. `since`: the first release with the feature. `worse`: releases
- * with a bad outcome, in whose place `wanted` counts.
+ * with a bad outcome, for which `wanted` is the expected outcome instead.
  */
 export const STORIES = [{
   name: "the cluster starts",

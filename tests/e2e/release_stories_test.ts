@@ -1,4 +1,7 @@
-/** With the example file of a release, today's code does what that release did. Surface snapshots can't show that. */
+/**
+ * With the example configuration of a release, today's code behaves as that release did. The snapshots of the public
+ * surface can't show that.
+ */
 import assert from "node:assert/strict";
 import { executableOf, RELEASES } from "../releases/releases.ts";
 import { play } from "./release_site.ts";

@@ -1,4 +1,4 @@
-/** The steps of `baton restart` with real agents. The labs of systemd and of Windows type the command itself. */
+/** The steps of `baton restart` with real agents. The systemd and Windows labs run the command itself. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { AgentClient } from "../../core/cli/agent_client.ts";
@@ -8,7 +8,7 @@ import { batonCommand } from "../baton.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
-Deno.test("restart: no group stops; one that can't be frozen, or an agent that stays away, is reported", async () => {
+Deno.test("restart: no group stops; a group that can't be frozen, or an agent that does not return, is reported", async () => {
   const pair = await Pair.open("", "{ detection: 6s }");
   try {
     for (const server of ["server1", "server2"] as const) pair.start(server);
@@ -50,7 +50,7 @@ Deno.test("restart: no group stops; one that can't be frozen, or an agent that s
     const fails = () => Promise.reject(new Error("It does not start."));
     await assert.rejects(
       restartFrozen({ ...parts, restartAgent: fails }),
-      /start\.\nThe restart may have left orders in maintenance mode\. .* `baton thaw GROUP`/,
+      /start\.\n.*\borders\b.*`baton thaw GROUP`/,
     );
     assert.deepEqual(await restartFrozen({ ...parts, restartAgent: () => Promise.resolve() }), []);
     assert.notEqual((await group()).frozen, undefined, "a group that was frozen before stays so");

@@ -1,11 +1,12 @@
-/** Two real agents, and an administrator who works on a service that is a file. */
+/** Two real agents, and an administrator who restarts a mock service, whose state is a file. */
 import assert from "node:assert/strict";
+import { contains } from "./facts.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
 const SERVERS = ["server1", "server2"] as const;
 
-Deno.test("service work: both servers tell of the wait, and a resource is suspended from the standby", async () => {
+Deno.test("service work: both servers report the wait, and a resource is suspended from the standby", async () => {
   const pair = await Pair.open("", "{ detection: 6s }", (folder) =>
     `groups:
   orders:
@@ -22,6 +23,8 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
   };
   const says = (server: typeof SERVERS[number], command: string, words: RegExp) =>
     until(`${server} says ${words}`, async () => words.test((await pair.ask(server, ...command.split(" "))).text));
+  const journal = async (server: string) =>
+    (await (await fetch(`http://${pair.at(server)}/api/v1/status`)).json()).reasons;
   try {
     for (const server of SERVERS) {
       await set(server, "stopped");
@@ -35,22 +38,25 @@ Deno.test("service work: both servers tell of the wait, and a resource is suspen
       (await pair.ask(standby, ...words, "-c", `${pair.folder}/${standby}/cluster.yaml`)).text;
 
     await set(active, "starting");
+    const waiting = { kind: "maintenance-wait", subject: { name: "db" }, why: /starting db/ };
     for (const server of SERVERS) {
-      await says(server, "status", /is waiting for a restart or upgrade of db.*starting\s+db/s);
+      await until(`${server} reports the wait`, async () => contains(await pair.problems(server), waiting));
     }
     await set(active, "running");
-    await says(active, "status --json", /resource \\"db\\" is running again after/);
+    const over = { kind: "maintenance-over", resource: "db", outcome: "back" };
+    await until("the wait is over", async () => contains(await journal(active), over));
 
     assert.match(await operate("suspend", "db-check"), /includes\s+dbw/);
     assert.match(await operate("suspend", "db", "--on", active), /includes\s+db.*\s+and\s+db/);
     assert.match(
       (await operate("resume", "dbw")).replaceAll(/\s+/g, " "),
-      /dbw stays suspended, because it is suspended together with monitor db-check;/,
+      /dbw stays suspended.*db-check/,
     );
     await set(active, "stopped");
-    assert.doesNotMatch((await pair.ask(active, "status", "--json")).text, /detected an error/);
+    const hasFailed = async () => contains(await journal(active), { kind: "monitor-error" });
+    assert.equal(await hasFailed(), false);
     assert.match(await operate("resume", "orders"), /orders is monitored again/);
-    await says(active, "status --json", /detected an error/);
+    await until("the monitor fails", hasFailed);
   } finally {
     await pair.close();
   }

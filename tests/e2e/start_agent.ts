@@ -1,4 +1,6 @@
-/** Starts an agent of a demo cluster in a way that the demo itself has no use for. */
+/**
+ * Starts an agent of a demo cluster with a wrapper shell or another main program, which the demo itself never needs.
+ */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { DemoCluster } from "../../sandbox/demo/cluster.ts";
@@ -17,9 +19,9 @@ export interface Start {
 /** An agent whose output nobody reads. */
 export interface StartedAgent {
   status: Promise<Deno.CommandStatus>;
-  /** Asks it to leave. */
+  /** Asks it to shut down gracefully. */
   stop(): void;
-  /** Ends it by force unless it has ended. */
+  /** Kills it unless it has exited. */
   end(): Promise<void>;
 }
 
@@ -45,7 +47,7 @@ export function startAgent(
       try {
         process.kill("SIGKILL");
       } catch {
-        // It has ended.
+        // It has already exited.
       }
       await process.status;
       await Promise.all([process.stdout.cancel(), process.stderr.cancel()]);

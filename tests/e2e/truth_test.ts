@@ -1,6 +1,10 @@
-/** Two real agents and a service that is a file: every surface of both tells what a client has. */
+/**
+ * Two real agents and a mock service: the status, HTTP API, metrics and alerts of both report what a client
+ * experiences.
+ */
 import assert from "node:assert/strict";
 import type { Alert } from "../../core/features/notify/alert.ts";
+import { assertContains } from "./facts.ts";
 import { Pair } from "./pair.ts";
 import { until } from "./waiting.ts";
 
@@ -34,7 +38,7 @@ monitors:
 
 const get = (pair: Pair, server: typeof SERVERS[number], path: string) => fetch(`http://${pair.at(server)}${path}`);
 
-/** Waits until both servers give this word at `/readyz`. */
+/** Waits until `/readyz` returns this word on both servers. */
 async function ready(pair: Pair, word: string): Promise<void> {
   for (const server of SERVERS) {
     const says = () => get(pair, server, "/readyz").then((answer) => answer.text(), () => "");
@@ -42,7 +46,7 @@ async function ready(pair: Pair, word: string): Promise<void> {
   }
 }
 
-Deno.test("truth: both servers know of a broken service, of its outage, and of a unit on the standby", async () => {
+Deno.test("truth: both servers report a broken service, its outage, and a unit that runs on the standby", async () => {
   // A recovery that is under way, and restarts nothing.
   const pair = await opened(`script: { command: ["true"], count: 99 }`);
   try {
@@ -64,7 +68,12 @@ Deno.test("truth: both servers know of a broken service, of its outage, and of a
     assert.equal(await active(), true);
     await until("the standby counts it", async () => /^baton_group_outages_total\S+ 1$/m.test(await metrics()));
     const { story } = await (await get(pair, standby, "/api/v1/why")).json();
-    assert.match(story.title, new RegExp(`^orders failed on ${carrier} and came back there`));
+    assertContains(story, {
+      group: "orders",
+      began: { how: "failed" },
+      from: { server: carrier },
+      to: { server: carrier },
+    });
 
     await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
     await ready(pair, "resource-stray");
@@ -78,7 +87,7 @@ Deno.test("truth: both servers know of a broken service, of its outage, and of a
   }
 });
 
-Deno.test("truth: a stopped agent is a move, and the last final action leaves before its agent ends", async () => {
+Deno.test("truth: a stopped agent is reported as a move, and the last server sends its final action's alert before it exits", async () => {
   const alerts: Alert[] = [];
   await using hook = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, async (request) => {
     alerts.push(...(await request.json()).alerts);
@@ -101,11 +110,9 @@ Deno.test("truth: a stopped agent is a move, and the last final action leaves be
 
     await Deno.writeTextFile(`${pair.folder}/broken`, "");
     await until("the agent has ended", async () => (await pair.ask(last, "health")).status === 3);
-    const critical = alerts.filter(({ severity }) => severity === "critical").map(({ what }) => what);
-    assert.deepEqual(critical.slice(0, 2), [
-      `${last} is stopping its agent as the last recovery step after a failure`,
-      "orders is down",
-    ]);
+    const [first, second] = alerts.filter(({ severity }) => severity === "critical");
+    assertContains(first, { kind: "final-action", subject: { name: last }, why: /"stop-service"/ });
+    assertContains(second, { kind: "group-down", subject: { name: "orders" } });
   } finally {
     await pair.close();
   }

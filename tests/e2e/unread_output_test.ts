@@ -1,4 +1,4 @@
-/** Agents whose output nobody takes: they start, carry and hand over as if somebody did. */
+/** Agents whose output can't be written still start, run the group and hand it over. */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
@@ -7,7 +7,7 @@ import { startAgent } from "./start_agent.ts";
 import { carriesFirst, online, until } from "./waiting.ts";
 
 const WAYS: readonly (readonly [name: string, shell: string])[] = [
-  // The pipe is full before the agent says its first word.
+  // The pipe is full before the agent writes anything.
   ["a full pipe that nobody reads", 'head -c 65536 /dev/zero >&2; head -c 65536 /dev/zero; exec "$@"'],
   ["/dev/full", 'exec "$@" >/dev/full 2>/dev/full'],
   ["nothing: both are closed", 'exec "$@" >&- 2>&-'],
@@ -15,7 +15,7 @@ const WAYS: readonly (readonly [name: string, shell: string])[] = [
 
 for (const [name, shell] of WAYS) {
   Deno.test({
-    name: `an agent whose output goes into ${name} carries, answers and leaves in order`,
+    name: `an agent whose output goes into ${name} runs its group, responds and shuts down gracefully`,
     ignore: Deno.build.os !== "linux",
     fn: async () => {
       const folder = await Deno.makeTempDir({ prefix: "baton-unread-" });

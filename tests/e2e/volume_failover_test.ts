@@ -29,7 +29,7 @@ async function hasMounted(machine: Machine): Promise<boolean> {
   return await Deno.stat(mounts).then(() => true, () => false);
 }
 
-Deno.test("an EBS volume and its file system follow the group, by kill -9 and in order, and are never mounted twice", async () => {
+Deno.test("an EBS volume and its file system follow the group after kill -9 and a graceful stop, and are never mounted twice", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const cluster = await DemoCluster.make("vip", folder);
   const [server1, server2] = cluster.machines as [Machine, Machine];

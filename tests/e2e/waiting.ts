@@ -1,5 +1,5 @@
 /**
- * Waiting for what agents that really run must bring about, with an end; here for the neighbouring folders too.
+ * Polls real agents until a condition holds, with a timeout. Tests in other directories use this too.
  *
  * @module
  */
@@ -8,31 +8,28 @@ import { join } from "node:path";
 import type { Machine, SeenStatus } from "../../sandbox/demo/machine.ts";
 import type { Observer } from "../../sandbox/demo/observer.ts";
 
-/**
- * Nothing here takes that long, on a machine with many other things to do either; what does has failed. In
- * milliseconds.
- */
+/** The default timeout, which is generous even for a busy machine. */
 const PATIENCE_MS = 240_000;
-/** Between two looks, in milliseconds. */
+/** The default polling interval. */
 const LOOK_PAUSE_MS = 25;
 
-/** How much of what an agent said is shown when waiting for it has failed. */
+/** How many journal and log lines of an agent are shown when a wait fails. */
 const SHOWN = { reasons: 8, logLines: 8 };
 
-/** The servers that were looked at in this file of tests: a wait that fails shows how they are. */
+/** The servers that this test file has queried. A wait that fails shows their state. */
 const lookedAt = new Set<Machine>();
 
-/** How one waits, where it is not as usual. */
+/** The options of a wait. */
 export interface Patience {
   /** In milliseconds. */
   withinMs?: number;
-  /** Between two looks; less for what lasts only a moment. In milliseconds. */
+  /** The polling interval; use a shorter one for a state that lasts only a moment. */
   everyMs?: number;
-  /** Says more in the error when it is not met. */
+  /** Returns details for the error message. */
   told?: () => Promise<string>;
 }
 
-/** Resolves when it is met, with the milliseconds that it took; fails when that takes too long. */
+/** Waits until `met` is true, and returns the milliseconds that it took. Fails at the timeout. */
 export async function until(
   what: string,
   met: () => boolean | Promise<boolean>,
@@ -47,7 +44,7 @@ export async function until(
   assert.fail(`not within ${withinMs} ms: ${what}\n${details}`);
 }
 
-/** The groups of a server by its agent, its last reasons and the end of its log. */
+/** Describes a server for an error message: its groups, its last journal lines and the end of its log. */
 async function describe(machine: Machine): Promise<string> {
   const status = await machine.status();
   const log = await Deno.readTextFile(join(machine.folder, "agent.log")).catch(() => "");
@@ -61,7 +58,7 @@ async function describe(machine: Machine): Promise<string> {
   ].join("\n");
 }
 
-/** The status by the agent that runs there: asked again where a busy machine gave no answer in time. */
+/** Returns the status from a machine's agent, and retries if a busy machine does not respond in time. */
 export async function answerOf(machine: Machine): Promise<SeenStatus> {
   let status: SeenStatus | null = null;
   lookedAt.add(machine);
@@ -69,34 +66,34 @@ export async function answerOf(machine: Machine): Promise<SeenStatus> {
   return status!;
 }
 
-/** How the first group is, as this server's agent says. Undefined when it says nothing. */
+/** Returns the status of the first group on this server; undefined if its agent does not respond. */
 export async function statusOf(machine: Machine): Promise<string | undefined> {
   lookedAt.add(machine);
   return (await machine.status())?.view.groups[0]?.status;
 }
 
 /**
- * The actions that `--no-power` has withheld on this server, as its agent says. Undefined when it does all, or says
- * nothing.
+ * Returns the journal lines of the actions that `--no-power` has withheld on this server; undefined if its agent runs
+ * without that option, or does not respond.
  */
-export async function withheldBy(machine: Machine): Promise<string[] | undefined> {
-  return (await machine.status())?.noPower?.withheld.map(({ text }) => text);
+export async function withheldBy(machine: Machine): Promise<{ text: string }[] | undefined> {
+  return (await machine.status())?.noPower?.withheld;
 }
 
-/** The first group is online, as this server's agent says. */
+/** Returns whether the first group is online on this server. */
 export async function online(machine: Machine): Promise<boolean> {
   return await statusOf(machine) === "online";
 }
 
-/** All servers could take the first group over, as this one sees it. */
+/** Returns whether all servers are eligible to run the first group, as this one sees it. */
 export async function allReady(machine: Machine): Promise<boolean> {
   const servers = (await machine.status())?.view.groups[0]?.servers;
   return servers !== undefined && servers.every(({ ready }) => ready);
 }
 
 /**
- * Waits until `one` carries the first group, and clients see it where there is an `observer`. Where another carries,
- * which a busy machine decides, moves it.
+ * Waits until `one` runs the first group, and until the `observer`, if any, sees it serve. On a busy machine another
+ * server may acquire the group first; then the group is moved.
  */
 export async function carriesFirst(
   one: Machine,

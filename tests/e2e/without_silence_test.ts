@@ -1,10 +1,11 @@
-/** Failovers that wait for no silence: before the end of an instance, and after the death of an agent. */
+/** Failovers that don't wait for the detection time: before an instance is terminated, and after an agent has died. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
+import { assertContains } from "./facts.ts";
 import { allReady, carriesFirst, online, until } from "./waiting.ts";
 
 /** As in docs/types.md. */
@@ -20,7 +21,7 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
   const cluster = await DemoCluster.make("witness", folder, undefined, { ...SHORTEST, timing: "standard" });
   const { observer } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
-  const moves = async (what: string, to: Machine, strike: () => unknown): Promise<string> => {
+  const moves = async (what: string, to: Machine, strike: () => unknown) => {
     observer.takeLongest();
     const struckMs = performance.now();
     await strike();
@@ -29,7 +30,7 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
     await until(`${to.name} is online`, () => online(to));
     const { fromMs, toMs } = observer.takeLongest()!;
     console.log(`figure ${what}: served elsewhere after ${servedMs} ms, outage ${Math.round(toMs - fromMs)} ms`);
-    return (await to.baton("why", "--last")).text.replaceAll(/\s+/g, " ");
+    return JSON.parse((await to.baton("why", "--last", "--json")).answer).story;
   };
   try {
     for (const machine of cluster.machines) {
@@ -45,11 +46,12 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
 
     const imds = cluster.sandbox.imds("server1");
-    assert.match(await moves("Spot notice", server2, () => imds.notices = SPOT), /AWS will terminate this Spot/);
-    assert.match(
-      await moves("kill -9 of the agent", server1, () => server2.kill()),
-      /The agent on server2 exited unexpectedly: .* The dead man's switch \(a helper process\) on server2 stopped failover1 and notified the other servers\. .* was elected to run group failover1 by \d+ of \d+ voters/,
-    );
+    const noticed = await moves("Spot notice", server2, () => imds.notices = SPOT);
+    assertContains(noticed.because, { text: /terminate this Spot/ });
+    const killed = await moves("kill -9 of the agent", server1, () => server2.kill());
+    assertContains(killed, { from: { server: "server2" }, began: { how: "agent-ended" } });
+    assertContains(killed.phases, { kind: "detection", reason: { kind: "peer-died", peer: "server2" } });
+    assertContains(killed.phases, { kind: "votes", reason: { kind: "won" } });
     assert.equal(observer.overlaps, 0);
   } finally {
     await cluster.close();

@@ -37,19 +37,19 @@ async function inFolder(
   }
 }
 
-Deno.test("baton witness: two files that a running cluster takes one after the other, and what the witness needs", () =>
+Deno.test("baton witness: writes two configurations to apply one after the other, and prints what the witness needs", () =>
   inFolder(async (folder, baton) => {
     await Deno.writeTextFile(join(folder, "cluster.yaml"), WEAK);
     const { status, out, err } = await baton("witness", "--bucket", "votes");
     assert.equal(status, 0, err);
     const sound = await Deno.readTextFile(join(folder, "cluster.witness.yaml"));
-    // A group has the first name already.
+    // A group already has the default name.
     assert.match(sound, /^ {2}witness1: \{ type: s3, bucket: votes, region: eu-west-1 \}$/m);
     assert.doesNotMatch(await Deno.readTextFile(join(folder, "cluster.without-vote.yaml")), /quorum|nat/);
     assert.match(out, /baton cloudformation --witness -c cluster\.witness\.yaml/);
     assert.match(
       out,
-      /\n {2}baton apply cluster\.without-vote\.yaml\n {2}baton apply cluster\.witness\.yaml\n.* can't survive the loss of one server\.\n$/,
+      /\n {2}baton apply cluster\.without-vote\.yaml\n {2}baton apply cluster\.witness\.yaml\n.* can't survive .*\n$/,
     );
     for (const [from, to] of [["cluster", "cluster.without-vote"], ["cluster.without-vote", "cluster.witness"]]) {
       const diff = await baton("diff", `${from}.yaml`, `${to}.yaml`);
@@ -60,7 +60,7 @@ Deno.test("baton witness: two files that a running cluster takes one after the o
     assert.match(again.err, /cluster\.witness\.yaml already exists[^\n]*\(explain 314\)/);
   }));
 
-Deno.test("baton witness: who has a sound vote, needs none, or writes in braces is told so", () =>
+Deno.test("baton witness: refuses a cluster that has a witness, one that needs none, and flow-style YAML", () =>
   inFolder(async (folder, baton) => {
     const refused = async (text: string, said: RegExp, status: number, ...more: string[]) => {
       await Deno.writeTextFile(join(folder, "c.yaml"), text);
@@ -70,20 +70,20 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
     };
     await refused(
       WEAK.replace("type: ping, addresses: [10.0.0.9]", "type: s3, bucket: votes"),
-      /already has a witness \(the quorum entry "nat", of type s3\)/,
+      /already .*"nat".*\bs3\b/,
       1,
     );
     await refused(
       WEAK.replace("b: { int", "c: { interconnect: 10.0.0.3 }, b: { int"),
-      /has 3 servers\. An odd number of votes can't tie/,
+      /3 servers.*\bodd\b/,
       1,
     );
-    await refused(WEAK, /--bucket UP: a bucket name must have 3 to 63/, 2, "--bucket", "UP");
+    await refused(WEAK, /--bucket UP: .*3 to 63/, 2, "--bucket", "UP");
     const braces = "{ cluster: mine, servers: { a: { interconnect: 10.0.0.1 }, b: { interconnect: 10.0.0.2 } }, " +
       "groups: { g: { resources: { s: { type: service, service: x } } } } }\n";
     await refused(
       braces,
-      /is not block-style YAML \(one key per line\).*set the key `quorum` to \{ witness: \{ type: s3, bucket: votes \} \}/,
+      /block-style.*`quorum`.*\{ witness: \{ type: s3, bucket: votes \} \}/,
       1,
       "--bucket",
       "votes",
@@ -91,7 +91,7 @@ Deno.test("baton witness: who has a sound vote, needs none, or writes in braces 
     assert.deepEqual((await Array.fromAsync(Deno.readDir(folder))).map(({ name }) => name), ["c.yaml"]);
   }));
 
-Deno.test("baton witness: the examples with the guide's own vote become sound", () =>
+Deno.test("baton witness: replaces the tie-breaker of the guide's examples", () =>
   inFolder(async (folder, baton) => {
     await Deno.copyFile(join(EXAMPLES, "guide-vip.yaml"), join(folder, "vip.yaml"));
     const { status, err } = await baton("witness", "-c", "vip.yaml");

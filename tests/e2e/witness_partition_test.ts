@@ -2,23 +2,24 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
+import { contains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
 import { allReady, answerOf, carriesFirst, until } from "./waiting.ts";
 
-Deno.test("witness: two servers that no longer hear each other have one carrier, none while the bucket is away, and no quarrel in the end", async () => {
+Deno.test("witness: in a partition one server runs the group, none while the bucket is unreachable, and there is no split brain afterwards", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const cluster = await DemoCluster.make("witness", folder, undefined, STANDARD);
   const { observer, sandbox } = cluster;
   const [server1, server2] = cluster.machines as [Machine, Machine];
-  /** One carries, and the other knows that the witness has voted for it. On a slow machine it need not be the first. */
+  /**
+   * One server runs the group, and the other knows that the witness has voted for it. On a slow machine it need not be
+   * server1.
+   */
   const decided = async () => {
     const carrier = observer.answering();
     if (carrier === null || observer.carriers().length !== 1) return false;
     const group = (await cluster.other(cluster.machine(carrier)).status())?.view.groups[0];
-    const promised = "[Tt]he witness \\(a vote stored in S3, DynamoDB or etcd\\) " +
-      `(is still assigned to ${carrier}, the last active server \\(|` +
-      `now votes for ${carrier} to run the group \\(election )epoch \\d+\\)`;
-    return new RegExp(promised).test(group?.waiting?.text ?? "");
+    return contains(group?.waiting, { kind: /^witness-(waits|knows)$/, holder: carrier });
   };
   // Preflight leaves small records of its own there.
   const records = () =>
@@ -33,7 +34,7 @@ Deno.test("witness: two servers that no longer hear each other have one carrier,
     await until("one carries by the vote of the witness", decided);
     assert.deepEqual(records(), ["baton/demo-witness/failover1"]);
 
-    // What neither hears a peer nor has the vote stops, and nothing begins.
+    // A server with neither a reachable peer nor the witness's vote stops the group, and no server starts it.
     for (const action of ["GetObject", "PutObject"]) sandbox.faults.add({ kind: "hang", action });
     await until("nobody carries without the bucket", () => observer.carriers().length === 0);
     sandbox.faults.clear();
