@@ -1,5 +1,5 @@
 /**
- * The command `baton` for tests that type it: the executable that `BATON_EXECUTABLE` names, or else the source. An
+ * The `baton` command for tests that run it: the executable that `BATON_EXECUTABLE` names, or else the source. An
  * executable starts several times faster.
  *
  * @module
@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 /** The executable, if one is named. */
 export const EXECUTABLE: string | undefined = Deno.env.get("BATON_EXECUTABLE") || undefined;
 
-/** The words before the arguments. */
+/** The program and its leading arguments, before those of the command. */
 export const BATON: readonly [string, ...string[]] = EXECUTABLE === undefined
   ? [Deno.execPath(), "run", "-A", "-q", fileURLToPath(new URL("../main.ts", import.meta.url))]
   : [EXECUTABLE];

@@ -1,11 +1,11 @@
 /**
- * Requirements of tests that not every machine meets: there they are left out with a message. With `BATON_TEST_ALL=1`,
- * as the gate and the labs have it, everything is there, or the run fails.
+ * Skips tests, with a message, whose requirements this machine does not meet. With `BATON_TEST_ALL=1`, which the gate
+ * and the labs set, a missing requirement fails the run instead.
  *
  * @module
  */
 
-/** Whether a test is left out: what it needs is not here. Prints which one, and why. */
+/** Returns whether to skip a test because what it needs is missing, and prints the reason. */
 export function lacks(test: string, need: string, here: boolean): boolean {
   if (here) return false;
   if (Deno.env.get("BATON_TEST_ALL") === "1") throw new Error(`BATON_TEST_ALL: "${test}" needs ${need}`);
@@ -18,7 +18,7 @@ export async function succeeds(program: string, ...args: string[]): Promise<bool
   try {
     return (await new Deno.Command(program, { args, stdin: "null", stdout: "null", stderr: "null" }).output()).success;
   } catch {
-    // A program that is not there fails at once, and not by the promise.
+    // A missing program throws at once, instead of rejecting the promise.
     return false;
   }
 }

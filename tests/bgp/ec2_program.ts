@@ -1,6 +1,6 @@
 /**
- * Runs on the router of the lab: the sandbox's EC2. It prints the variables of each server as one line of JSON. From the
- * first line on its standard input EC2 answers nothing, until the second.
+ * Runs the sandbox's mock EC2 on the router of the BGP lab. It prints the environment variables for each server as one
+ * line of JSON. The first line on its standard input makes EC2 stop responding, and the second restores it.
  */
 import { createInterface } from "node:readline";
 import process from "node:process";

@@ -5,17 +5,17 @@ import { lacks } from "../needs.ts";
 import { RoutedLab, SERVERS, VIP } from "./routed_lab.ts";
 
 const ignore = lacks("bgp", "root on Linux", unfit() === undefined);
-/** `standard` allows for a busy machine. The figures in docs/types.md are of `BATON_TIMING=fast`. */
+/** `standard` allows for a busy machine. The figures in docs/types.md were measured with `BATON_TIMING=fast`. */
 const TIMING = Deno.env.get("BATON_TIMING") ?? "standard";
 
-// The holders of the namespaces are ended by their ids, and nobody waits for them.
+// The processes that hold the namespaces are killed by PID and never awaited, which the sanitizers would report.
 const options = { ignore, sanitizeOps: false, sanitizeResources: false };
 
 Deno.test("bgp: the router follows the group, and no API is called", options, async (test) => {
   await ensureTools({ ip: "iproute2", nft: "nftables", ping: "iputils-ping", bird: "bird2", vtysh: "frr" });
   await using lab = await RoutedLab.make(TIMING);
   const { network } = lab;
-  // An agent answers with its latest findings for a moment.
+  // An agent briefly caches its latest findings.
   const finds = (server: string, text: RegExp) =>
     lab.until(`${text}`, async () => text.test(await lab.baton(server, "check", "--here", "--server", server)));
   /** Waits until the router sends the VIP to these servers, and returns the time since `fromMs`. */
@@ -28,7 +28,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
   const isReady = async (servers: readonly string[]) =>
     await lab.hasBfd(servers) && /online/.test(await lab.baton(servers[0]!, "status"));
 
-  await test.step("check says what is missing: BIRD, the line in its file, a session", async () => {
+  await test.step("check reports what is missing: BIRD, the line in its file, a session", async () => {
     await finds("server1", /BIRD is not responding/);
     for (const server of SERVERS) await lab.startBird(server);
     lab.startAgent("server1");
@@ -38,7 +38,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
     await finds("server1", /no BGP session with 10\.0\.0\.254/);
   });
 
-  await test.step("only the carrier announces the address", async () => {
+  await test.step("only the active server announces the address", async () => {
     await lab.startRouter();
     for (const server of SERVERS.slice(1)) lab.startAgent(server);
     await routed(0, "server1");
@@ -47,7 +47,7 @@ Deno.test("bgp: the router follows the group, and no API is called", options, as
     assert.deepEqual(await lab.routedTo(), ["server1"]);
   });
 
-  await test.step("the switch of a killed agent withdraws it", async () => {
+  await test.step("the dead man's switch of a killed agent withdraws it", async () => {
     const struckMs = performance.now();
     lab.killAgent("server1");
     console.log(

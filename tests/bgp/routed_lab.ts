@@ -1,4 +1,6 @@
-/** Three servers with BIRD and an agent each, and a router with FRR, in network namespaces. AWS is there only on request. */
+/**
+ * Three servers with BIRD and an agent each, and a router with FRR, in network namespaces. The mock AWS is optional.
+ */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { vipTopology } from "../../sandbox/mod.ts";
@@ -9,14 +11,14 @@ import { Network, removeNamespaces } from "../lab/network.ts";
 export const VIP = "10.1.0.20";
 export const SERVERS = ["server1", "server2", "server3"] as const;
 
-/** This server has its session as if the router were in another subnet. */
+/** This server uses a multihop session, as if the router were in another subnet. */
 const MULTIHOP = "server3";
 export const ROUTER = "10.0.0.254";
 export const ROUTE_SERVER = "rs-0123456789abcdef0";
 /** The address of the group with `aws-vip`. */
 const AWS_VIP = "10.1.0.21";
 export const TOPOLOGY = vipTopology({ vip: `${AWS_VIP}/32`, servers: SERVERS });
-/** No claim about how long anything takes. In milliseconds. */
+/** The timeout of every wait. It is generous, and asserts nothing about speed. */
 const PATIENCE_MS = 120_000;
 
 const ipOf = (server: string) => `10.0.0.${server.at(-1)}`;
@@ -51,7 +53,7 @@ groups:
 `;
 }
 
-/** These lines go on with the file: the route server of `vip1`, and a second group. */
+/** Lines to append to the configuration: the route server of `vip1`, and a second group. */
 const WITH_AWS = `        routeServer: ${ROUTE_SERVER}
   byApi:
     resources:
@@ -70,7 +72,7 @@ export class RoutedLab implements AsyncDisposable {
 
   private constructor(readonly network: Network, readonly folder: string, private readonly prefix: string) {}
 
-  /** Makes the network and the files. Nothing runs yet. */
+  /** Creates the network and the files. Nothing runs yet. */
   static async make(timing: string): Promise<RoutedLab> {
     const prefix = `bgp${Deno.pid}`;
     const hosts = [...TOPOLOGY.servers.map(({ name, mac }) => ({ name, mac, ip: ipOf(name) })), {
@@ -107,7 +109,7 @@ export class RoutedLab implements AsyncDisposable {
     }
   }
 
-  /** Starts EC2, and adds AWS to the files. Returns a function that silences EC2, or lets it answer again. */
+  /** Starts EC2, and adds AWS to the configurations. Returns a function that toggles whether EC2 responds. */
   async startEc2(): Promise<() => Promise<void>> {
     const program = [Deno.execPath(), "run", "-A", fileURLToPath(new URL("./ec2_program.ts", import.meta.url))];
     const args = ["netns", "exec", this.network.namespace("router"), ...program];
@@ -137,7 +139,7 @@ export class RoutedLab implements AsyncDisposable {
     await this.until("BIRD answers", () => this.birdc(server, "show", "status").then(Boolean, () => false));
   }
 
-  /** Lets the BIRD of a server stand still. */
+  /** Makes the BIRD of a server hang. */
   async hangBird(server: string): Promise<void> {
     for (const pid of await this.network.processes(server)) {
       if (await Deno.readTextFile(`/proc/${pid}/comm`).catch(() => "") === "bird\n") Deno.kill(pid, "SIGSTOP");
@@ -159,7 +161,7 @@ export class RoutedLab implements AsyncDisposable {
     signalTo(this.#agents.get(server)!.pid, "SIGKILL");
   }
 
-  /** Types a command on a server. Returns what it has printed in one line, whatever its exit status is. */
+  /** Runs a command on a server. Returns its output as one line, whatever its exit status is. */
   async baton(server: string, ...words: string[]): Promise<string> {
     const args = ["netns", "exec", this.network.namespace(server), ...BATON, ...words, ...this.#file(server)];
     const { stdout, stderr } = await new Deno.Command("ip", { args }).output();

@@ -1,3 +1,4 @@
+/** Starts an executable as a single agent, to measure its start time and its memory. */
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
@@ -6,14 +7,14 @@ import { freePort } from "../../sandbox/demo/ports.ts";
 import { type Answer, runBare } from "./executable.ts";
 import { type Memory, memoryOf } from "./memory.ts";
 
-/** An agent that has said nothing by then never will, in milliseconds. */
+/** The time to wait for the agent's first heartbeat. */
 const PATIENCE_MS = 120_000;
-/** By then, everything that a start loads is loaded, in milliseconds. */
+/** The time after which the agent has loaded all modules that a start needs. */
 const SETTLE_MS = 1_500;
 
 /**
- * Runs an agent without AWS resources whose one peer is this process, until it is heard and has settled, and a second
- * one beside it, which must not start.
+ * Runs an agent without AWS resources, with this process as its only peer, until it has sent a heartbeat and has
+ * settled. Also runs a second agent beside it, which must refuse to start.
  */
 export async function startAlone(
   executable: string,
@@ -64,7 +65,7 @@ groups:
     try {
       agent.kill("SIGKILL");
     } catch {
-      // It has ended in order.
+      // It has already exited.
     }
     await agent.status;
     await new Promise<void>((resolve) => peer.close(() => resolve()));

@@ -4,10 +4,10 @@ import { fileURLToPath } from "node:url";
 import { bundle } from "../../packaging/bundle.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
-/** The limit for what every start loads, in bytes: a package that slips in costs each server memory. */
+/** The size limit of the code that every start loads: a package that slips in costs each server memory. */
 const MAX_EAGER_BYTES = 2_250_000;
 
-Deno.test("what every start loads holds neither the AWS SDK, nor the type stripper, nor a built-in type", async () => {
+Deno.test("the eagerly loaded code contains neither the AWS SDK, nor the type stripper, nor a built-in type", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-bundle-" });
   try {
     const { files, eager, eagerBytes, totalBytes } = await bundle(ROOT, folder, {});

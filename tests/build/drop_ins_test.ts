@@ -34,7 +34,7 @@ const MONITOR = (description: string) =>
   async check() { return { status: "normal", message: "fine" }; },
 }`;
 
-/** Runs `baton check` on a folder with these files and a `cluster.yaml` whose monitor has the type `mine`. */
+/** Runs `baton check` on a directory with these files and a `cluster.yaml` whose monitor has the type `mine`. */
 async function check(files: Record<string, string>, cluster = CLUSTER): Promise<Answer> {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
@@ -108,7 +108,7 @@ const bad: [string, Record<string, string>, RegExp][] = [
 ];
 
 for (const [what, files, message] of bad) {
-  Deno.test(`a drop-in is refused by the executable with its place: ${what}`, async () => {
+  Deno.test(`the executable refuses a drop-in and names the source location: ${what}`, async () => {
     const { status, err } = await check(files);
     assert.equal(status, 2);
     assert.match(err, message);
@@ -116,7 +116,7 @@ for (const [what, files, message] of bad) {
   });
 }
 
-Deno.test("a drop-in may lie beside the executable instead of beside cluster.yaml", async () => {
+Deno.test("a drop-in may be stored beside the executable instead of beside cluster.yaml", async () => {
   const home = await Deno.makeTempDir({ prefix: "baton-home-" });
   const site = await Deno.makeTempDir({ prefix: "baton-site-" });
   try {

@@ -1,6 +1,6 @@
 /**
- * The executable under test: the one that `BATON_EXECUTABLE` names, or one that is built here once for all tests, on
- * the runtime from the registries.
+ * The executable under test: the one that `BATON_EXECUTABLE` names, or else one that is built once for all tests, with
+ * a runtime downloaded from the package registries.
  *
  * @module
  */
@@ -13,7 +13,7 @@ const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
 const TRIAL = ["--runtime", "registry", "--target", "linux-x64"];
 
-/** An executable and how to remove what was made for it. */
+/** An executable, with a function that removes its build files. */
 export interface Built {
   path: string;
   /** The output of the build. */
@@ -21,7 +21,7 @@ export interface Built {
   remove(): Promise<void>;
 }
 
-/** Builds it. The downloads are cached, so that only the first build on a machine takes minutes. */
+/** Builds the executable. The downloads are cached, so that only the first build on a machine takes minutes. */
 export async function buildExecutable(): Promise<Built> {
   if (EXECUTABLE !== undefined) return { path: EXECUTABLE, said: "", remove: () => Promise.resolve() };
   const out = await Deno.makeTempDir({ prefix: "baton-built-" });
@@ -48,7 +48,7 @@ export interface Answer {
   err: string;
 }
 
-/** Runs the executable in `cwd` with nothing of this environment: as on a bare server. */
+/** Runs the executable in `cwd` without this process's environment, as on a bare server. */
 export async function runBare(executable: string, args: string[], cwd: string): Promise<Answer> {
   const output = await new Deno.Command(executable, {
     args,

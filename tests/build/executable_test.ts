@@ -6,7 +6,7 @@ import { startAlone } from "./alone.ts";
 
 /** The limit of resident memory without AWS resources, in megabytes: no SDK is loaded. The runtime alone has 55. */
 const MAX_PLAIN_MB = 105;
-/** From the start of the process to its first heartbeat, in milliseconds; a machine that does other things is slow. */
+/** The limit from the start of the process to its first heartbeat. It allows for a busy machine. */
 const MAX_FIRST_HEARTBEAT_MS = 3_000;
 
 let built: Built;
@@ -29,14 +29,14 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   }
 }
 
-Deno.test("a reader that stops after the beginning of a result ends it quietly", async () => {
+Deno.test("the executable exits quietly when the reader of its output closes the pipe early", async () => {
   const child = new Deno.Command(built.path, { args: ["explain", "--json"], stdout: "piped", stderr: "piped" }).spawn();
   await child.stdout.cancel();
   const [{ code }, said] = await Promise.all([child.status, new Response(child.stderr).text()]);
   assert.deepEqual([code, said], [0, ""]);
 });
 
-Deno.test("it answers like the one from source, with the same exit statuses", () =>
+Deno.test("the executable gives the same output and exit statuses as the source", () =>
   inFolder(async (folder) => {
     const version = await runBare(built.path, ["version"], folder);
     assert.equal(version.status, 0);
@@ -59,7 +59,7 @@ Deno.test("it answers like the one from source, with the same exit statuses", ()
     }
   }));
 
-Deno.test("an agent without AWS resources is soon heard, and does not load the SDK", () =>
+Deno.test("an agent without AWS resources soon sends a heartbeat, and does not load the SDK", () =>
   inFolder(async (folder) => {
     const firstHeartbeatsMs: number[] = [];
     for (let run = 0; run < 5; run++) {

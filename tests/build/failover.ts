@@ -1,5 +1,6 @@
 /**
- * Two copies of an executable hand a group over, by kill -9, on request, by isolation and in order, seen from outside.
+ * Fails a group over between two copies of an executable, and measures the outages from outside: after kill -9, a move,
+ * an isolation and a graceful shutdown.
  */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
@@ -8,16 +9,16 @@ import { STANDARD } from "../e2e/times.ts";
 import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
 import { type Memory, memoryOf } from "./memory.ts";
 
-/** Between two looks at what is measured, in milliseconds. */
+/** The sampling interval of the measurements. */
 const MEASURE_EVERY_MS = 10;
-/** How long a tie-breaker that was lost has to be reached again before it counts: the detection time. */
+/** How long a lost tie-breaker must be reachable again before its vote counts: the detection time. */
 const REGAIN_MS = STANDARD.detectionMs + 500;
 
 /** The measurements. */
 export interface Story {
-  /** How long clients waited for each vote transfer, in milliseconds. */
+  /** How long clients waited during each failover, in milliseconds. */
   took: Map<string, number>;
-  /** Memory of both agents: the carrier and the one that is ready. */
+  /** The memory of both agents: the active server's and the standby's. */
   memory: [Memory, Memory];
 }
 
@@ -26,7 +27,7 @@ async function ready(machine: Machine, asked: Machine): Promise<boolean> {
   return servers?.find(({ name }) => name === machine.name)?.ready === true;
 }
 
-/** Tells the whole story of one topology. */
+/** Runs all the failovers on one topology. */
 export async function failOver(kind: "vip" | "eip", executable: string, folder: string): Promise<Story> {
   const cluster = await DemoCluster.make(kind, folder, executable, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];

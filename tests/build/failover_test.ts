@@ -19,7 +19,7 @@ Deno.test.afterAll(async () => {
 });
 
 for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`${kind}: two copies of the executable hand the group over`, () =>
+  Deno.test(`${kind}: the group fails over between two copies of the executable`, () =>
     inFolder(async (folder) => {
       const { took, memory: [carrier, standby] } = await failOver(kind, built.path, folder);
       for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);

@@ -14,6 +14,6 @@ Deno.test.afterAll(async () => {
 });
 
 for (const hostile of HOSTILE) {
-  Deno.test(`in the executable, a drop-in that ${hostile.does} costs itself, and no heartbeat`, () =>
+  Deno.test(`in the executable, a drop-in that ${hostile.does} fails its own check and delays no heartbeat`, () =>
     costsNoHeartbeat(hostile, [built.path, HOST_COMMAND]));
 }

@@ -1,4 +1,7 @@
-/** The package of npm, from a tarball and from a git URL: outside the checkout, without install scripts or a home. */
+/**
+ * Installs the npm package from a tarball and from a git URL: outside the checkout, without install scripts or a home
+ * directory.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";

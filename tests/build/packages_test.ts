@@ -1,4 +1,7 @@
-/** The packages in clean roots. `tests/systemd/service_test.ts` runs their scripts under a real systemd. */
+/**
+ * Installs the packages into clean root directories. `tests/systemd/service_test.ts` runs their scripts under a real
+ * systemd.
+ */
 import assert from "node:assert/strict";
 import { packDeb } from "../../packaging/packages/deb.ts";
 import { packMsi } from "../../packaging/packages/msi.ts";

@@ -23,7 +23,7 @@ const MONITOR = `export default {
 };
 `;
 
-/** A machine with many other things to do needs some seconds. */
+/** A busy machine needs some seconds. */
 const SOON = { withinMs: 60_000 };
 
 async function clusterIn(folder: string): Promise<string> {
@@ -52,7 +52,7 @@ monitors:
   return `http://${status}/api/v1/status`;
 }
 
-Deno.test("an agent whose executable was replaced starts the hosts of drop-ins from what runs", async () => {
+Deno.test("an agent whose executable file was replaced starts drop-in hosts from the version that is running", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-replaced-" });
   const path = join(folder, "baton");
   await Deno.copyFile(built.path, path);
@@ -67,7 +67,7 @@ Deno.test("an agent whose executable was replaced starts the hosts of drop-ins f
     stderr: "piped",
   }).spawn();
   const said = new Response(agent.stderr).text();
-  /** The process of the drop-in, whose latest check was well; undefined while that is not so. */
+  /** Returns the PID of the drop-in's host if its latest check passed, or else undefined. */
   const host = async (): Promise<number | undefined> => {
     const status = await fetch(url).then((answer) => answer.json()).catch(() => undefined);
     return status?.checks.mine1?.verdict.status === "normal" ? status.dropIns[0].pid ?? undefined : undefined;
@@ -91,7 +91,7 @@ Deno.test("an agent whose executable was replaced starts the hosts of drop-ins f
     try {
       agent.kill("SIGKILL");
     } catch {
-      // It has ended in order.
+      // It has already exited.
     }
     await agent.status;
     await said;

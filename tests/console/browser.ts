@@ -1,11 +1,14 @@
-/** Chromium, with pages that fail a test if they log an error, break their policy or ask another host. */
+/**
+ * Runs the console tests in Chromium. A test fails if a page logs an error, violates its content security policy or
+ * contacts another host.
+ */
 import assert from "node:assert/strict";
 import axe from "axe-core";
 import { type BrowserContextOptions, chromium, type Page } from "playwright-core";
 import { lacks, succeeds } from "../needs.ts";
 
 const CHROMIUM = "/usr/bin/chromium";
-/** No claim about how long anything takes: this machine may have much else to do. In milliseconds. */
+/** The timeout of every wait. It allows for a busy machine, and asserts nothing about speed. */
 const PATIENCE_MS = 120_000;
 
 const missing = lacks("the console", "chromium", await succeeds(CHROMIUM, "--version"));

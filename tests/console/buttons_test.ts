@@ -6,7 +6,7 @@ import { allReady, until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 
 browserTest(
-  "demo: after each button the other server carries the group, and a repair brings all back",
+  "demo: after each button the other server runs the group, and a repair restores everything",
   async (open) => {
     const folder = await Deno.makeTempDir({ prefix: "baton-buttons-" });
     const cluster = await DemoCluster.make("witness", folder);

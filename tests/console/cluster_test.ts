@@ -1,4 +1,6 @@
-/** An operator at the page of a real agent: logs in, moves a group, watches a failover, and loses the agent. */
+/**
+ * An operator uses the console of a real agent: logs in, moves a group, watches a failover, and loses the connection.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tokenPath } from "../../core/http/tokens.ts";
@@ -7,7 +9,7 @@ import { until } from "../e2e/waiting.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 
 browserTest(
-  "console: login, a move, a what-if, a failover with its story, the journal, and a lost connection",
+  "console: login, a move, a what-if, a failover with its outage report, the journal, and a lost connection",
   async (open) => {
     const pair = await Pair.open("", "{ detection: 6s }");
     try {
@@ -40,7 +42,7 @@ browserTest(
       await page.getByText("The dry run succeeded.").waitFor();
       await page.getByLabel("Your name").fill("zoe");
       await page.getByLabel("Reason").fill("a <b>new</b> kernel");
-      // The next summary must not take what she has typed.
+      // The next refresh must not clear the operator's input.
       await page.waitForResponse("**/console/summary");
       await assertAccessible(page, "the dialog");
       await page.getByRole("button", { name: `Move to ${other}` }).click();

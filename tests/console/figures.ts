@@ -1,6 +1,6 @@
 /**
- * `deno task bench:console`: what open pages cost an agent, and how many events a page follows. It asserts only that
- * the page is right in the end.
+ * `deno task bench:console`: measures what open pages cost an agent, and how many events a page can keep up with. It
+ * asserts only that the page is correct in the end.
  */
 import { join } from "node:path";
 import { tokenPath } from "../../core/http/tokens.ts";
@@ -13,7 +13,7 @@ const PAGES = 50;
 /** The time of each measurement, in milliseconds. */
 const FOR_MS = 20_000;
 
-/** Returns the histogram of the agent's lateness: the number of its steps up to each limit in seconds. */
+/** Returns the histogram of the agent's loop lateness: the number of steps up to each limit, in seconds. */
 async function latenessOf(url: string): Promise<[limit: number, count: number][]> {
   const text = await (await fetch(`${url}/metrics`)).text();
   const rows = text.matchAll(/^baton_loop_lateness_seconds_bucket\{.*le="([^"]+)".*\} (\d+)/gm);

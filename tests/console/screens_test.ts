@@ -1,6 +1,6 @@
 /**
- * The page in each of its states: accessible, and like its picture in docs/console. `UPDATE=1` writes the pictures;
- * look at them before you commit.
+ * Checks that each state of the console is accessible and matches its screenshot in docs/console. `UPDATE=1` writes the
+ * screenshots; review them before you commit.
  */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
@@ -12,7 +12,7 @@ import { TOKEN } from "../unit/http/endpoint.ts";
 import { assertAccessible, browserTest } from "./browser.ts";
 import { serveSimulated } from "./simulated.ts";
 
-/** The part of the pixels that may differ: times of day, and the edges of letters in another version of Chromium. */
+/** The fraction of pixels that may differ: times of day, and the edges of letters in another version of Chromium. */
 const TOLERATED = 0.004;
 
 const UP = [
@@ -88,7 +88,7 @@ const SCREENS: Readonly<Record<string, Screen>> = {
   "what-if": { commands: [], hash: "#what-if?faults=isolate:server1", shows: "declared it down" },
 };
 
-/** Returns the part of the pixels in which two pictures differ; 1 if their sizes do. The browser decodes them. */
+/** Returns the fraction of pixels in which two pictures differ; 1 if their sizes do. The browser decodes them. */
 async function difference(page: Page, pictures: readonly Uint8Array[]): Promise<number> {
   return await page.evaluate(`(async (texts) => {
     const [a, b] = await Promise.all(texts.map(async (text) => {
@@ -103,7 +103,7 @@ async function difference(page: Page, pictures: readonly Uint8Array[]): Promise<
   })(${JSON.stringify(pictures.map((bytes) => Buffer.from(bytes).toString("base64")))})`);
 }
 
-browserTest("console: each state is accessible, and looks like its picture", async (open) => {
+browserTest("console: each state is accessible, and matches its screenshot", async (open) => {
   for (const [name, { commands, status = WELL, shows, hash = "", options }] of Object.entries(SCREENS)) {
     await using server = await serveSimulated([...UP, ...commands], status);
     const page = await open(`${server.url}/${hash}`, options);
@@ -125,8 +125,8 @@ browserTest("console: each state is accessible, and looks like its picture", asy
   }
 });
 
-browserTest("console: 32 servers and 100 groups fit, and the first problems stay in sight", async (open) => {
-  // A simulation of so many takes minutes, so the view has copies of a silent server and of a group without reserve.
+browserTest("console: 32 servers and 100 groups fit, and the first problems stay visible", async (open) => {
+  // Simulating so many takes minutes, so the view repeats an unreachable server and a group without a standby.
   await using server = await serveSimulated([...UP, "crash server2", "run 20s"], WELL, (view) => {
     const copies = Array.from({ length: 31 }, (_, at) => ({ ...view.servers[1]!, name: `server${at + 2}` }));
     const groups = Array.from({ length: 100 }, (_, at) => ({ ...view.groups[0]!, name: `g${at}` }));
@@ -143,7 +143,7 @@ browserTest("console: 32 servers and 100 groups fit, and the first problems stay
   );
 });
 
-browserTest("console: it goes to the console of another server that it reaches", async (open) => {
+browserTest("console: it switches to the console of another reachable server", async (open) => {
   await using other = await serveSimulated(UP, WELL);
   await using server = await serveSimulated(UP, WELL, undefined, { others: `${other.url}/console` });
   const page = await open(`${server.url}/#journal`);
@@ -154,7 +154,7 @@ browserTest("console: it goes to the console of another server that it reaches",
   await page.waitForURL(`${other.url}/console#journal`);
 });
 
-browserTest("console: a mirror gives writes up only after its dry run and a confirmation", async (open) => {
+browserTest("console: a mirror discards writes only after a dry run and a confirmation", async (open) => {
   const asked: object[] = [];
   const recoverMirror = (recovery: { dryRun: boolean }) => {
     asked.push(recovery);
@@ -175,7 +175,7 @@ browserTest("console: a mirror gives writes up only after its dry run and a conf
   assert.deepEqual(asked, [{ ...recovery, dryRun: true, by: "console" }, { ...recovery, dryRun: false, by: "zoe" }]);
 });
 
-Deno.test("console: the committed files are those of the source, and smaller than 150 KB when they are sent", async () => {
+Deno.test("console: the committed files match the source, and are smaller than 150 KB when they are sent", async () => {
   const built = await Deno.readTextFile(BUILT);
   assert.ok(built === await buildConsole(), "type deno task build:console");
   const packed = new Blob([built]).stream().pipeThrough(new CompressionStream("gzip"));

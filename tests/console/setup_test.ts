@@ -10,7 +10,7 @@ import { online, until } from "../e2e/waiting.ts";
 import { ROOT } from "../unit/docs_pages.ts";
 import { assertAccessible, browserTest, type Open } from "./browser.ts";
 
-/** Types `baton setup` on a server, lets `work` use its page, and returns its exit status. */
+/** Runs `baton setup` on a server, lets `work` use its page, and returns its exit status. */
 async function withWizard(open: Open, { folder, name, statusUrl }: Machine, work: (page: Page) => Promise<void>) {
   const args = ["setup", "-c", join(folder, "cluster.yaml"), "--server", name, "--url", statusUrl];
   const command = batonCommand(args, { env: { BATON_SANDBOX: join(folder, "machine") }, stdout: "piped" }).spawn();

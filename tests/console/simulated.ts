@@ -1,4 +1,4 @@
-/** The real endpoint in front of a simulated cluster, which shows the same at each run. */
+/** Serves the real HTTP endpoint for a simulated cluster, so that every run shows the same state. */
 import { findStory } from "../../core/features/history/find_story.ts";
 import { foresee } from "../../core/features/whatif/hidden_command.ts";
 import { tellStory } from "../../core/features/history/story/story.ts";
@@ -11,7 +11,10 @@ import { statusOf } from "../unit/cli/healthy_status.ts";
 import { BEGIN_MS, Recorded } from "../unit/history/recorded.ts";
 import { agentOf, TOKEN } from "../unit/http/endpoint.ts";
 
-/** Plays the commands of a scenario, and serves what server1 sees then. `more`: parts of its status. `changed` makes another view of its own. `others`: the console of the other servers. */
+/**
+ * Runs the commands of a scenario, and serves server1's resulting view. `more` adds parts to its status, `changed`
+ * transforms the view, and `others` is the console of the other servers.
+ */
 export async function serveSimulated(
   commands: readonly string[],
   more: Parameters<typeof statusOf>[0] = {},

@@ -1,4 +1,4 @@
-/** The console and the status of both servers say what a start is waiting for. */
+/** The console and the status of both servers show what a start is waiting for. */
 import assert from "node:assert/strict";
 import { Pair } from "../e2e/pair.ts";
 import { until } from "../e2e/waiting.ts";

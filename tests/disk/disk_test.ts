@@ -1,15 +1,13 @@
-/**
- * A slow disk in real processes: `deno task test:disk` (Linux, a C compiler). Each prints what it has measured.
- */
+/** Real agents on a slow disk: `deno task test:disk` (Linux, a C compiler). Each test prints its measurements. */
 import assert from "node:assert/strict";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
 import { SlowCluster } from "./slow_cluster.ts";
 
-/** The time until a server has heard all others and looked ahead, before something is done to it. In milliseconds. */
+/** The wait before a fault, in which a server receives heartbeats from all others and runs its preflight. */
 const SETTLE_MS = 12_000;
-/** A turn of an agent's loop is late after this, in milliseconds: a tenth of the time between two heartbeats. */
+/** An iteration of an agent's loop counts as late after this: a tenth of the heartbeat interval. */
 const LATE_MS = 100;
-/** How long a cluster is looked at that should go on, in milliseconds. */
+/** How long to observe a cluster that should keep running. */
 const WATCH_MS = 40_000;
 
 async function withCluster(
@@ -37,7 +35,7 @@ async function withCluster(
 }
 
 for (const [timing, ms] of [["standard", 1_500], ["fast", 400], ["fast", 30_000]] as const) {
-  Deno.test(`two servers and a tie-breaker at ${timing}: the carrier's sync takes ${ms} ms, and its group has to move`, () =>
+  Deno.test(`two servers and a tie-breaker at ${timing}: the active server's sync takes ${ms} ms, and its group has to move`, () =>
     withCluster(2, timing, async (cluster) => {
       const [carrier] = cluster.carriers();
       await cluster.disk(carrier!, ms);
@@ -50,14 +48,14 @@ for (const [timing, ms] of [["standard", 1_500], ["fast", 400], ["fast", 30_000]
     }));
 }
 
-Deno.test("two servers and a tie-breaker at fast: the standby's sync takes 4 s, and the carrier pauses: it carries on", () =>
+Deno.test("two servers and a tie-breaker at fast: the standby's sync takes 4 s, and the active server stalls: it keeps the group", () =>
   withCluster(2, "fast", async (cluster) => {
     const [carrier] = cluster.carriers();
     await cluster.disk(cluster.servers.find((server) => server !== carrier)!, 4_000);
     await cluster.pause(carrier!, 1_300);
     const seen = await cluster.watch(WATCH_MS);
     console.log(`figure slow standby, fast, 4000 ms: down in ${(100 * seen.downShare).toFixed(1)} % of all looks`);
-    // A pause that is longer than a lease ends in a fence; from then on it carries.
+    // A stall longer than a lease ends in self-fencing; afterwards the server runs the group again.
     const share = 0.1 + seen.lateMs / WATCH_MS;
     assert.ok(seen.downShare < share, `down in ${seen.downShare} of all looks; late by ${seen.lateMs} ms`);
     assert.ok(seen.carrier !== null);
@@ -77,7 +75,7 @@ Deno.test("three servers at standard: the preferred standby's sync takes 3 s, an
     assert.ok(seen.movedAfterMs! < 12_000 + seen.lateMs, `${seen.movedAfterMs} ms; late by ${seen.lateMs} ms`);
   }));
 
-Deno.test("a disk that takes 2 s for each sync, also of the history, does not make the loop late that renews the leases", () =>
+Deno.test("a disk that takes 2 s for each sync, also of the history, does not delay the loop that renews the leases", () =>
   withCluster(2, "standard", async (cluster) => {
     const [carrier] = cluster.carriers();
     const before = await cluster.lateTurns(carrier!, LATE_MS);

@@ -1,6 +1,6 @@
 /**
  * Real agents on disks that can be made slow: their syncs go through `slow_sync.c`, which has to be compiled (cc, or
- * what CC names). A group is a file in the folder of its carrier.
+ * what CC names). A running group is a file in the directory of its active server.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -12,26 +12,26 @@ import { loopback } from "../kit/loopback.ts";
 import { freePorts } from "../unit/agent/helpers.ts";
 
 const SOURCE = fileURLToPath(new URL("./slow_sync.c", import.meta.url));
-/** Between two looks at who carries, in milliseconds. */
+/** The interval between two samples of where the group runs. */
 const LOOK_MS = 20;
 /** An agent comes up within this, on a busy machine too. In milliseconds. */
 const START_MS = 120_000;
 
-/** The observations of the group for a while. */
+/** The result of observing the group for a while. */
 export interface Seen {
-  /** Milliseconds until it was up elsewhere than at the beginning; null: never. */
+  /** Milliseconds until it was up on another server than at the start; null if it never moved. */
   movedAfterMs: number | null;
   /** Where it was up at the end. */
   carrier: string | null;
-  /** Share of the looks that found it nowhere. */
+  /** The fraction of samples in which it ran nowhere. */
   downShare: number;
-  /** How long agents and looks waited for a processor, in milliseconds. The machine was the cause of as much. */
+  /** How long the agents and the sampler waited for a processor. This much delay is due to the machine. */
   lateMs: number;
 }
 
 /** Some servers, each with an agent and a disk. */
 export class SlowCluster {
-  /** Looks that found it on two servers. */
+  /** The number of samples in which the group ran on two servers. */
   overlaps = 0;
 
   private constructor(
@@ -40,7 +40,7 @@ export class SlowCluster {
     private readonly folder = kit.folder,
   ) {}
 
-  /** Starts them and waits until one carries. `tieBreaker`: the port of a tie-breaker that answers. */
+  /** Starts the agents and waits until one runs the group. `tieBreaker`: the port of a reachable tie-breaker. */
   static async start(
     count: number,
     timing: "fast" | "standard",
@@ -59,12 +59,12 @@ export class SlowCluster {
     return cluster;
   }
 
-  /** Each sync of `server` takes so long from here on. */
+  /** Makes each further sync of `server` take `ms`. */
   async disk(server: string, ms: number): Promise<void> {
     await Deno.writeTextFile(join(this.folder, server, "sync-ms"), String(ms));
   }
 
-  /** The service is not well on `server`, or well again: its monitor looks each half second. */
+  /** Breaks or repairs the service on `server`. Its monitor checks every half second. */
   async failService(server: string, ill: boolean): Promise<void> {
     const path = join(this.folder, server, "ill");
     if (ill) await Deno.writeTextFile(path, "");
@@ -91,14 +91,14 @@ export class SlowCluster {
     });
   }
 
-  /** Looks for `ms`, or until the group has moved when `move` is asked for. */
+  /** Observes the group for `ms`, or, with `move`, until it has moved. */
   async watch(ms: number, move = false): Promise<Seen> {
     const startedMs = performance.now();
     const [from] = this.carriers();
     const seen = { movedAfterMs: null as number | null, carrier: null as string | null };
     const lateness = new Lateness();
     const pids = this.kit.hosts.flatMap(({ pids }) => pids);
-    // The time that they have waited before does not count.
+    // Earlier waits for a processor do not count.
     lateness.look(pids);
     const beforeMs = lateness.totalMs;
     let looks = 0;
@@ -129,7 +129,7 @@ export class SlowCluster {
     return { late: all - counted(`baton_loop_lateness_seconds_bucket{le="${ms / 1_000}"}`), all };
   }
 
-  /** The journals, for a failure. */
+  /** Returns the journals, for a failure message. */
   async story(): Promise<string> {
     const texts = await Promise.all(this.servers.map(async (server) => {
       const text = await Deno.readTextFile(join(this.folder, server, "state", "journal.jsonl")).catch(() => "");

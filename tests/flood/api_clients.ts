@@ -41,7 +41,7 @@ export async function clientsOf(url: string, pid: number, seconds: number): Prom
     const stayed = SUBSCRIBERS - left;
     const duringMb = await memoryOf(pid);
     const afterMb = await leave();
-    // The process may keep free memory. What matters is that it uses that again.
+    // The process may keep freed memory. What matters is that it reuses it.
     await subscribe();
     const againMb = await leave();
     if (againMb > afterMb + MAX_MORE_MB) {
@@ -65,7 +65,7 @@ async function readStatus(port: number, untilMs: number): Promise<number[]> {
   for (let dueMs = performance.now(); dueMs < untilMs; dueMs += 1_000 * READERS / PER_SECOND) {
     const earlyMs = dueMs - performance.now();
     if (earlyMs > 0) await new Promise((resolve) => setTimeout(resolve, earlyMs));
-    // A late reader leaves requests out: it measures the agent, not its own queue.
+    // A late reader skips requests, so that it measures the agent and not its own queue.
     else dueMs = performance.now();
     const startedMs = performance.now();
     await connection.write(head("/api/v1/status"));

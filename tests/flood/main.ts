@@ -1,8 +1,8 @@
 /**
- * `deno task flood [--seconds N] [--rate N] [--load N] [--only KIND]`: two real agents at `fast` on a machine with more
- * to do than it has processors, and so many packets of one kind at a time at the carrier's interconnect. First without
- * a flood: what that does not pass says nothing. Then nothing may move, and the journal may grow by less than 100
- * lines. Linux; needs a C compiler.
+ * `deno task flood [--seconds N] [--rate N] [--load N] [--only KIND]`: runs two real agents at `fast` on an overloaded
+ * machine, and floods the active server's interconnect with one kind of packet at a time. A run without a flood comes
+ * first; if that fails, the others prove nothing. During a flood no group may move, and the journal must grow by fewer
+ * than 100 lines. Linux; needs a C compiler.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -18,7 +18,7 @@ import { droppedAt, Watch } from "./watch.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 const MAX_LINES = 100;
-/** The generator ends by itself; this is for one that hangs. In milliseconds. */
+/** The timeout for a packet generator that hangs. Normally it exits by itself. */
 const HANGS_MS = 30_000;
 const GENERATOR = fileURLToPath(new URL("./generator.c", import.meta.url));
 
@@ -63,7 +63,7 @@ function busy(count: number): { end(): Promise<void> } {
   };
 }
 
-/** The ports of the file of a machine, by server. */
+/** Returns the interconnect ports in a machine's configuration, by server. */
 async function portsIn(file: string): Promise<Map<string, number>> {
   const text = await Deno.readTextFile(file);
   return new Map(
@@ -98,18 +98,18 @@ async function compile(folder: string): Promise<void> {
   if (!success) throw new Error(new TextDecoder().decode(stderr));
 }
 
-/** Runs all; resolves with whether everything held. */
+/** Runs all floods, and returns whether all passed. */
 async function run(folder: string, cluster: DemoCluster, taps: Tap[]): Promise<boolean> {
   await compile(folder);
   const [one, two] = cluster.machines as [Machine, Machine];
   const own = (await portsIn(join(one.folder, "cluster.yaml"))).get("server1")!;
-  // What server2 sends to server1 can be recorded.
+  // Route the traffic from server2 to server1 through a tap, which records it.
   const file = join(two.folder, "cluster.yaml");
   const wire = (await portsIn(file)).get("server1")!;
   const tap = Tap.open(own);
   taps.push(tap);
   await Deno.writeTextFile(file, (await Deno.readTextFile(file)).replace(`127.0.0.1:${wire}`, `127.0.0.1:${tap.port}`));
-  // One after the other: the first one carries.
+  // Start them one after the other, so that the first one runs the group.
   one.start();
   two.start();
   await carriesFirst(one, [two]);
@@ -168,7 +168,7 @@ async function run(folder: string, cluster: DemoCluster, taps: Tap[]): Promise<b
   }
 }
 
-/** One flood. Tells, and resolves with whether everything held. */
+/** Runs one flood, prints the result, and returns whether it passed. */
 async function trial(kind: string, machines: readonly Machine[], work: () => Promise<string>): Promise<boolean> {
   const watch = await Watch.begin(machines);
   const figures = await work();
@@ -179,7 +179,7 @@ async function trial(kind: string, machines: readonly Machine[], work: () => Pro
   return wrong.length === 0;
 }
 
-// The relays between the servers run in here; they are not what is tried.
+// The relays between the servers run in this process. They are not under test, so they get a higher priority.
 goAhead();
 const folder = await Deno.makeTempDir({ prefix: "baton-flood-" });
 const cluster = await DemoCluster.make("vip", folder);

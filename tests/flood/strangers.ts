@@ -1,5 +1,5 @@
 /**
- * The packets that somebody without the key can send.
+ * The traffic that an attacker without the cluster key can send.
  *
  * @module
  */
@@ -19,16 +19,19 @@ function behind(magic: string, bytes: number): Uint8Array {
 
 const many = (make: () => Uint8Array) => Array.from({ length: PACKETS }, make);
 
-/** Bytes of any kind. */
+/** Random bytes. */
 export const garbage = (): Uint8Array[] => many(() => random(300));
 
-/** Packets with a head in the name of a server, each of a life of its own, whose seal has to be computed. */
+/**
+ * Packets whose header names a real server, each with a new incarnation, so that the receiver has to compute every
+ * signature.
+ */
 export function forged(cluster: string, from: string): Uint8Array[] {
   const name = createHash("sha256").update(`${cluster}\0${from}`).digest().subarray(0, 8);
   return many(() => {
     const packet = behind("BTN2", 300);
     packet.set(name, 4);
-    // A number that a packet may have.
+    // Give the packet a valid sequence number.
     packet.fill(0, 20, 24);
     return packet;
   });
@@ -50,7 +53,7 @@ export async function connections(port: number, seconds: number): Promise<number
         await connection.write(requests);
         await connection.read(new Uint8Array(100));
       } catch {
-        // It was ended at the other side.
+        // The other side closed the connection.
       }
     }
   }));

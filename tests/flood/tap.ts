@@ -1,5 +1,5 @@
 /**
- * A relay of the interconnect that keeps what passes: what somebody on the path could have recorded.
+ * A relay on the interconnect that records heartbeats, as an attacker on the path could.
  *
  * @module
  */
@@ -7,7 +7,7 @@ import { HEAD_BYTES } from "../../core/agent/interconnect/packet_filter.ts";
 
 const MAX_RECORDED = 2_000;
 
-/** Passes everything that comes to it on to one port of loopback. */
+/** Forwards everything that it receives to one loopback port. */
 export class Tap {
   #heartbeats: Uint8Array[] = [];
 
@@ -25,7 +25,7 @@ export class Tap {
     return this.#heartbeats.length;
   }
 
-  /** The heartbeats that were recorded since this was asked last. */
+  /** Returns the heartbeats that were recorded since the last call. */
   take(): Uint8Array[] {
     const heartbeats = this.#heartbeats;
     this.#heartbeats = [];

@@ -1,13 +1,13 @@
 /**
- * The effect of a flood on a group: whether it moved, whether its carrier lost its lease for a moment, and how much was
- * written of it.
+ * Measures the effect of a flood on a group: whether it moved, whether its active server briefly lost its lease, and
+ * how much the journals grew.
  *
  * @module
  */
 import { join } from "node:path";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 
-/** The lines that are left out while all servers are well. */
+/** Journal codes that never appear while all servers are healthy. */
 const BAD = [
   "lease-lost",
   "emergency-stopped",
@@ -20,7 +20,7 @@ const BAD = [
   "peer-silent",
 ];
 
-/** A look at a cluster before and after. */
+/** Compares a cluster before and after a flood. */
 export class Watch {
   private constructor(
     private readonly machines: readonly Machine[],
@@ -36,7 +36,7 @@ export class Watch {
     return new Watch(machines, lines, group.carrier, group.epoch);
   }
 
-  /** The failures since, a line each, and by how many lines the longest journal has grown. */
+  /** Returns the failures since the start, one line each, and by how many lines the longest journal has grown. */
   async end(): Promise<{ wrong: string[]; lines: number }> {
     const wrong: string[] = [];
     let lines = 0;
@@ -62,7 +62,7 @@ async function journalOf(machine: Machine): Promise<{ code: string; text: string
   return text.split("\n").filter((line) => line !== "").map((line) => JSON.parse(line));
 }
 
-/** Packets that the kernel has dropped at the socket of a UDP port, because nobody had read the ones before. */
+/** Returns how many packets the kernel has dropped at a UDP port because the socket's buffer was full. */
 export async function droppedAt(port: number): Promise<number> {
   const hex = port.toString(16).toUpperCase().padStart(4, "0");
   const rows = (await Deno.readTextFile("/proc/net/udp")).split("\n").map((row) => row.trim().split(/\s+/));

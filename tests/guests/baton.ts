@@ -1,6 +1,6 @@
 /**
- * Baton on a guest, installed as docs/setup.md says: the executable, a `cluster.yaml`, the key, and the unit that comes
- * with it, unchanged.
+ * Installs Baton on a guest (a lab's container or virtual machine) as docs/setup.md says: the executable, a
+ * `cluster.yaml`, the key, and the unchanged systemd unit.
  *
  * @module
  */
@@ -14,7 +14,7 @@ const KEY = crypto.getRandomValues(new Uint8Array(32)).toHex();
 
 /**
  * A `cluster.yaml` of these guests, one of which is enough for a cluster. Its leases last a minute: on a busy machine a
- * guest may stand still for seconds, and only few tests are about that.
+ * guest may stall for seconds, and only few tests are about that.
  */
 export function clusterFile(guests: readonly Guest[], rest: string, detection = "1m"): string {
   const servers = guests.map(({ name, ip }) => `${name}: { interconnect: ${ip} }`).join(", ");
@@ -32,7 +32,7 @@ export async function install(guests: Guests, guest: Guest, yaml: string): Promi
   await guest.write("/etc/baton/baton.key", KEY, "600");
   await guest.write("/etc/baton/cluster.yaml", yaml);
   await guest.write("/etc/systemd/system/baton.service", await Deno.readTextFile(UNIT));
-  // Some tests end the guest without any warning.
+  // Some tests cut the guest's power without warning.
   await guest.sync();
 }
 
@@ -41,7 +41,7 @@ export async function installService(guest: Guest, name: string): Promise<void> 
   await guest.write(`/etc/systemd/system/${name}.service`, "[Service]\nExecStart=/bin/sleep infinity\n");
 }
 
-/** Does something, and adds the journal of the agent to the error when it fails. */
+/** Runs `what`, and adds the agent's journal to the error if it fails. */
 export async function withJournal(guest: Guest, what: () => Promise<void>): Promise<void> {
   try {
     await what();

@@ -1,5 +1,6 @@
 /**
- * Guests to try things out by hand: reads lines from the standard input.
+ * An interactive console for experimenting with guests (a lab's containers or virtual machines). It reads commands from
+ * standard input.
  *
  * @module
  */
@@ -14,7 +15,7 @@ cut LINK N    cuts guest N off from a link: interconnect or mirror
 heal          heals all links
 end           ends the guests`;
 
-/** Does what it reads to the guests, until `end`. */
+/** Executes the commands that it reads on the guests, until `end`. */
 export async function consoleOfGuests(guests: Guests): Promise<void> {
   const executable = Deno.env.get("BATON_EXECUTABLE");
   if (executable !== undefined) await guests.bring(executable, "baton");

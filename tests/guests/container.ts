@@ -31,7 +31,7 @@ export async function startContainers(count = 1): Promise<Guests<Container>> {
 /** One container. */
 export class Container extends Guest {
   readonly #cgroup: string;
-  /** The folder with its changes to the image. */
+  /** The directory with its changes to the image. */
   readonly #home: string;
   #status: Promise<Deno.CommandStatus> | undefined;
 
@@ -81,13 +81,14 @@ export class Container extends Guest {
   }
 
   protected async kill(): Promise<void> {
-    // A machine without power does not close its connections. Only the lab's shell learns of the end.
+    // A machine without power does not close its connections, so detach its ports first. Only the lab's shell sees the
+    // close.
     await this.#changePorts((port) => `link set ${port} nomaster`, ["interconnect", "mirror"]);
     await removeCgroup(this.#cgroup);
     await this.#changePorts((port) => `link delete ${port}`, LINKS);
   }
 
-  /** The ports vanish with the container's network namespace, at any time after its end. */
+  /** The ports vanish with the container's network namespace, at any time after the container has exited. */
   async #changePorts(line: (port: string) => string, links: readonly typeof LINKS[number][]): Promise<void> {
     await run(["ip", "-force", "-batch", "-"], links.map((link) => `${line(port(link, this.number))}\n`).join(""))
       .catch((error: Error) => {

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Boots a container, and ends with it. container.ts starts this in a new mount namespace, and sets these variables:
+# Boots a container, and exits with it. container.ts starts this in a new mount namespace, and sets these variables:
 # shellcheck disable=SC2154
-#   image    the root file system, which stays as it is     home    the folder for the container's changes
-#   shared   the folder that becomes /host                  cgroup  the container's cgroup
+#   image    the root file system, which stays as it is     home    the directory for the container's changes
+#   shared   the directory that becomes /host               cgroup  the container's cgroup
 #   holder   a process in its user and network namespaces   owner   the ID of its root on this machine
 #   console  the file for its output                        name, number
 set -eu
@@ -19,7 +19,7 @@ mkdir -p "$root/host"
 mount --bind "$shared" "$root/host"
 mount -t tmpfs -o "mode=755,uid=$owner,gid=$owner" tmpfs "$root/dev"
 for device in null zero full random urandom tty; do cp -a "/dev/$device" "$root/dev"; done
-# The container's root may not enter this machine's temporary folders.
+# The container's root may not enter this machine's temporary directories.
 mount --rbind "$root" /mnt
 
 # The second half runs as the container's first process.

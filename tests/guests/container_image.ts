@@ -30,7 +30,7 @@ function recipeOf(release: Release): Recipe {
   };
 }
 
-/** Returns the folder with the image, and builds it if the cache doesn't have it. */
+/** Returns the directory with the image, and builds it if the cache doesn't have it. */
 export async function containerImage(release: Release = RELEASE): Promise<string> {
   const recipe = recipeOf(release);
   return await builtOnce(`container-${await hashOf(release, recipe, FIRST_ID)}`, async (folder) => {

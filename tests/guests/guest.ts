@@ -8,7 +8,7 @@ import { sleep, until } from "../lab/commands.ts";
 import { addressOf } from "./network.ts";
 import { type Answer, runIn } from "./shell.ts";
 
-/** How a guest went off. */
+/** How a guest was powered off. */
 export interface Ending {
   /** True if it wants to start again. The lab has to do that for it. */
   reboots: boolean;
@@ -18,12 +18,12 @@ export interface Ending {
 
 /** A guest is up within this, also on a very busy machine. In milliseconds. */
 const BOOT_MS = 300_000;
-/** The time for a condition, unless its caller says otherwise. In milliseconds. */
+/** The default timeout of a wait for a condition. */
 const UP_MS = 120_000;
-/** The time for a command, unless its caller says otherwise. In milliseconds. */
+/** The default timeout of a command. */
 const COMMAND_MS = 60_000;
 
-/** Returns a command of bash that waits without starting a program each time, which is slow in user-mode Linux. */
+/** Returns a bash command that sleeps without starting a program, which is slow in user-mode Linux. */
 export function pauseIn(seconds: number): string {
   return `[ -p /run/lab.idle ] || mkfifo /run/lab.idle; read -t ${seconds} <>/run/lab.idle || :`;
 }
@@ -46,7 +46,7 @@ export abstract class Guest {
 
   /**
    * @param number 1 to 9. Guest 1 has the name `n1` and the address 10.77.0.1.
-   * @param folder The folder of the lab, which the guest sees at `/host`.
+   * @param directory The directory of the lab, which the guest sees at `/host`.
    */
   constructor(readonly number: number, protected readonly folder: string) {
     this.name = `n${number}`;
@@ -56,7 +56,7 @@ export abstract class Guest {
   /** Starts the process that lives as long as the guest has power. Its output goes to the file `console`. */
   protected abstract boot(console: string): Promise<Deno.ChildProcess>;
 
-  /** Ends everything in the guest at once, and frees what {@linkcode boot} took. */
+  /** Kills everything in the guest at once, and frees what {@linkcode boot} allocated. */
   protected abstract kill(process: Deno.ChildProcess): Promise<void>;
 
   /** Returns how it ended. Call this while it is off. */
@@ -68,7 +68,7 @@ export abstract class Guest {
     return this.#process.pid;
   }
 
-  /** False when it has ended, for whatever reason. */
+  /** False once it is off, for whatever reason. */
   get isOn(): boolean {
     return this.#process !== null && !this.#ended;
   }
@@ -91,7 +91,7 @@ export abstract class Guest {
   async up(condition: string, withinMs = UP_MS): Promise<void> {
     const endsAt = performance.now() + withinMs;
     let last = "no answer";
-    // The guest itself looks again and again: a command from here costs more than most conditions.
+    // The guest polls by itself, because sending it a command costs more than most conditions.
     const looking = `until { ${condition}; } >/run/lab.seen 2>&1; do ${pauseIn(0.5)}; done`;
     while (performance.now() < endsAt) {
       try {
@@ -114,12 +114,12 @@ export abstract class Guest {
     return out;
   }
 
-  /** Runs a command that may fail. Status 124 says that it was ended at its deadline. */
+  /** Runs a command that may fail. Status 124 means that it was killed at its deadline. */
   try(command: string, withinMs = COMMAND_MS): Promise<Answer> {
     return runIn(addressOf(this.number, "shell"), command, withinMs);
   }
 
-  /** Writes a file of the guest, and the folders above it. */
+  /** Writes a file in the guest, and creates its parent directories. */
   async write(path: string, text: string, mode = "644"): Promise<void> {
     await this.run(writing(path, text, mode));
   }
@@ -148,7 +148,7 @@ export abstract class Guest {
     return (await this.run("cat /proc/sys/kernel/random/boot_id")).trim();
   }
 
-  /** Pulls its power: nothing in it gets to do anything more. */
+  /** Cuts its power, without any shutdown. */
   async pullPower(): Promise<void> {
     const process = this.#process;
     if (process === null) return;

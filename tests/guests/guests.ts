@@ -1,5 +1,6 @@
 /**
- * Guests and the network between them, in the namespace that a lab's task makes for them (`namespace.ts`).
+ * A set of guests (containers or user-mode Linux kernels that act as servers) and the network between them, in the
+ * namespace that a lab's task creates for them (`namespace.ts`).
  *
  * @module
  */
@@ -15,14 +16,16 @@ export class Guests<Kind extends Guest = Guest> {
   readonly #brought = new Map<string, Promise<void>>();
 
   private constructor(
-    /** The folder that the guests see at `/host`. */
+    /** The directory that the guests see at `/host`. */
     readonly folder: string,
     readonly network: GuestNetwork,
     readonly all: readonly Kind[],
     private readonly top: string,
   ) {}
 
-  /** Starts guests and waits until they are up. They may keep files beside their folder, where no guest sees them. */
+  /**
+   * Starts guests and waits until they are up. They may keep files beside their directory, where no guest sees them.
+   */
   static async start<Kind extends Guest>(
     count: number,
     ports: Ports,
@@ -62,7 +65,7 @@ export class Guests<Kind extends Guest = Guest> {
     return Deno.readTextFile(`${this.folder}/${name}`).catch(() => "");
   }
 
-  /** Ends all guests and removes what was made for them. */
+  /** Kills all guests and removes their files and network. */
   async close(): Promise<void> {
     await Promise.all(this.all.map((guest) => guest.pullPower()));
     await this.network.remove();

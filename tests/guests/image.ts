@@ -27,7 +27,7 @@ export const RELEASE: Release = Deno.env.get(DEBIAN) === "13" ? 13 : 12;
 
 /** The differences between images. */
 export interface Recipe {
-  /** Without those that these only recommend. */
+  /** The packages to install, without those that they only recommend. */
   packages: readonly string[];
   masked: readonly string[];
   /** Units that their packages enable, and that a test starts by itself. */
@@ -77,7 +77,7 @@ export async function hashOf(release: Release, recipe: Recipe, more: unknown): P
   return hash.digest("hex").slice(0, 16);
 }
 
-/** Installs the system into the folder `root`. Needs root and Debian's mirrors. */
+/** Installs the system into the directory `root`. Needs root and Debian's mirrors. */
 export async function installDebian(release: Release, recipe: Recipe, root: string): Promise<void> {
   const { packages, masked, disabled, archives } = recipe;
   const inside = (...command: string[]) => run(["chroot", root, "env", "-u", "TMPDIR", ...command], "", BUILD_MS);
@@ -93,7 +93,7 @@ export async function installDebian(release: Release, recipe: Recipe, root: stri
   for (const name of ["hostname", "resolv.conf", "fstab"]) await Deno.writeTextFile(join(root, "etc", name), "");
   const hosts = [1, 2, 3].map((number) => `${addressOf(number)} n${number}\n`);
   await Deno.writeTextFile(join(root, "etc/hosts"), `127.0.0.1 localhost\n${hosts.join("")}`);
-  // Without one, systemd would take each start for the first.
+  // Without a machine ID, systemd would treat every boot as the first.
   await Deno.writeTextFile(join(root, "etc/machine-id"), `${"0123456789abcdef".repeat(2)}\n`);
 }
 

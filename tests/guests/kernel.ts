@@ -31,7 +31,7 @@ export type Init = "script" | "systemd";
 /** The variable with the number of a lab among those that run at once. Their guests get different processors. */
 export const JOB = "BATON_LAB_JOB";
 
-/** The guests that a test wants. */
+/** The options for starting guests. */
 export interface Wanted {
   /** How many; default 1. */
   guests?: number;
@@ -120,12 +120,12 @@ export class Kernel extends Guest {
     await this.off(10_000);
   }
 
-  /** Stops it as a hypervisor does: its clocks stand still too. */
+  /** Pauses the guest as a hypervisor does: its clocks stop too. */
   freeze(): void {
     signalTo(this.pid, "SIGSTOP");
   }
 
-  /** Lets it go on. */
+  /** Resumes the guest. */
   thaw(): void {
     signalTo(this.pid, "SIGCONT");
   }

@@ -1,6 +1,6 @@
 /**
- * Runs Deno with a network namespace, a folder for temporary files and a cgroup for containers of its own, and removes
- * them with everything in them, however it ended.
+ * Runs Deno with its own network namespace, temporary directory and cgroup for containers, and removes them with their
+ * contents afterwards, however Deno exited.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export async function inNamespace(
   limitMs = LIMIT_MS,
 ): Promise<{ code: number; out: string }> {
   made += 1;
-  // The dash keeps the name from being the beginning of another.
+  // The trailing dash keeps the name from being a prefix of another.
   const namespace = `${NAMESPACE}${Deno.pid}-${made}-`;
   const folder = await Deno.makeTempDir({ prefix: "baton-guests-" });
   const cgroup = await makeCgroup(`baton-${namespace}`);

@@ -16,7 +16,7 @@ export const NAMESPACE = "guests";
  */
 export type Link = "interconnect" | "mirror";
 
-/** The end that is no guest: this process, at 10.77.0.254 and 10.78.0.254. */
+/** The number that stands for this process instead of a guest. It has 10.77.0.254 and 10.78.0.254. */
 export const OUTSIDE = 0;
 
 export const LINKS = ["interconnect", "mirror", "shell"] as const;
@@ -97,7 +97,7 @@ export class GuestNetwork {
   /** Replaces all cuts by these, in one step. */
   async replace(cuts: readonly Cut[]): Promise<void> {
     this.#cuts = cuts;
-    // In turn, so that an earlier set of rules never replaces a later one.
+    // Serialized, so that an earlier set of rules never replaces a later one.
     await (this.#loaded = this.#loaded.then(() => this.#load()));
   }
 

@@ -1,5 +1,6 @@
 /**
- * Our own programs for guests: each source file as one script, and the runtime for it.
+ * Bundles the labs' TypeScript programs, one script for each source file, and copies them to the guests with a Deno
+ * runtime.
  *
  * @module
  */
@@ -7,7 +8,7 @@ import { basename, join } from "node:path";
 import { run } from "../lab/commands.ts";
 import type { Guests } from "./guests.ts";
 
-/** The variable that names the folder with the scripts. */
+/** The variable that names the directory with the scripts. */
 export const VARIABLE = "BATON_GUEST_PROGRAMS";
 const BUNDLE_MS = 120_000;
 

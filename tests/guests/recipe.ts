@@ -1,7 +1,10 @@
-/** Follows the comments of a recipe on a guest. The image has the packages already. */
+/**
+ * Runs the setup commands that an example configuration (a recipe) lists in its comments, on a guest. The image has the
+ * packages already.
+ */
 import type { Guest } from "./guest.ts";
 
-/** Runs, in `folder`, the commands below each comment that begins with `heading`. */
+/** Runs, in `directory`, the commands below each comment that begins with `heading`. */
 export async function follow(recipe: string, heading: string, guest: Guest, folder = "/root"): Promise<void> {
   const blocks = [...recipe.matchAll(new RegExp(`^# ${heading}.*\\n((?:# {3}.*\\n)+)`, "gm"))];
   for (const line of blocks.flatMap(([, lines]) => lines!.trim().split("\n")).map((one) => one.slice(4))) {

@@ -6,7 +6,7 @@
  */
 
 const PORT = 2222;
-/** The guest ends the command at its deadline; the answer may take this much longer. In milliseconds. */
+/** The guest kills the command at its deadline; the response may take this much longer. */
 const GRACE_MS = 4_000;
 
 /** The result of a command. */
@@ -56,7 +56,7 @@ async function writeAll(connection: Deno.Conn, bytes: Uint8Array): Promise<void>
   for (let written = 0; written < bytes.length;) written += await connection.write(bytes.subarray(written));
 }
 
-/** Reads up to the third NUL: what stays in the background may hold the connection open. */
+/** Reads up to the third NUL, because a background process may hold the connection open. */
 async function readAnswer(connection: Deno.Conn): Promise<Answer> {
   const decoder = new TextDecoder();
   const buffer = new Uint8Array(65_536);

@@ -50,7 +50,7 @@ interface Options {
 export interface TestLab {
   /** The path of the task's program. The test files are beside it. */
   main: string;
-  /** The beginnings of the names of the longest test files, which start first. */
+  /** Name prefixes of the slowest test files, which start first. */
   longest: readonly string[];
   /** The variables of each kind of guest, by its name. Each file runs on all kinds; the console uses the first. */
   kinds: Readonly<Record<string, Record<string, string>>>;

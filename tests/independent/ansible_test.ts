@@ -21,7 +21,7 @@ groups: { web: { resources: { app: { type: script, start: [sh, -c, "echo >>${kit
   const control = join(kit.folder, "control");
   const play = async (text) => {
     await Deno.writeTextFile(join(control, "cluster.yaml"), text);
-    // Extra variables win over those of the play. Each server has its own folder, and a `baton` for its own port.
+    // Extra variables win over those of the play. Each server has its own directory, and a `baton` for its own port.
     const extra = { ansible_become: false, folder: "{{ home }}", baton: "{{ home }}/baton" };
     const args = ["-i", "inventory", "-c", "local", "-e", JSON.stringify(extra), "ansible.yaml"];
     const env = { ANSIBLE_HOME: control, ANSIBLE_REMOTE_TMP: join(control, "tmp"), LC_ALL: "C.UTF-8" };

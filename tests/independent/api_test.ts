@@ -1,4 +1,4 @@
-/** The OpenAPI document, as tools see it that were written elsewhere. */
+/** Checks the OpenAPI document with third-party tools. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -11,9 +11,9 @@ import { pythonEnv } from "./python_env.ts";
 
 const DOCUMENT = fileURLToPath(new URL("../../docs/openapi.json", import.meta.url));
 const TOKEN = "f".repeat(64);
-/** The time for the requests that schemathesis makes up, in seconds. */
+/** How long schemathesis generates requests, in seconds. */
 const FUZZING = 20;
-/** A tool ends within this time, in milliseconds. */
+/** The timeout of a tool. */
 const TOOL_MS = 300_000;
 
 async function run(command: string, args: readonly string[], cwd: string): Promise<string> {
@@ -38,13 +38,13 @@ async function inFolder(work: (dir: string) => Promise<void>): Promise<void> {
   }
 }
 
-Deno.test("a linter has nothing against the document, not even a warning", () =>
+Deno.test("a linter finds no error or warning in the document", () =>
   inFolder(async (dir) => {
     const text = await run("npx", ["-y", "@redocly/cli@2.83.0", "lint", "--extends=recommended", DOCUMENT], dir);
     assert.doesNotMatch(text, /You have \d+ warning/, text);
   }));
 
-Deno.test("the endpoint answers as the document says, whatever schemathesis makes up", () =>
+Deno.test("the endpoint responds as the document specifies to all requests that schemathesis generates", () =>
   inFolder(async (dir) => {
     const agent = agentOf({
       view: () => viewOf(),
@@ -85,7 +85,7 @@ Deno.test("the endpoint answers as the document says, whatever schemathesis make
     });
     try {
       const { folder } = await pythonEnv();
-      // Events have no end.
+      // The event stream never ends.
       const options = [
         "--exclude-path=/api/v1/events",
         "--phases=coverage,fuzzing",

@@ -1,5 +1,5 @@
 /**
- * The AWS CLI as a client that was written elsewhere.
+ * Runs the AWS CLI, as a client that is independent of Baton's code.
  *
  * @module
  */
@@ -68,7 +68,10 @@ export class AwsCli {
   }
 }
 
-/** Nothing of the user's own AWS; and no empty variables, which the CLI takes for names. */
+/**
+ * Returns an environment without the user's own AWS settings, and without empty variables, which the CLI treats as
+ * names.
+ */
 function cliEnv(env: Record<string, string>): Record<string, string> {
   const system = ["PATH", "HOME", "SYSTEMROOT", "TMPDIR"].map((name) => [name, Deno.env.get(name)] as const);
   return Object.fromEntries(

@@ -18,7 +18,7 @@ export default {
 };
 `;
 
-Deno.test("an import of a package is refused with the way out, and the bundle of the manual runs", () =>
+Deno.test("an import of a package is refused with a remedy, and the manual's bundle runs", () =>
   inFolder(async (folder) => {
     const test = (file) =>
       run(

@@ -1,5 +1,5 @@
 /**
- * Elastic IPs: associated, taken over, released.
+ * EC2 conformance cases (see `conversation.ts`) for Elastic IPs: associated, taken over, released.
  *
  * @module
  */
@@ -168,7 +168,7 @@ async function refusing(talk: Conversation, net: Network): Promise<void> {
   );
 }
 
-/** Another address comes to the interface that carries ours. */
+/** Another address is associated with the interface that has ours. */
 async function displacing(talk: Conversation, net: Network): Promise<void> {
   const [first, second] = net.servers;
   await talk.need(
@@ -210,7 +210,7 @@ async function displacing(talk: Conversation, net: Network): Promise<void> {
   );
 }
 
-/** The same as plugins do it. */
+/** The same operations through the client that plugins use. */
 async function ours(talk: Conversation, net: Network): Promise<void> {
   const [first, second] = net.servers;
   const free = { allocationId: "<allocation>", publicIp: "<publicIp>" };

@@ -1,5 +1,6 @@
 /**
- * Refused requests that build a network; the accepted ones are in all other cases.
+ * EC2 conformance cases (see `conversation.ts`) for refused requests that build a network. All other cases cover the
+ * accepted ones.
  *
  * @module
  */

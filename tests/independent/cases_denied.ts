@@ -1,5 +1,5 @@
 /**
- * The rights of users: keys that nobody knows, and a user who may read and nothing else.
+ * EC2 conformance cases (see `conversation.ts`) for permissions: unknown access keys, and a read-only user.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { type Network, VIP_BLOCK } from "./network.ts";
 
 const done = () => "done";
 
-/** The conversation of the user who may only read. */
+/** The cases of the read-only user. */
 export async function deniedCases(talk: Conversation, net: Network): Promise<void> {
   const { client } = talk;
   const [first] = net.servers;

@@ -1,5 +1,6 @@
 /**
- * Instances that are stopped for certain: forced, without asking their operating system, and what is never off.
+ * EC2 conformance cases (see `conversation.ts`) for fencing: forced stops that skip the operating system's shutdown,
+ * and instances that never count as off.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import type { Conversation } from "./conversation.ts";
 import type { Network } from "./network.ts";
 
 const UNKNOWN = "i-0bad0bad0bad0bad1";
-/** A whole attempt. In milliseconds. */
+/** The timeout of a whole fencing attempt. */
 const ATTEMPT_MS = 10_000;
 
 export async function fencingCases(talk: Conversation, net: Network): Promise<void> {
@@ -128,7 +129,7 @@ async function ends(talk: Conversation, instance: string): Promise<void> {
   );
 }
 
-/** The fence itself, from the first look to the confirmation. */
+/** Runs the fence plugin itself, from its first read to the confirmation. */
 async function fences(talk: Conversation, own: string, target: string): Promise<void> {
   const sdk = new Ec2Sdk({ callTimeoutMs: ATTEMPT_MS });
   const silent = () =>

@@ -1,5 +1,6 @@
 /**
- * Instances: found, stopped, started; and what their end makes of the routes that lead to them.
+ * EC2 conformance cases (see `conversation.ts`) for instances: found, stopped and started, and the effect on the routes
+ * that point to them.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * Ids that can be none: what a typing error in `cluster.yaml` leads to.
+ * EC2 conformance cases (see `conversation.ts`) for malformed IDs, as a typo in `cluster.yaml` produces them.
  *
  * @module
  */

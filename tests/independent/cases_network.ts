@@ -1,5 +1,5 @@
 /**
- * Objects that are read and seldom change: VPCs, interfaces, zones, and how a list is cut into pages.
+ * EC2 conformance cases (see `conversation.ts`) for reading VPCs, interfaces and zones, and for pagination.
  *
  * @module
  */

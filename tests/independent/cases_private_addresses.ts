@@ -1,5 +1,6 @@
 /**
- * Private addresses that move from interface to interface, and the source/destination check, as plugins do it.
+ * EC2 conformance cases (see `conversation.ts`) for private addresses that move between interfaces, and for the
+ * source/destination check.
  *
  * @module
  */
@@ -130,7 +131,7 @@ async function refusing(talk: Conversation, net: Network, beside: string): Promi
   );
 }
 
-/** The same as plugins do it. */
+/** The same operations through the client that plugins use. */
 async function ours(talk: Conversation, net: Network, beside: string): Promise<void> {
   const vpcId = net.vpc;
   for (const [name, eniId] of [["eni3", beside], ["eni3", beside]] as const) {
@@ -173,7 +174,7 @@ async function ours(talk: Conversation, net: Network, beside: string): Promise<v
   );
 }
 
-/** An Elastic IP that stands for the second address of an interface. */
+/** An Elastic IP that is associated with a secondary address of an interface. */
 async function standing(talk: Conversation, net: Network): Promise<void> {
   const { eni } = net.servers[0];
   await talk.call(

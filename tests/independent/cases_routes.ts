@@ -1,5 +1,6 @@
 /**
- * Route tables and routes: how a VIP is found, pointed, and given to another.
+ * EC2 conformance cases (see `conversation.ts`) for route tables: finding the routes of a VIP, and pointing them at a
+ * server.
  *
  * @module
  */
@@ -235,7 +236,7 @@ async function deleting(talk: Conversation, net: Network): Promise<void> {
   );
 }
 
-/** The same as plugins do it. */
+/** The same operations through the client that plugins use. */
 async function ours(talk: Conversation, net: Network): Promise<void> {
   const [first, second] = net.servers;
   const vipTables = async (title: string, expected: unknown) =>

@@ -1,5 +1,6 @@
 /**
- * A second VPC beside the first, without a gateway: a table of one can't lead to what is in the other, or in none.
+ * EC2 conformance cases (see `conversation.ts`) with a second VPC that has no gateway: a route can't point to a target
+ * in another VPC, or in none.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * EBS volumes: made, attached, detached, and their snapshots; and all of it as plugins do it.
+ * EC2 conformance cases (see `conversation.ts`) for EBS volumes: creating, attaching, detaching and snapshots.
  *
  * @module
  */
@@ -30,7 +30,7 @@ async function made(talk: Conversation, net: Network, name: string): Promise<str
   return id;
 }
 
-/** Looks until the volume has this state and these attachments. */
+/** Polls until the volume has this state and these attachments. */
 async function becomes(talk: Conversation, id: string, title: string, state: string, at: string[][]): Promise<void> {
   await talk.askUntil(
     title,
@@ -147,7 +147,7 @@ async function refusing(talk: Conversation, net: Network, volume: string): Promi
   );
 }
 
-/** Takes back what only moto has done. */
+/** Reverts a change that only moto has made. */
 async function undo(talk: Conversation, volume: string, instance: string): Promise<void> {
   if (talk.endpoint === "moto") await detach(talk, volume, instance);
   else await detach(talk, volume, instance).catch(() => {});
@@ -183,7 +183,7 @@ async function snapshots(talk: Conversation, VolumeId: string): Promise<void> {
   );
 }
 
-/** The same as plugins do it. */
+/** The same operations through the client that plugins use. */
 async function ours(talk: Conversation, net: Network, volumeId: string): Promise<void> {
   const [{ instance: instanceId, zone }] = net.servers;
   const target = { volumeId, instanceId };

@@ -32,7 +32,7 @@ Deno.test("aws cli: reads the sandbox", async () => {
         "--query",
         "NetworkInterfaces[].[PrivateIpAddress,SourceDestCheck]",
       ),
-      // Asked for in pages, which the CLI puts together.
+      // Requested in pages, which the CLI joins.
       cli.ec2("describe-instances", "--page-size", "5", "--query", "Reservations[].Instances[].State.Name"),
     ]);
     assert.deepEqual(zones, [
@@ -49,7 +49,7 @@ Deno.test("aws cli: reads the sandbox", async () => {
   }
 });
 
-Deno.test("aws cli: changes the sandbox, and is told why not", async () => {
+Deno.test("aws cli: changes the sandbox, and gets the error for a refused change", async () => {
   const sandbox = await startSandbox(eipTopology({ associated: false }), { instanceDelayMs: 50 });
   try {
     const cli = new AwsCli(sandbox.endpoint("server1"), clientEnv(sandbox.endpoint("server1")));
@@ -98,9 +98,7 @@ async function logs(cluster: DemoCluster): Promise<string> {
   return texts.map((text) => text.split("\n").slice(-25).join("\n")).join("\n---\n");
 }
 
-/**
- * Somebody changes the cloud under a running cluster with the AWS CLI; the monitor sees it and repairs it in place.
- */
+/** Changes AWS with the CLI under a running cluster. The monitor detects the change and repairs it in place. */
 async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, noticed: RegExp): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-cli-" });
   const cluster = await DemoCluster.make(kind, folder);
@@ -149,7 +147,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
   }
 }
 
-Deno.test("aws cli: a route that somebody changed is error 8, and is repaired in place", () =>
+Deno.test("aws cli: a route that was changed from outside is error 8, and is repaired in place", () =>
   stolen(
     "vip",
     [
@@ -165,7 +163,7 @@ Deno.test("aws cli: a route that somebody changed is error 8, and is repaired in
     /detected an error\. \(8 : the routing for the VIP 10\.1\.0\.20 was changed: rtb-0000ab01 points to eni-5a3a7902/,
   ));
 
-Deno.test("aws cli: an address that somebody took away is error 7, and is taken back in place", () =>
+Deno.test("aws cli: an address that was disassociated from outside is error 7, and is repaired in place", () =>
   stolen(
     "eip",
     [

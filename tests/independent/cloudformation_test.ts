@@ -1,4 +1,4 @@
-/** Templates as cfn-lint judges them, and as moto's CloudFormation deploys them. */
+/** Checks Baton's CloudFormation templates with cfn-lint, and deploys them on moto. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -64,14 +64,14 @@ async function lint(...paths: string[]): Promise<{ status: number; said: string 
   return { status: code, said: decoder.decode(stdout) + decoder.decode(stderr) };
 }
 
-/** The policy of the stack's role as text: moto hands it out as Python would print it. */
+/** Returns the policy of the stack's role as text: moto returns it as Python would print it. */
 async function policy(cli: AwsCli, role: string): Promise<string> {
   const { output, error } = await cli.run("iam", "get-role-policy", "--role-name", role, "--policy-name", "baton");
   assert.ok(output, error);
   return typeof output.PolicyDocument === "string" ? output.PolicyDocument : JSON.stringify(output.PolicyDocument);
 }
 
-Deno.test("cloudformation: cfn-lint has nothing to say about any of the templates, and would about a broken one", () =>
+Deno.test("cloudformation: cfn-lint accepts all templates, and rejects a broken one", () =>
   inFolder(async (folder) => {
     const paths = await Promise.all([
       template(folder, "vip", VIP, "--instances"),
@@ -111,10 +111,10 @@ Deno.test("cloudformation: cfn-lint has nothing to say about any of the template
     assert.match(said, /Nothing/);
   }));
 
-Deno.test("cloudformation: moto deploys the VIP cluster: a row in every table, checks off, only the rules that are needed", () =>
+Deno.test("cloudformation: moto deploys the VIP cluster: a route in every table, source/destination checks off, only the rules that are needed", () =>
   inFolder(async (folder) => {
     const path = await template(folder, "vip", VIP);
-    // Moto's CloudFormation leaves these properties aside, so they are looked for where they are written.
+    // Moto's CloudFormation ignores these properties, so they are checked in the template's text.
     const text = await Deno.readTextFile(path);
     assert.equal(text.match(/SourceDestCheck: false/g)?.length, 2 + 2, "2 servers, 2 NATs");
     assert.equal(text.match(/GroupSet:\n +- Fn::GetAtt:\n +- ServerSecurityGroup\n/g)?.length, 2);
@@ -148,7 +148,7 @@ Deno.test("cloudformation: moto deploys the VIP cluster: a row in every table, c
     });
   }));
 
-Deno.test("cloudformation: moto deploys the EIP cluster: an address that is nobody's, and an endpoint for the standby", () =>
+Deno.test("cloudformation: moto deploys the EIP cluster: an unassociated address, and an endpoint for the standby", () =>
   inFolder(async (folder) => {
     const path = await template(folder, "eip", EIP);
     await deployed(path, ZONES, async (outputs, cli, id) => {
@@ -165,7 +165,7 @@ Deno.test("cloudformation: moto deploys the EIP cluster: an address that is nobo
     });
   }));
 
-Deno.test("cloudformation: moto puts the rows into the tables of a network that is there", () =>
+Deno.test("cloudformation: moto adds the routes to the tables of an existing network", () =>
   inFolder(async (folder) => {
     const path = await template(folder, "existing", VIP, "--network", "existing", "--tables", "1");
     let table = "";
@@ -193,7 +193,7 @@ Deno.test("cloudformation: moto puts the rows into the tables of a network that 
     });
   }));
 
-/** The witness of a stack: its bucket is there, and these are the endpoint's route tables. */
+/** Asserts that the bucket of a stack's witness exists, and returns the route tables of its endpoint. */
 async function witnessOf(cli: AwsCli): Promise<{ tables: string[] }> {
   const { status, error } = await cli.run("s3api", "head-bucket", "--bucket", BUCKET);
   assert.equal(status, 0, error);
@@ -205,7 +205,7 @@ async function witnessOf(cli: AwsCli): Promise<{ tables: string[] }> {
 Deno.test("cloudformation: moto makes the witness of a new network, which each private subnet reaches without its NAT", () =>
   inFolder(async (folder) => {
     const path = await template(folder, "witness", witnessed(VIP));
-    // Moto's CloudFormation leaves these properties aside, so they are looked for where they are written.
+    // Moto's CloudFormation ignores these properties, so they are checked in the template's text.
     const text = await Deno.readTextFile(path);
     assert.match(
       text,
@@ -220,7 +220,7 @@ Deno.test("cloudformation: moto makes the witness of a new network, which each p
   }));
 
 for (const isThere of [false, true]) {
-  Deno.test(`cloudformation: moto adds a witness to servers that are there${isThere ? ", and to a bucket that is" : ""}`, () =>
+  Deno.test(`cloudformation: moto adds a witness to existing servers${isThere ? ", with an existing bucket" : ""}`, () =>
     inFolder(async (folder) => {
       const path = await template(folder, "alone", witnessed(VIP), "--witness");
       let table = "";
@@ -263,7 +263,7 @@ for (
   Deno.test(`cloudformation: moto deploys the recipe ${recipe}, whose instances install it`, () =>
     inFolder(async (folder) => {
       const path = await template(folder, recipe, INSTALLED[recipe], ...INSTALL.with(1, url));
-      // Moto makes no secret from a template. On AWS a reference to one is its ARN.
+      // Moto creates no secret from a template. On AWS a reference to a secret is its ARN.
       const arn = "arn:aws:secretsmanager:us-east-1:123456789012:secret:ClusterKey-a1b2c3";
       await Deno.writeTextFile(path, (await Deno.readTextFile(path)).replace("Ref: ClusterKey", arn));
       await deployed(path, {}, async (outputs, cli, id) => {

@@ -19,7 +19,7 @@ import { motoReader } from "./moto_reader.ts";
 /** An instance of the sandbox takes that long to start or to stop, in milliseconds. */
 const INSTANCE_DELAY_MS = 100;
 
-/** An endpoint, and the environment of a user of it who may only read. */
+/** An endpoint, and the environment of its read-only user. */
 interface Endpoint extends AsyncDisposable {
   url: string;
   reader(): Promise<Record<string, string>>;
@@ -137,7 +137,7 @@ for (const endpoint of ["sandbox", "moto"] as const) {
 Deno.test("conformance: both endpoints were sent the same requests", () => {
   const [sandbox, moto] = [told.get("sandbox"), told.get("moto")];
   assert.ok(sandbox && moto, "a conversation did not take place");
-  // Looked at until something has come about; how often, is a matter of time.
+  // These are polled, so their counts depend on timing.
   const polled = ["DescribeInstances", "DescribeVolumes", "DescribeSnapshots"];
   const counts = ({ actions }: Told) =>
     Object.fromEntries([...actions].filter(([action]) => !polled.includes(action)).sort());
@@ -153,7 +153,7 @@ Deno.test("conformance: both endpoints were sent the same requests", () => {
   );
 });
 
-Deno.test("conformance: every difference is written down, and nothing else is", async () => {
+Deno.test("conformance: exactly the observed differences are documented", async () => {
   const text = await Deno.readTextFile(new URL("../../sandbox/differences.md", import.meta.url));
   const [, list = ""] = /\n## EC2: differences of moto\n(.*?)\n## /s.exec(text) ?? [];
   const written = [...list.matchAll(/^- `([a-z-]+)`/gm)].map((match) => match[1]!);

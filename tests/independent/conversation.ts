@@ -1,8 +1,8 @@
 /**
- * One conversation with an EC2 endpoint: requests, and what must come back. The same script is played to every
- * endpoint, and the expected answers are written once, as the AWS API reference has them. Where moto is known to answer
- * otherwise, its answer is written too, under the name that `sandbox/differences.md` explains; so a moto that changes
- * is noticed.
+ * The harness of the EC2 conformance test. A conversation is a series of requests to one endpoint, each with its
+ * expected response. The same script (`cases_*.ts`) runs against the sandbox and against moto, and the expected
+ * responses are written once, from the AWS API reference. Where moto is known to differ, its response is listed too,
+ * under a name that `sandbox/differences.md` explains, so that a change in moto is noticed.
  *
  * @module
  */
@@ -15,10 +15,10 @@ import { classify } from "../../core/aws/failure.ts";
 import { Fault } from "../../core/base/fault.ts";
 import { REGION } from "./moto.ts";
 
-/** The endpoints that the script is played to. */
+/** The endpoints that the script runs against. */
 export type EndpointName = "sandbox" | "moto";
 
-/** The different answers of moto. */
+/** A known deviation of moto. */
 export interface Difference {
   /** Its name in `sandbox/differences.md`. */
   name: string;
@@ -27,21 +27,21 @@ export interface Difference {
 
 /** Deadline of a request, in milliseconds. */
 const REQUEST_MS = 10_000;
-/** Requests that read until something has come about are repeated this often at most. */
+/** The greatest number of attempts of a polled request. */
 const LOOKS = 200;
-/** Between two of them, in milliseconds. */
+/** The interval between two attempts. */
 const LOOK_PAUSE_MS = 25;
 
 /** A conversation. Problems are collected, so that one run shows them all. */
 export class Conversation {
   /** HTTP requests by action, the set-up included. */
   readonly actions = new Map<string, number>();
-  /** Names of differences that were met. */
+  /** The names of the differences that occurred. */
   readonly differences = new Set<string>();
   /** Answers that were compared. */
   compared = 0;
   readonly problems: string[] = [];
-  /** EC2 as plugins get it. */
+  /** The EC2 client that plugins use. */
   readonly ec2: Ec2;
   readonly #sdk = new Ec2Sdk({ callTimeoutMs: REQUEST_MS });
   readonly #names = new Map<string, string>();
@@ -74,7 +74,7 @@ export class Conversation {
     return id;
   }
 
-  /** A request of the raw SDK whose answer is needed and not in question. */
+  /** Sends a setup request with the raw SDK. Its response is needed, but not compared. */
   async need<Answer>(what: string, answer: Promise<Answer>): Promise<Answer> {
     try {
       return await answer;
@@ -87,7 +87,7 @@ export class Conversation {
 
   /**
    * A request of the raw SDK. `see` picks what is compared. A refusal is compared as `CODE STATUS KIND`, where the kind
-   * is what Baton makes of it.
+   * is Baton's classification.
    */
   async ask<Answer>(
     title: string,
@@ -107,7 +107,7 @@ export class Conversation {
     this.#compare(title, seen, expected, difference);
   }
 
-  /** The same until it answers as expected, for what takes EC2 a while. */
+  /** Repeats a request until its response is as expected, for changes that take EC2 a while. */
   async askUntil<Answer>(
     title: string,
     request: () => Promise<Answer>,
@@ -136,19 +136,19 @@ export class Conversation {
       seen = await action(this.ec2, { signal: new AbortController().signal });
     } catch (error) {
       if (!(error instanceof Fault)) throw error;
-      // Whose request it was differs each time; what AWS said does not.
+      // The request ID differs each time; AWS's message does not.
       const said = error.message.replace(/, request [^)]*\)/, ")");
       seen = `Fault ${error.code} ${error.uncertain ? "uncertain" : "certain"}: ${said}`;
     }
     this.#compare(title, seen, expected, difference);
   }
 
-  /** Ids by their names, in the order of the names; EC2 promises none. */
+  /** Returns the IDs as their names, sorted, because EC2 promises no order. */
   sorted(ids: readonly (string | undefined)[] | undefined): string[] {
     return (ids ?? []).map((id) => String(this.plain(id))).sort();
   }
 
-  /** Ids by their names, `undefined` and empty things left out. */
+  /** Returns a value with IDs replaced by their names, and without `undefined` and empty parts. */
   plain(value: unknown): unknown {
     if (typeof value === "string") {
       let text = value;

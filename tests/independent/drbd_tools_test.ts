@@ -1,4 +1,6 @@
-/** Baton's files and its reading of metadata, against the programs of DRBD 9. No kernel takes part. */
+/**
+ * Checks Baton's DRBD configuration files and its metadata parser against the tools of DRBD 9, without a kernel module.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { metadataIn, newCopyId } from "../../plugins/mirror-disk/metadata.ts";

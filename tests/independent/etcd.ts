@@ -1,24 +1,24 @@
 /**
  * An etcd of its own for each test: one member on loopback, on ports that were free, with its data in a temporary
- * folder.
+ * directory.
  *
  * @module
  */
 import { join } from "node:path";
 import { freePort } from "../../sandbox/demo/ports.ts";
 
-/** How clients must prove who they are, in PEM files. */
+/** The PEM files for TLS with client certificates. */
 export interface EtcdTls {
   certFile: string;
   keyFile: string;
   clientCaFile: string;
 }
 
-/** It is up after about 1 s on an idle machine. In milliseconds. */
+/** The startup timeout. It takes about 1 s on an idle machine. */
 const START_MS = 60_000;
-/** Between two looks whether it is up, in milliseconds. */
+/** The polling interval during the start. */
 const LOOK_PAUSE_MS = 50;
-/** Somebody may take a port in between; not three times. */
+/** Another process may take a free port before etcd binds it, but hardly three times. */
 const STARTS = 3;
 
 /** A running etcd. Dispose of it with `await using`. */
@@ -50,7 +50,7 @@ export class Etcd implements AsyncDisposable {
     return this.tls ? `https://localhost:${this.port}` : `http://${this.host}:${this.port}`;
   }
 
-  /** Ends it and starts it again with the same data, as a reboot of its machine does. */
+  /** Kills it and starts it again with the same data, as a reboot of its machine does. */
   async restart(): Promise<void> {
     await this.#kill();
     this.#process = this.#spawn();
@@ -105,7 +105,7 @@ export class Etcd implements AsyncDisposable {
     }
   }
 
-  /** True once it listens; false when it has ended or does not in time. */
+  /** True once it listens; false when it has exited or does not listen in time. */
   async #answers(): Promise<boolean> {
     let ended = false;
     const status = this.#process.status.then(() => ended = true);
@@ -131,7 +131,7 @@ export class Etcd implements AsyncDisposable {
     try {
       this.#process.kill("SIGKILL");
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
     await this.#process.status;
   }

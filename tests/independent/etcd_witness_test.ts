@@ -20,7 +20,7 @@ async function inFolder(work: (folder: string) => Promise<void>): Promise<void> 
   }
 }
 
-Deno.test("witness etcd: a member that refuses connections is passed over, by reads and by writes", async () => {
+Deno.test("witness etcd: reads and writes skip a member that refuses connections", async () => {
   await using server = await Etcd.start();
   const dead = new Relay({ hostname: "127.0.0.1", port: server.port });
   await dead[Symbol.asyncDispose]();
@@ -32,7 +32,7 @@ Deno.test("witness etcd: a member that refuses connections is passed over, by re
   }
 });
 
-Deno.test("witness etcd: a silent member costs a read a moment; a write to it is uncertain, the next goes elsewhere", async () => {
+Deno.test("witness etcd: an unresponsive member briefly delays a read; a write to it is uncertain, and the next goes elsewhere", async () => {
   await using server = await Etcd.start();
   await using silent = new Relay({ hostname: "127.0.0.1", port: server.port });
   silent.mode = "hang";
@@ -52,7 +52,7 @@ Deno.test("witness etcd: a silent member costs a read a moment; a write to it is
   assert.ok(performance.now() - startedMs < 3_000);
 });
 
-Deno.test("witness etcd: a member that loses an answer is not asked to write again", async () => {
+Deno.test("witness etcd: a write whose response was lost is not repeated", async () => {
   await using server = await Etcd.start();
   await using lossy = new Relay({ hostname: "127.0.0.1", port: server.port });
   lossy.mode = "lose";
@@ -65,7 +65,7 @@ Deno.test("witness etcd: a member that loses an answer is not asked to write aga
   assert.equal((await etcd.read(context, "c/g"))?.text, "text");
 });
 
-Deno.test("witness etcd: a user logs in, and again when etcd has forgotten it", async () => {
+Deno.test("witness etcd: a user logs in, and again when etcd has dropped its token", async () => {
   await using server = await Etcd.start();
   await server.lock({ root: "root's", baton: "sécret" }, "/baton/");
   await inFolder(async (folder) => {
@@ -80,7 +80,7 @@ Deno.test("witness etcd: a user logs in, and again when etcd has forgotten it", 
     assert.ok(second !== "conflict");
     assert.deepEqual(await etcd.read(context, "c/g"), { version: second.version, text: "2" });
 
-    // What the user may not touch, and a password that is wrong.
+    // A key outside the user's prefix, and a wrong password.
     await assert.rejects(
       etcd.read(bench.context({ ...context.options, prefix: "/else/" }), "c/g"),
       (error: unknown) =>
@@ -117,7 +117,7 @@ Deno.test("witness etcd: TLS with a CA and a certificate of our own", async () =
     const first = await etcd.write(context, "c/g", null, "1");
     assert.ok(first !== "conflict");
     assert.deepEqual(await etcd.read(context, "c/g"), { ...first, text: "1" });
-    // Without our CA etcd is a stranger, without our certificate we are.
+    // Without our CA we reject etcd, and without our certificate etcd rejects us.
     for (const less of [{ endpoints }, { endpoints, caFile }]) {
       await assert.rejects(
         etcd.read(bench.context(options(less)), "c/g"),

@@ -1,5 +1,5 @@
 /**
- * A moto server of its own for each test: on loopback, on a port that was free, ended by its process.
+ * Starts a separate moto server (a third-party mock of AWS) for each test, on a free loopback port.
  *
  * @module
  */
@@ -17,14 +17,14 @@ export interface Moto extends AsyncDisposable {
 
 export const REGION = "ap-northeast-1";
 
-/** It is up after about 2 s on an idle machine. In milliseconds. */
+/** The startup timeout. It takes about 2 s on an idle machine. */
 const START_MS = 60_000;
-/** Between two looks whether it is up, in milliseconds. */
+/** The polling interval during the start. */
 const LOOK_PAUSE_MS = 50;
-/** Somebody may take the port in between; not three times. */
+/** Another process may take a free port before moto binds it, but hardly three times. */
 const STARTS = 3;
 const SERVER = fileURLToPath(new URL("./moto_server.py", import.meta.url));
-/** How much of what it says last is kept for the error, in characters. */
+/** How many characters of its last output are kept for an error message. */
 const KEPT = 2_000;
 
 /** Starts moto and waits until it answers. `env`: for `moto_server.py`. */
@@ -54,7 +54,7 @@ class MotoProcess implements Moto {
     this.env = clientEnv(this.url);
     this.#process = new Deno.Command(python, {
       args: [SERVER, "-H", "127.0.0.1", "-p", String(port)],
-      // Its images of machines are 60 % of its start, and nobody asks for them.
+      // Loading the default AMIs is 60 % of its start time, and no test needs them.
       env: { MOTO_EC2_LOAD_DEFAULT_AMIS: "false", PYTHONUNBUFFERED: "1", ...env },
       stdin: "null",
       stdout: "null",
@@ -63,7 +63,7 @@ class MotoProcess implements Moto {
     this.#heard = this.#listen();
   }
 
-  /** True once it answers; false when it has ended or does not answer in time. */
+  /** True once it answers; false when it has exited or does not answer in time. */
   async answers(): Promise<boolean> {
     for (const startedMs = performance.now(); performance.now() - startedMs < START_MS && !this.#ended;) {
       try {
@@ -89,14 +89,14 @@ class MotoProcess implements Moto {
     try {
       this.#process.kill("SIGKILL");
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
     await this.#process.status;
     await this.#heard;
   }
 }
 
-/** The environment of a client of `endpoint` with made-up keys, in which nothing of the user's own AWS is left. */
+/** Returns the environment for a client of `endpoint`, with fake keys and none of the user's own AWS settings. */
 export function clientEnv(endpoint: string): Record<string, string> {
   const nothing = Deno.build.os === "windows" ? "NUL" : "/dev/null";
   return {

@@ -1,6 +1,6 @@
 /**
- * Two real agents whose EC2 is moto: a network made through the API, a machine in a folder for each of its two servers,
- * and one `cluster.yaml` for both.
+ * Two real agents whose EC2 is moto: a network made through the API, a mock machine in a directory for each of its two
+ * servers, and one `cluster.yaml` for both.
  *
  * @module
  */
@@ -15,12 +15,12 @@ import { buildNetwork, type Network } from "./network.ts";
 /** An address that answers the pings of both servers. */
 const NAT = "10.50.1.4";
 export const VIP = "10.9.0.20";
-/** How often the truth is looked at, in milliseconds. */
+/** The interval between two samples of where the group really runs. */
 const LOOK_MS = 20;
 
 /** The two servers. */
 export class MotoCluster implements AsyncDisposable {
-  /** Looks at which both servers carried. */
+  /** The number of samples in which both servers ran the group. */
   overlaps = 0;
   looks = 0;
   readonly #timer: ReturnType<typeof setInterval>;
@@ -57,7 +57,7 @@ export class MotoCluster implements AsyncDisposable {
     return new MotoCluster(net, kit);
   }
 
-  /** Servers with anything of the group on them. */
+  /** Returns the servers on which any part of the group is up. */
   carriers(): string[] {
     return this.machines.filter((machine) => machine.appRuns() || machine.addresses().length > 0)
       .map(({ name }) => name);

@@ -4,7 +4,7 @@ import { startMoto } from "./moto.ts";
 import { MotoCluster, VIP } from "./moto_cluster.ts";
 import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
 
-/** Where clients are sent, as the AWS CLI tells: the interfaces of all routes of the VIP, or of the Elastic IP. */
+/** Where clients are sent, according to the AWS CLI: the interfaces of all routes of the VIP, or of the Elastic IP. */
 async function targets(kind: "vip" | "eip", cli: AwsCli, { net }: MotoCluster): Promise<(string | null)[]> {
   if (kind === "eip") {
     const { Addresses } = await cli.ec2("describe-addresses", "--allocation-ids", net.allocation);
@@ -23,7 +23,7 @@ async function targets(kind: "vip" | "eip", cli: AwsCli, { net }: MotoCluster): 
 }
 
 for (const kind of ["vip", "eip"] as const) {
-  Deno.test(`moto: ${kind}: two agents hand the group over by kill -9, by hand and in order, seen with the AWS CLI`, async () => {
+  Deno.test(`moto: ${kind}: the group moves after kill -9, a move and a graceful stop, as seen with the AWS CLI`, async () => {
     await using moto = await startMoto();
     await using cluster = await MotoCluster.make(kind, moto);
     const cli = new AwsCli(moto.url, moto.env);
@@ -57,7 +57,7 @@ for (const kind of ["vip", "eip"] as const) {
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni1), `after the planned move\n${logs()}`);
     assert.deepEqual(cluster.carriers(), ["server1"]);
 
-    // Moto may leave a question of it unanswered in time, on a machine with much else to do; the next one is answered.
+    // On a busy machine one of the monitor's requests to moto may time out; the next one succeeds.
     await until("the monitor of the zone is normal", async () => {
       const zone = (await server1.status())?.view.monitors.find(({ name }) => name === "awsazw1");
       return zone?.status === "normal";
@@ -68,7 +68,7 @@ for (const kind of ["vip", "eip"] as const) {
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "after the orderly stop");
     assert.equal(await server2.stop(), 0);
     assert.deepEqual(cluster.carriers(), [], "the last server left something behind");
-    // Routes stay where they led; the address is given back.
+    // The routes keep their last target; the Elastic IP is disassociated.
     assert.deepEqual(await targets(kind, cli, cluster), kind === "vip" ? [eni2, eni2] : [null], "after the last stop");
     assert.equal(cluster.overlaps, 0);
     assert.ok(cluster.looks > 100);

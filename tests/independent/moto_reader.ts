@@ -1,5 +1,5 @@
 /**
- * A user of moto who may read and nothing else, made with IAM. The sandbox has an option for it.
+ * Creates a read-only IAM user in moto. The sandbox has an option for this instead.
  *
  * @module
  */
@@ -11,7 +11,7 @@ const POLICY = JSON.stringify({
   Statement: [{ Effect: "Allow", Action: "ec2:Describe*", Resource: "*" }],
 });
 
-/** Keys of an access key. */
+/** An access key and its secret. */
 export interface Keys {
   accessKeyId: string;
   secretAccessKey: string;

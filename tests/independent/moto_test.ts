@@ -1,4 +1,6 @@
-/** Moto as we run it: a store that a witness can rely on, however many ask at once. */
+/**
+ * Checks that moto, as the tests run it, keeps conditional writes atomic under concurrency, which a witness relies on.
+ */
 import assert from "node:assert/strict";
 import { CreateTableCommand, DynamoDBClient, PutItemCommand } from "@aws-sdk/client-dynamodb";
 import { startMoto } from "./moto.ts";
@@ -7,8 +9,8 @@ import { startMoto } from "./moto.ts";
 const WRITERS = 16;
 const ROUNDS = 20;
 
-Deno.test("moto: of many conditional writes at once exactly one is done", async () => {
-  // As soon as Python lets another thread run: without a lock two of a round are done soon.
+Deno.test("moto: exactly one of many concurrent conditional writes succeeds", async () => {
+  // Python switches threads as often as it can, so that without a lock two writes of a round would soon succeed.
   await using moto = await startMoto({ BATON_MOTO_SWITCH_S: "0.000001" });
   const client = new DynamoDBClient({
     region: moto.env.AWS_REGION!,

@@ -1,6 +1,6 @@
 /**
- * The network that the script is about, built through the API on every endpoint alike: chapter 4 and 5 of the guide in
- * one VPC, beside whatever the endpoint has already.
+ * Builds the network for the EC2 conformance cases through the API, in the same way on every endpoint: chapters 4 and 5
+ * of the guide in one VPC, beside whatever the endpoint has already.
  *
  * @module
  */
@@ -26,14 +26,14 @@ export interface Network {
   vpc: string;
   gateway: string;
   mainTable: string;
-  /** Tables that are made by hand, each of a subnet. */
+  /** Explicitly created route tables, one for each subnet. */
   tables: [string, string];
   servers: [BuiltServer, BuiltServer];
   allocation: string;
   publicIp: string;
 }
 
-/** Looks for something that was just made, and between them, in milliseconds: EC2 is eventually consistent. */
+/** The number of polls for an object that was just created, and their interval: EC2 is eventually consistent. */
 const LOOKS = 200;
 const LOOK_PAUSE_MS = 25;
 

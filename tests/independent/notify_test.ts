@@ -1,4 +1,4 @@
-/** Notifications to receivers that were written elsewhere: aiosmtpd, moto and Alertmanager. */
+/** Notifications to third-party receivers: aiosmtpd, moto and Alertmanager. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -15,7 +15,7 @@ import { REGION, startMoto } from "./moto.ts";
 const PYTHON = "/usr/bin/python3";
 const MAIL_SERVER = fileURLToPath(new URL("./mail_server.py", import.meta.url));
 
-/** Types `baton notify test` with these receivers. Returns the result of each: `done`, or its text. */
+/** Runs `baton notify test` with these receivers. Returns the result of each: `done`, or its text. */
 async function sendTests(dir: string, receivers: Record<string, unknown>, env: Record<string, string> = {}) {
   const file = join(dir, "cluster.yaml");
   const groups = { g: { resources: { app: { type: "script", start: ["true"], stop: ["true"] } } } };
@@ -129,7 +129,7 @@ Deno.test("notify: a topic of SNS, and a webhook whose URL is in Secrets Manager
   }));
 
 Deno.test({
-  name: "notify: an alert stands in Alertmanager until it is resolved, also if it has got worse",
+  name: "notify: an alert stays active in Alertmanager until it is resolved, also after its severity has risen",
   ignore: lacks("Alertmanager", "prometheus-alertmanager", await succeeds("prometheus-alertmanager", "--version")),
   fn: () =>
     inFolder(async (dir) => {

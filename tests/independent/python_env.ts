@@ -1,5 +1,5 @@
 /**
- * The virtual environment with moto, the AWS CLI and schemathesis, in a cache folder of the user: made once for each
+ * The virtual environment with moto, the AWS CLI and schemathesis, in the user's cache directory: made once for each
  * `requirements.txt`, used by every run after that.
  *
  * `deno run -A tests/independent/python_env.ts` makes it ahead of time and prints where it is.
@@ -20,10 +20,10 @@ const REQUIREMENTS = fileURLToPath(new URL("./requirements.txt", import.meta.url
 
 /** The time that pip has to download about 100 MB and to unpack them, in milliseconds. */
 const INSTALL_MS = 600_000;
-/** Between two looks at the lock while another run installs, in milliseconds. */
+/** The interval between two attempts to take the lock while another run installs. */
 const LOCK_PAUSE_MS = 500;
 
-/** `BATON_VENV`, or `baton/venv` in the user's cache folder. */
+/** `BATON_VENV`, or `baton/venv` in the user's cache directory. */
 function envFolder(): string {
   const chosen = Deno.env.get("BATON_VENV");
   if (chosen) return chosen;
@@ -85,7 +85,7 @@ async function run(command: string, args: string[], otherwise: string): Promise<
   throw new Error(`${otherwise} (${command} ${args.slice(0, 3).join(" ")}: ${said})`);
 }
 
-/** Waits its turn: two runs at the same time install once. */
+/** Takes the lock, so that two concurrent runs install only once. */
 async function locked(path: string): Promise<Deno.FsFile> {
   const file = await Deno.open(path, { create: true, write: true });
   for (let waitedMs = 0; waitedMs < INSTALL_MS; waitedMs += LOCK_PAUSE_MS) {

@@ -14,16 +14,18 @@ import { ROOT } from "../unit/docs_pages.ts";
 import type { AwsCli } from "./aws_cli.ts";
 import { deployed, template, ZONES } from "./stack.ts";
 
-/** The findings that are about moto: it has no role for the servers, and carries out a dry run of a route. */
+/**
+ * The findings that are due to moto: it has no role for the servers, and really executes the dry run of a route change.
+ */
 const OF_MOTO = /^a long-term access key is in use|executed ReplaceRoute, although the request was a dry run/;
 
 const kind = Deno.args[0]!;
 const folder = await Deno.makeTempDir();
-// The drop-in asks the regional endpoint, which only AWS has.
+// The drop-in contacts the regional endpoint, which only AWS has.
 const example = (await Deno.readTextFile(join(ROOT, "examples", `${kind}.yaml`))).replace(/ {2}genw1:[^]*$/, "");
 const path = await template(folder, kind, example, "--json");
 
-/** Does what the template says, and moto's CloudFormation leaves aside. */
+/** Applies the parts of the template that moto's CloudFormation ignores. */
 async function complete(cli: AwsCli, id: (logical: string) => string): Promise<void> {
   const { Resources } = JSON.parse(await Deno.readTextFile(path));
   for (const name of Object.keys(Resources)) {

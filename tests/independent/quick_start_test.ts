@@ -10,10 +10,10 @@ const ignore = lacks("the quick start", "root on Linux", unfit() === undefined);
 
 for (const kind of ["vip", "eip"]) {
   Deno.test(
-    `quick start: the ${kind} example runs on its stack, and check --all finds only moto's own`,
+    `quick start: the ${kind} example runs on its stack, and check --all finds only moto's limitations`,
     { ignore },
     async () => {
-      // Nothing can be downloaded in there.
+      // Install now, because the namespace has no network for downloads.
       await pythonEnv();
       const { code, out } = await inNamespace(["run", "-A", "-q", "--no-check", STEPS, kind], {}, "piped");
       assert.equal(code, 0, out);

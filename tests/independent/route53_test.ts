@@ -1,6 +1,6 @@
 /**
- * The sandbox's Route 53 and moto's, asked the same by our client: one list of answers, and by name what moto says
- * otherwise, which `sandbox/differences.md` explains.
+ * Sends the same Route 53 requests to the sandbox and to moto, and compares both with one list of expected responses.
+ * Moto's known deviations are listed under the names that `sandbox/differences.md` explains.
  */
 import { CreateHostedZoneCommand, ListHostedZonesByNameCommand, Route53Client } from "@aws-sdk/client-route-53";
 import assert from "node:assert/strict";
@@ -21,7 +21,7 @@ const silent = () => Promise.reject(new Error("there is no metadata service"));
 const imds: Imds = { instanceId: silent, region: silent, availabilityZone: silent };
 const { signal } = new AbortController();
 
-/** Everything that is asked, and what comes back, line by line. A fault is shown as its code of AWS. */
+/** Sends all requests, and returns their results by name. A fault is shown as its AWS error code. */
 async function conversation(zone: string): Promise<Record<string, unknown>> {
   const records = new Route53Records(zone, { imds });
   const answers: Record<string, unknown> = {};
@@ -81,7 +81,7 @@ const EXPECTED: Record<string, unknown> = {
   "the zone by name": [[true, "example.com."]],
 };
 
-/** The different answers of moto, under the names of `sandbox/differences.md`. */
+/** Moto's known deviations, under the names of `sandbox/differences.md`. */
 const MOTO = [
   { name: "record-delete-code", answers: { "removal by a TTL that it never had": "certain InvalidInput" } },
 ];
@@ -102,7 +102,7 @@ Deno.test("Route 53: the sandbox answers as it must", async () => {
   }
 });
 
-Deno.test("Route 53: moto answers the same, but for what is written down", async () => {
+Deno.test("Route 53: moto answers the same, except for the documented differences", async () => {
   await using moto = await startMoto();
   await withEnv({ ...moto.env, AWS_ENDPOINT_URL_ROUTE_53: moto.url }, async () => {
     const client = new Route53Client({ region: REGION, requestHandler: { httpAgent: { keepAlive: false } } });

@@ -1,13 +1,13 @@
 /**
- * The sandbox's S3 and moto's, asked the same: one list of answers, and by name what moto says otherwise, which
- * `sandbox/differences.md` explains.
+ * Sends the same S3 requests to the sandbox and to moto, and compares both with one list of expected responses. Moto's
+ * known deviations are listed under the names that `sandbox/differences.md` explains.
  */
 import assert from "node:assert/strict";
 import { startSandbox, vipTopology } from "../../sandbox/mod.ts";
 import { S3_ANSWERS, s3Conversation } from "../conformance/s3_conversation.ts";
 import { startMoto } from "./moto.ts";
 
-/** The different answers of moto, under the names of `sandbox/differences.md`. */
+/** Moto's known deviations, under the names of `sandbox/differences.md`. */
 const MOTO: readonly { name: string; answers: Record<string, unknown> }[] = [
   { name: "bucket-name-unchecked", answers: { "a bucket with a name that is none": "ok" } },
   { name: "none-match-ignored", answers: { "a condition that no write has": "ok" } },
@@ -22,7 +22,7 @@ Deno.test("S3: the sandbox answers as it must", async () => {
   }
 });
 
-Deno.test("S3: moto answers the same, but for what is written down", async () => {
+Deno.test("S3: moto answers the same, except for the documented differences", async () => {
   await using moto = await startMoto();
   const expected = MOTO.reduce((all, { answers }) => ({ ...all, ...answers }), S3_ANSWERS);
   assert.deepEqual(await s3Conversation(moto.url), expected);

@@ -9,7 +9,7 @@ import { batonCommand } from "../baton.ts";
 import { AwsCli } from "./aws_cli.ts";
 import { type Moto, startMoto } from "./moto.ts";
 
-/** The Tokyo of moto, as that of younger accounts, has no zone b. */
+/** Moto's Tokyo region, like that of newer accounts, has no zone b. */
 export const ZONES = { Zone2: "ap-northeast-1c" };
 
 /** Writes the template for a `cluster.yaml`, and returns its path. */

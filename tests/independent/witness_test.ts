@@ -15,7 +15,7 @@ import { type Moto, startMoto } from "./moto.ts";
 
 const PLACE = "baton-votes";
 
-/** A store in moto, which takes any keys until it is locked. */
+/** A witness store in moto, which accepts any credentials until the test locks it. */
 async function inMoto(
   prepare: (endpoint: string) => Promise<void>,
   parts: Pick<WitnessSubject, "at"> & { missing(url: string): Record<string, unknown> },
@@ -95,7 +95,7 @@ witnessSuite("s3 in the sandbox", s3, s3InSandbox);
 witnessSuite("dynamodb", dynamodb, tableInMoto);
 witnessSuite("etcd", etcd, inEtcd);
 
-Deno.test("witness s3: a store that ignores conditions is found out", async () => {
+Deno.test("witness s3: a store that ignores conditions is detected", async () => {
   await using store = await s3InMoto();
   await using relay = new Relay(store.target);
   await using bench = await createBench();

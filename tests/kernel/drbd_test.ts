@@ -1,11 +1,11 @@
-/** Real DRBD between two kernels: the lab's own faults do to it what they say. */
+/** Real DRBD between two kernels: checks that the lab's fault injection has the intended effects. */
 import assert from "node:assert/strict";
 import { createResource, failDisk, mendDisk } from "./lab/drbd.ts";
 import { fillDisk } from "./lab/fill_disk.ts";
 import { startKernels } from "../guests/kernel.ts";
 import { ShellTimeout } from "../guests/shell.ts";
 
-Deno.test("DRBD: copies data, and meets a lost link, a failed disk, a panic, a freeze and a loss of power", async (test) => {
+Deno.test("DRBD: replicates data, and reacts to a lost link, a failed disk, a panic, a stall and a loss of power", async (test) => {
   await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   const state = (word: string) => `drbdadm ${word} r0`;
@@ -21,27 +21,27 @@ Deno.test("DRBD: copies data, and meets a lost link, a failed disk, a panic, a f
     await one.up(`${state("dstate")} | grep -qx UpToDate/UpToDate`, 30_000);
   });
 
-  await test.step("a failed disk is detached, and the data of the other is used", async () => {
+  await test.step("a failed disk is detached, and the peer's data is used", async () => {
     await failDisk(one, "write");
     await one.run("echo diskless >/data/file && sync /data/file");
     // The disk is "Failed" for a moment first.
     await one.up(`${state("dstate")} | grep -qx Diskless/UpToDate`, 30_000);
     await mendDisk(one);
-    // A disk that is attached under a connection may stay Inconsistent in DRBD 8.4. So the two meet anew.
+    // A disk that is attached while connected may stay Inconsistent in DRBD 8.4, so reconnect the two.
     await one.run("umount /data && drbdadm down r0 && drbdadm up r0");
     await one.up(`${state("dstate")} | grep -qx UpToDate/UpToDate`, 30_000);
     await one.run("drbdadm primary r0 && mount /dev/drbd0 /data");
     assert.equal(await one.run("cat /data/file"), "diskless\n");
   });
 
-  await test.step("a full file system refuses data, and the mirror goes on", async () => {
+  await test.step("a full file system refuses data, and the mirror keeps working", async () => {
     await fillDisk(one, "/data");
     assert.match((await one.try("head -c 9000 /dev/zero >/data/more")).err, /No space left on device/);
     assert.match(await one.run(state("dstate")), /^UpToDate\/UpToDate/);
     await one.run("rm /data/full");
   });
 
-  await test.step("a frozen guest answers nobody, and goes on", async () => {
+  await test.step("a paused guest does not respond, and resumes", async () => {
     two.freeze();
     await assert.rejects(two.run("true", 1_000), ShellTimeout);
     two.thaw();

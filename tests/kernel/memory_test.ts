@@ -47,8 +47,8 @@ Deno.test("OOM killer: it spares the agent, and an agent that it kills all the s
 
   await step("a program of a group that takes all memory is killed, and the agent goes on", async () => {
     const agent = await shown(guest, "baton", "MainPID");
-    // Programs have cgroups of their own. This one is put where it would be without them.
-    // The unit may have little more than it has, so that the kernel looks for a victim in its cgroup, and soon.
+    // Programs normally get their own cgroups; this one is moved into the agent's. The unit's limit is just above its
+    // current use, so that the kernel soon picks a victim in that cgroup.
     await guest.run(`
       cat /run/hungry.pid >/sys/fs/cgroup/system.slice/baton.service/cgroup.procs
       now=$(systemctl show --value -p MemoryCurrent baton)

@@ -26,10 +26,10 @@ const WRITTEN = { dataPartition: DISK, mountPoint: "/data", initialCopy: false }
 const OPTIONS = parseOptions(mirrorDisk.options, WRITTEN, { baseDir: "/" }).values;
 /** The longest wait for a state of the mirror, in milliseconds. */
 const WAIT_MS = 120_000;
-/** The pause between two looks, in milliseconds. Each one takes the guest's only processor from DRBD. */
+/** The polling interval. Each poll takes the guest's only processor from DRBD. */
 const LOOK_MS = 500;
 
-/** Plays the agent: lets writes go on unless the file `/root/no` exists. */
+/** A fake agent: it resumes blocked writes unless the file `/root/no` exists. */
 const AGENT = `read -r line </proc/$$/stat
 set -- \${line##*) }
 echo "$$ \${20}" >${FOLDER}/agent
@@ -40,7 +40,7 @@ while ${pauseIn(0.1)}; do
 done
 `;
 
-/** The memory of the types on each server, as in one agent. */
+/** The state that the plugins keep on each server, as in one agent. */
 const MEMORIES: readonly PluginMemory[] = [new Map(), new Map()];
 
 function homeWith(options: Readonly<Record<string, unknown>>): MirrorHome {
@@ -83,11 +83,11 @@ async function reaches(guest: Guest, what: string, seen: (copy: Awaited<ReturnTy
 const together = (guest: Guest) => reaches(guest, "together", (copy) => copy.together.length === 1);
 const frozen = (guest: Guest) => reaches(guest, "frozen", (copy) => copy.frozen);
 
-Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (test) => {
+Deno.test("mirror disk: no replica is used that lacks an acknowledged write", async (test) => {
   await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   const { network } = guests;
-  // Nothing ends a write that the mirror holds back, so it runs beside the test.
+  // A write that the mirror blocks can't be interrupted, so it runs in the background.
   const write = (guest: Guest, text: string) =>
     guest.run(`(echo ${text} >>/data/log && sync /data/log && : >/root/${text}) >/dev/null 2>&1 &`);
   const isConfirmed = (text: string) => `test -e /root/${text}`;
@@ -101,7 +101,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
         DM_DISABLE_UDEV=1 dmsetup create disk --table "0 $(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"`);
       await constructCopy(contextOf(guest));
     }
-    // DRBD says "Connected" before it knows the other copy.
+    // DRBD says "Connected" before it knows the other replica.
     await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
     await joinCopies(contextOf(one));
     await together(one);
@@ -125,7 +125,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
       localDeactivation: true,
       async [Symbol.asyncDispose]() {
         await deactivate(one, "sweep");
-        // A stop in an emergency may have taken the disk from the mirror. The agent brings it back from time to time.
+        // Self-fencing may have detached the disk from the mirror. An agent reattaches it periodically.
         if ((await readState(contextOf(one)))?.disk !== "Diskless") return;
         await bringUp(contextOf(one));
         await together(one);
@@ -149,18 +149,19 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await together(one);
   });
 
-  await test.step("without an agent, writes wait after the loss of the other copy, until they are let go on", async () => {
+  await test.step("without an agent, writes block after the loss of the other replica, until they are resumed", async () => {
     await network.cut("mirror", 1, 2);
     await write(one, "waited");
     await frozen(one);
     assert.notEqual((await one.try(isConfirmed("waited"))).status, 0);
     await resumeWrites(contextOf(one));
     await one.up(isConfirmed("waited"), WAIT_MS);
-    // It notices the loss in its own time, and marks no copy that it takes for connected.
+    // The peer notices the loss after its own timeout, and does not mark a replica that it still considers connected.
     await two.up("drbdadm cstate md | grep -qx WFConnection", WAIT_MS);
     await outdate(contextOf(two));
     for (const guest of [one, two]) {
-      // Without a memory, `drbdsetup` is asked. With one, `/proc/drbd` is read. The journal of ext4 may still write.
+      // Without the plugin's kept state, `drbdsetup` is run; with it, `/proc/drbd` is read. The journal of ext4 may
+      // still write.
       const context = { ...contextOf(guest), memory: new Map() };
       const [asked, read] = [(await readState(context))!, (await readState(context))!];
       assert.deepEqual(read, { ...asked, peer: { ...asked.peer, differingKiB: read.peer.differingKiB } });
@@ -170,7 +171,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await together(one);
   });
 
-  await test.step("a carrier that is not let go on gives up, and confirms nothing more", async () => {
+  await test.step("an active server whose writes are not resumed gives up, and acknowledges nothing more", async () => {
     for (const guest of [one, two]) await agent(guest);
     await one.run("touch /root/no");
     await network.cut("mirror", 1, 2);
@@ -200,7 +201,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     await together(two);
   });
 
-  await test.step("what a verification finds is copied from the server in use", async () => {
+  await test.step("blocks that a verification finds different are copied from the active server", async () => {
     await one.run(`dd if=/dev/urandom of=${DISK} bs=4k seek=6000 count=2 conv=notrunc,fsync`);
     await MIRROR_TASKS.verify.run(contextOf(two));
     await two.up("drbdadm cstate md | grep -qx Connected", WAIT_MS);
@@ -231,7 +232,7 @@ Deno.test("mirror disk: no copy is used that lacks a confirmed write", async (te
     if ((await two.try(isConfirmed("hung"))).status === 0) assert.ok(kept.includes("hung"), kept.join(" "));
   });
 
-  await test.step("a disk that answers after that ends its kernel, before it harms anything", async () => {
+  await test.step("a disk that responds after that halts its kernel, before it harms anything", async () => {
     await goOn(two);
     await two.off(WAIT_MS);
     assert.match(await two.console(200), /delayed completion of aborted local request/);
@@ -265,7 +266,7 @@ Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes
   await together(one);
 });
 
-Deno.test("mirror disk: without a file system it moves a raw device, also one that a stranger has open", async () => {
+Deno.test("mirror disk: without a file system it moves a raw device, also one that an unrelated process has open", async () => {
   await using guests = await startKernels({ guests: 2, disksMb: [64] });
   const [one, two] = [guests.guest(1), guests.guest(2)];
   for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();

@@ -1,4 +1,4 @@
-/** A new user's way to PostgreSQL on a mirror disk. */
+/** Sets up PostgreSQL on a mirror disk as a new user would, by following the recipe. */
 import { startKernels } from "../guests/kernel.ts";
 import { follow } from "../guests/recipe.ts";
 import { ADDRESS, HOME, onServers, SLOW_MS } from "../guests/shared/new_user.ts";

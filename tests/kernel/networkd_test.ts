@@ -1,5 +1,5 @@
 /**
- * systemd-networkd has the network card, as on an instance, and Baton has an address on it. A container can't show
+ * systemd-networkd manages the network card, as on an instance, and Baton has an address on it. A container can't show
  * this: there, without udev, a restart of systemd-networkd removes no address.
  */
 import assert from "node:assert/strict";
@@ -11,14 +11,14 @@ const GROUP = `groups:
   web: { resources: { fip1: { type: floating-ip, ip: ${IP}, monitor: { interval: 1s, retries: 0 } } } }
 `;
 
-Deno.test("systemd-networkd: takes a floating address away, which is soon back, unless it is told to keep it", async (test) => {
+Deno.test("systemd-networkd: removes a floating address unless it is configured to keep it, and Baton soon restores it", async (test) => {
   await using guests = await startKernels({ init: "systemd" });
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUP));
   const here = `ip -4 -brief address show vec0 | grep -q ' ${IP}/32'`;
   await guest.run("systemctl daemon-reload && systemctl start --no-block baton");
   await guest.up(here);
-  // The kernel's own list of what happens to addresses.
+  // Record the kernel's own log of address changes.
   await guest.run("ip monitor address >/run/changes 2>&1 &");
   const taken = `grep -q '^Deleted.* ${IP}/32' /run/changes`;
 

@@ -1,6 +1,6 @@
 /**
- * The memory of an agent after a loss of power at any moment. A real kernel and file system write it; every prefix of
- * what reached the disk is then started from, and every prefix that ends within a write.
+ * An agent's durable state after a power loss at any moment. A real kernel and file system write the state. The test
+ * then loads it from every prefix of the writes that reached the disk, including prefixes that end within a write.
  */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
@@ -14,11 +14,11 @@ import { type Logged, recordedWrites, recordWrites } from "./lab/write_log.ts";
 
 /** The size of a write that a disk does as a whole or not at all, in bytes. */
 const SECTOR = 512;
-/** Memories of the first agent, and of the one after it. */
+/** How many states the first agent saves, and how many the next one does. */
 const FIRST = 10;
 const SECOND = 6;
 
-/** The writes of a program of a guest to a disk of its own, with the disk before it. */
+/** Records the writes of a guest's program to its own disk. Returns them with the disk's earlier content. */
 async function written(): Promise<{ disk: Uint8Array; log: Logged[] }> {
   await using guests = await startKernels({ disksMb: [16, 256] });
   const guest = guests.guest(1);
@@ -33,7 +33,7 @@ async function written(): Promise<{ disk: Uint8Array; log: Logged[] }> {
   return { disk, log: await recordedWrites(guest) };
 }
 
-/** The folder of the memory on a disk that lost its power, after the journal of its file system was carried out. */
+/** Returns the state directory from a disk that lost its power, after the file system's journal was replayed. */
 async function stateOn(disk: Uint8Array, scratch: string): Promise<string> {
   const image = join(scratch, "disk");
   const folder = await Deno.makeTempDir({ dir: scratch, prefix: "found-" });
@@ -44,7 +44,7 @@ async function stateOn(disk: Uint8Array, scratch: string): Promise<string> {
   return join(folder, "state");
 }
 
-/** The content of a folder, in one word. */
+/** Returns the content of a directory as one string. */
 async function contentOf(folder: string): Promise<string> {
   const hash = createHash("sha256");
   const names = [...Deno.readDirSync(folder)].map(({ name }) => name).sort();
@@ -52,7 +52,7 @@ async function contentOf(folder: string): Promise<string> {
   return hash.digest("hex");
 }
 
-Deno.test("power loss: after every prefix of the writes the memory is the latest that was confirmed, or the next", async () => {
+Deno.test("power loss: after every prefix of the writes, the state is the latest acknowledged one or the next", async () => {
   const { disk, log } = await written();
   const scratch = await Deno.makeTempDir();
   const known = new Map<string, { number: number; remembers: boolean }>();
@@ -74,7 +74,7 @@ Deno.test("power loss: after every prefix of the writes the memory is the latest
     const { number, remembers } = known.get(content)!;
     const said = `write ${looks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
     assert.ok(number === confirmed || number === confirmed + 1, said);
-    // Before the first memory was confirmed there may be none, and the agent has to know that.
+    // Before the first state was acknowledged there may be none, and the agent has to know that.
     assert.equal(remembers, number > 0, said);
   };
   try {

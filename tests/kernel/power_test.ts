@@ -1,9 +1,13 @@
-/** Power actions when no program can end the machine. `tests/systemd/power_test.ts` has the usual way. */
+/**
+ * Power actions when no program can power off or reboot the machine. `tests/systemd/power_test.ts` has the usual way.
+ */
 import assert from "node:assert/strict";
 import { startKernels } from "../guests/kernel.ts";
 import { rebootAndShutDown } from "../guests/shared/power.ts";
 
-/** Every program that could end the machine fails, so that only the kernel's own trigger is left. */
+/**
+ * Makes every program that could power off or reboot the machine fail, so that only the kernel's SysRq trigger is left.
+ */
 const BROKEN = "for name in systemctl poweroff reboot; do ln -sf /bin/false /usr/local/bin/$name; done";
 
 Deno.test("power, by the kernel's trigger alone: a shutdown leaves the machine off, a reboot starts it again", async () => {

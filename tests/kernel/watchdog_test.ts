@@ -15,14 +15,14 @@ groups:
 
 /**
  * Loads the driver; the kernel of the guests has a watchdog of its own as `/dev/watchdog`. It is built without
- * CONFIG_WATCHDOG_SYSFS, so the files in which the agent reads what the driver was told are written here. It can't
- * start again from within a timer, so the driver ends it by a panic.
+ * CONFIG_WATCHDOG_SYSFS, so the files in which the agent reads the driver's settings are written here. The kernel can't
+ * reboot from within a timer, so the driver panics it instead.
  */
 const DRIVER = `modprobe softdog soft_margin=${TIMEOUT_S} nowayout=0 soft_panic=1
   mount -t tmpfs tmpfs /sys/class/watchdog && mkdir /sys/class/watchdog/watchdog1 && cd /sys/class/watchdog/watchdog1
   echo ${TIMEOUT_S} >timeout; echo 0 >nowayout; echo inactive >state; echo "Software Watchdog" >identity`;
 
-/** Starts the agent as nobody's child, and waits until it carries the group. */
+/** Starts the agent as a detached process, and waits until it runs the group. */
 async function carry(guest: Guest): Promise<void> {
   await guest.run("setsid baton run -c /etc/baton/cluster.yaml </dev/null >/run/baton.log 2>&1 &");
   try {
@@ -38,7 +38,7 @@ Deno.test("softdog: is stopped with the last group, and resets a machine whose a
   await install(guests, guest, clusterFile([guest], REST));
   await guest.run(DRIVER);
 
-  await test.step("an agent that leaves in order stops it", async () => {
+  await test.step("an agent that shuts down gracefully stops it", async () => {
     await carry(guest);
     const boot = await guest.bootId();
     await guest.run("kill $(pidof baton); while pidof baton; do sleep 0.2; done", 60_000);

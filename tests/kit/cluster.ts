@@ -1,6 +1,6 @@
 /**
- * Starts a cluster of whole agents for a test or a lab. The ground says what a server is: a folder on loopback
- * (`loopback.ts`), or a network namespace (`tests/lab/server.ts`).
+ * Starts a cluster of real agents for a test or a lab. A `HostFactory` decides what a server is: a directory on
+ * loopback (`loopback.ts`), or a network namespace (`tests/lab/server.ts`).
  *
  * @module
  */
@@ -10,13 +10,13 @@ import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 /** A server with an agent. */
 export interface Host {
   name: string;
-  /** The folder with `cluster.yaml`, `baton.key` and `agent.log`. */
+  /** The directory with `cluster.yaml`, `baton.key` and `agent.log`. */
   folder: string;
   start(): void;
   kill(): Promise<void>;
 }
 
-/** Makes a server in a new folder. `more` is what is special about this one. */
+/** Creates a server in a new directory. `more` holds the options for this one. */
 export type Ground<One extends Host, More = object> = (name: string, folder: string, more?: More) => Promise<One>;
 
 /** Returns a new key of a cluster. */
@@ -31,12 +31,15 @@ export class Cluster<One extends Host, More = object> {
 
   constructor(readonly folder: string, private readonly ground: Ground<One, More>) {}
 
-  /** Makes a cluster without servers in a new folder. */
+  /** Makes a cluster without servers in a new directory. */
   static async on<One extends Host, More>(ground: Ground<One, More>): Promise<Cluster<One, More>> {
     return new Cluster(await Deno.makeTempDir({ prefix: "baton-test-" }), ground);
   }
 
-  /** Adds a server with its files. Its agent does not run yet. A second one with a name is a new machine. */
+  /**
+   * Adds a server with its files. Its agent does not run yet. Adding a name again creates a new machine for that
+   * server.
+   */
   async add(name: string, file: string | ((host: One) => string), more?: More & { key?: string }): Promise<One> {
     const folder = join(
       this.folder,
@@ -77,7 +80,7 @@ export class Cluster<One extends Host, More = object> {
     }
   }
 
-  /** Kills the agents that still run, and removes the folder. */
+  /** Kills the agents that still run, and removes the directory. */
   async close(): Promise<void> {
     await Promise.all(this.hosts.map((host) => host.kill()));
     await removeFolder(this.folder);

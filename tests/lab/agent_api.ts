@@ -1,15 +1,16 @@
+/** The network lab's client for the HTTP API of its agents. */
 import { join } from "node:path";
 import { hashesPath, hashOf, newToken } from "../../core/http/tokens.ts";
 import { certificates } from "../integration/plugins/certificates.ts";
 
-/** The port of the agents' endpoint for other machines, as which the lab asks them. */
+/** The port of the agents' HTTP endpoint for remote clients, which the lab uses. */
 export const API_PORT = 7712;
 
 /** The requests of the lab to its agents, with TLS and a token. */
 export class AgentApi {
   private constructor(private readonly token: string, private readonly client: Deno.HttpClient) {}
 
-  /** Writes the certificate of all servers into `folder`, and the token into their state folders. */
+  /** Writes the certificate of all servers into `directory`, and the token into their state directories. */
   static async make(folder: string, servers: readonly { name: string; privateIp: string }[]): Promise<AgentApi> {
     const { ca } = await certificates(folder, ["lab", ...servers.map(({ privateIp }) => `IP:${privateIp}`)].join());
     const token = newToken("operate");

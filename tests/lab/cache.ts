@@ -6,7 +6,7 @@
 import { join } from "node:path";
 import { run } from "./commands.ts";
 
-/** A slow mirror is slow. In milliseconds. */
+/** The timeout of a build, which allows for a slow Debian mirror. */
 export const BUILD_MS = 900_000;
 /** The results of older recipes are deleted after this. In milliseconds. */
 const FORGOTTEN_MS = 7 * 86_400_000;
@@ -14,8 +14,8 @@ const FORGOTTEN_MS = 7 * 86_400_000;
 const LEFT_OUT = ["/usr/share/man/*", "/usr/share/doc/*", "/usr/share/locale/*", "/usr/share/info/*"];
 
 /**
- * Returns the path of a file or folder in the cache. If it is missing, `build` makes it in an empty folder and returns
- * its path there.
+ * Returns the path of a file or directory in the cache. If it is missing, `build` makes it in an empty directory and
+ * returns its path there.
  */
 export async function builtOnce(name: string, build: (folder: string) => Promise<string>): Promise<string> {
   const home = Deno.env.get("XDG_CACHE_HOME") ?? join(Deno.env.get("HOME") ?? "/root", ".cache");

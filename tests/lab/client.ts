@@ -1,5 +1,6 @@
 /**
- * The observations of the client: when the VIP answered and who it was, and when each server's own address did.
+ * The network lab's client. It records when the VIP responded and from which server, and when each server's own address
+ * responded.
  *
  * @module
  */
@@ -7,11 +8,11 @@ import { fileURLToPath } from "node:url";
 import type { Network } from "./network.ts";
 import { type Interval, merged } from "./intervals.ts";
 
-/** Between two questions to the VIP, in milliseconds. */
+/** The interval between two requests to the VIP. */
 const VIP_EVERY_MS = 5;
-/** Between two questions to a server's own address, in milliseconds. */
+/** The interval between two requests to a server's own address. */
 const SERVER_EVERY_MS = 10;
-/** Answers of one server that are this close together belong to one time of answering. In milliseconds. */
+/** Responses of one server that are at most this far apart belong to one interval of service. */
 const TOGETHER_MS = 60;
 
 const PROBER = fileURLToPath(new URL("./prober.ts", import.meta.url));
@@ -39,7 +40,7 @@ export class Client {
 
   constructor(private readonly network: Network, private readonly port: number) {}
 
-  /** Begins to ask `vip` and the servers at their own addresses. */
+  /** Begins to probe `vip` and the servers' own addresses. */
   start(vip: string, servers: readonly { name: string; ip: string }[]): void {
     const targets = [
       `vip=${vip}=${VIP_EVERY_MS}`,
@@ -57,7 +58,7 @@ export class Client {
     this.#ended = this.#read(process);
   }
 
-  /** Forgets what was before `ms`: the memory of a long run has a bound. */
+  /** Drops the records before `ms`, to bound the memory of a long run. */
   forget(ms: number): void {
     for (const [name, answers] of this.#answers) {
       this.#answers.set(name, answers.filter(({ atMs }) => atMs >= ms));
@@ -95,7 +96,7 @@ export class Client {
     return merged((this.#answers.get(server) ?? []).map(({ atMs }) => atMs), TOGETHER_MS);
   }
 
-  /** The same by the servers' clock: exact, however late the client came to read it. */
+  /** The same on the servers' clock, which is exact however late the client read the responses. */
   answeringThere(server: string): Interval[] {
     const given = (this.#answers.get(server) ?? []).map(({ givenMs }) => givenMs);
     return merged(given.sort((a, b) => a - b), TOGETHER_MS);
@@ -106,7 +107,7 @@ export class Client {
     return this.#answers.get("vip") ?? [];
   }
 
-  /** When the client itself was kept from running. */
+  /** The stalls of the client itself. */
   get pauses(): readonly Interval[] {
     return this.#pauses;
   }
@@ -115,7 +116,7 @@ export class Client {
     try {
       this.#process?.kill("SIGKILL");
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
     await this.#process?.status;
     await this.#ended;

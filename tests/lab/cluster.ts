@@ -1,5 +1,6 @@
 /**
- * A cluster of the lab: servers, a NAT instance or a witness, a client and AWS, each in a namespace of its own.
+ * A cluster of the network lab: servers, a NAT instance or a witness, a client and the mock AWS, each in its own
+ * network namespace.
  *
  * @module
  */
@@ -17,11 +18,12 @@ import { RouteMirror } from "./routes.ts";
 import { APP_PORT, appPidFile, LabServer } from "./server.ts";
 import { LabWitness } from "./witness.ts";
 
-/** A cluster whose network is whole has settled within this, also on a busy machine. In milliseconds. */
+/** The time within which a cluster without network faults settles, also on a busy machine. */
 const SETTLE_MS = 120_000;
 const START_APART_MS = 700;
 /**
- * A tie-breaker supports a failover once it has been reached for the detection time; "ready" does not wait for that.
+ * A tie-breaker supports a failover only once it has been reachable for the detection time; "ready" does not wait for
+ * that.
  */
 const TRUSTED_MS = 4_000;
 
@@ -30,7 +32,7 @@ export class LabCluster {
   readonly client: Client;
   readonly observer: Observer;
   readonly mirror: RouteMirror;
-  /** Where there is one. */
+  /** Undefined if the cluster has no witness. */
   readonly witness: LabWitness | undefined;
   #wholeMs = -Infinity;
 
@@ -54,7 +56,7 @@ export class LabCluster {
     this.witness = kind === "witness" ? new LabWitness(network, folder) : undefined;
   }
 
-  /** Lays it out on a network whose "aws" namespace this process runs in. No agent runs yet. */
+  /** Sets the cluster up on a network whose "aws" namespace this process runs in. No agent runs yet. */
   static async make(network: Network, kind: Kind, folder: string, executable?: string): Promise<LabCluster> {
     const topology = topologyOf(kind);
     const sandbox = await startSandbox(topology, { host: AWS.ip });
@@ -77,20 +79,19 @@ export class LabCluster {
     return this.servers.find((server) => server.name === name)!;
   }
 
-  /** Starts all agents and the client, and waits until everything is as it should be. */
+  /** Starts all agents and the client, and waits until the cluster has settled. */
   async start(): Promise<void> {
     await this.witness?.start();
     for (const server of this.servers) {
       server.start();
-      // Each needs a second of a processor to start; on a small machine they would keep the others from their
-      // heartbeats.
+      // Each needs a second of processor time to start, which on a small machine would delay the others' heartbeats.
       await sleep(START_APART_MS);
     }
     this.client.start(VIP, this.servers);
     await this.settle();
   }
 
-  /** The carrier as one server sees it that says it is online there itself. */
+  /** Returns the server whose agent reports the group online on itself. */
   async carrier(): Promise<LabServer | undefined> {
     for (const server of this.servers) {
       if ((await server.status())?.view.groups[0]?.status === "online") return server;
@@ -98,7 +99,7 @@ export class LabCluster {
     return undefined;
   }
 
-  /** One server carries, the client is answered by it, and every other could take over. */
+  /** Returns whether one server runs the group and serves the client, and every other could take over. */
   async settled(): Promise<boolean> {
     const [carrier, ...more] = this.observer.carriers();
     if (carrier === undefined || more.length > 0 || this.mirror.target() !== carrier) return false;
@@ -111,8 +112,8 @@ export class LabCluster {
   }
 
   /**
-   * Waits until it is {@linkcode settled} in that many looks in a row: what is warmed up after a start is not part of
-   * "ready".
+   * Waits until it is {@linkcode settled} in `samples` consecutive polls, because "ready" does not cover the warm-up
+   * after a start.
    */
   async settle(looks = 40): Promise<LabServer> {
     let calm = 0;
@@ -125,7 +126,7 @@ export class LabCluster {
     return (await this.carrier())!;
   }
 
-  /** Starts what has ended, as a service manager does. */
+  /** Restarts the agents that have exited, as a service manager does. */
   async revive(): Promise<void> {
     for (const server of this.servers) {
       if (!server.died) continue;
@@ -134,7 +135,7 @@ export class LabCluster {
     }
   }
 
-  /** The network is whole, every machine has power and its agent runs. */
+  /** Restores the network and the power of every machine, and starts all agents. */
   async heal(): Promise<void> {
     await this.network.cut([]);
     await this.network.powerOn(arbiterOf(this.kind));

@@ -1,3 +1,4 @@
+/** Generates the configuration of the network lab's clusters. */
 import { join } from "node:path";
 import type { Topology } from "../../sandbox/mod.ts";
 import { type Kind, NAT } from "./kinds.ts";

@@ -1,13 +1,13 @@
 /**
- * Runs the programs of the lab: each with a deadline, and none without looking at how it ended.
+ * Runs the external programs of the labs, each with a deadline and a check of its exit status.
  *
  * @module
  */
 
-/** No command of the lab takes this long unless something hangs, or says so. In milliseconds. */
+/** The default timeout, which only a hanging command reaches. */
 const TIMEOUT_MS = 20_000;
 
-/** Runs a command and returns what it printed; throws with what it complained about. */
+/** Runs a command and returns its output. Throws with its standard error if it fails. */
 export async function run(command: readonly string[], input?: string, timeoutMs = TIMEOUT_MS): Promise<string> {
   const [program, ...args] = command;
   const child = new Deno.Command(program!, {
@@ -33,7 +33,7 @@ export function sleep(ms: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, Math.max(0, ms)));
 }
 
-/** Asks every 20 ms until the answer is true. False when it did not come within `ms`. */
+/** Polls a condition until it is true. Returns false if that takes longer than `ms`. */
 export async function until(ms: number, ask: () => boolean | Promise<boolean>, everyMs = 20): Promise<boolean> {
   for (const endMs = performance.now() + ms; performance.now() < endMs;) {
     if (await ask()) return true;
@@ -42,7 +42,7 @@ export async function until(ms: number, ask: () => boolean | Promise<boolean>, e
   return await ask();
 }
 
-/** Sends a signal to a process by its id; no matter when it is gone already. */
+/** Sends a signal to a process. A process that has already exited is no error. */
 export function signalTo(pid: number, signal: Deno.Signal): void {
   try {
     Deno.kill(pid, signal);

@@ -1,5 +1,6 @@
 /**
- * The faults, each named by its target. "Carrier" is the server that carries when it happens.
+ * The fixed list of faults in the network lab, each named by its target. In the names, the "carrier" is the server that
+ * is active when the fault begins.
  *
  * @module
  */
@@ -12,18 +13,18 @@ import type { LabServer } from "./server.ts";
 
 /** The outcome that the group must have. */
 export type Expected =
-  /** Nothing: the carrier goes on. */
+  /** The active server keeps the group. */
   | "stays"
-  /** The carrier goes on, or another carries in good order: it is at the edge of the lease. */
+  /** The active server keeps the group, or another takes over cleanly: the fault lasts about as long as the lease. */
   | "either"
-  /** Another server carries. */
+  /** Another server takes over. */
   | "moves"
-  /** Nobody carries while it lasts: no server has a majority. */
+  /** No server runs the group while the fault lasts, because none has a majority. */
   | "stops"
-  /** The one thing a weak vote can't do: both carry until the network is whole, then it is found. */
+  /** The limit of a weak vote: both servers run the group until the network heals, and then detect the split brain. */
   | "splits";
 
-/** The servers when a fault strikes. */
+/** The servers at the start of a fault. */
 export interface Scene {
   cluster: LabCluster;
   carrier: LabServer;
@@ -36,9 +37,9 @@ export interface LabFault {
   clusters: readonly Kind[];
   expected(kind: Kind): Expected;
   strike(scene: Scene): Promise<void> | void;
-  /** How long it lasts, in milliseconds; what goes on then ends with the healing. */
+  /** How long it lasts, in milliseconds. Healing the cluster then ends it. */
   holdMs: number;
-  /** The longest outage, in milliseconds; undefined: that of a failover after a silence. */
+  /** The longest allowed outage, in milliseconds; undefined means that of a failover after the detection time. */
   mostMs?(kind: Kind): number | undefined;
   /** The repair that comes before the healing, such as a SIGCONT. */
   end?(scene: Scene): void;

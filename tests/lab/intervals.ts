@@ -1,5 +1,5 @@
 /**
- * Times at which something was so.
+ * Time intervals in which a condition held, and their overlaps.
  *
  * @module
  */
@@ -10,7 +10,7 @@ export interface Interval {
   toMs: number;
 }
 
-/** Moments, in order, as intervals: two that are no further apart than `togetherMs` belong together. */
+/** Merges sorted instants into intervals: two that are at most `togetherMs` apart belong to the same one. */
 export function merged(moments: readonly number[], togetherMs: number): Interval[] {
   const intervals: Interval[] = [];
   for (const ms of moments) {
@@ -21,7 +21,7 @@ export function merged(moments: readonly number[], togetherMs: number): Interval
   return intervals;
 }
 
-/** How long both were so between `fromMs` and `toMs`, in milliseconds. */
+/** Returns how long two lists of intervals overlap between `fromMs` and `toMs`, in milliseconds. */
 export function overlapMs(
   one: readonly Interval[],
   other: readonly Interval[],

@@ -1,6 +1,6 @@
 /**
- * keepalived on the same ground, seen by the same client: what people compare with. Two servers, VRRP version 3, an
- * advertisement each second; the service runs on both all the time, keepalived only moves the address.
+ * Runs keepalived for comparison, on the same network and with the same client as Baton. Two servers, VRRP version 3,
+ * an advertisement each second. The service runs on both all the time, and keepalived only moves the address.
  *
  * @module
  */
@@ -20,7 +20,7 @@ const SERVERS = [
 const FAULTS = ["crash (kill -9)", "link cut (cable)", "orderly stop (SIGTERM)"] as const;
 /** A backup takes over after three advertisements and its skew time, at most. In milliseconds. */
 const HOLD_MS = 5_000;
-/** The master has been found and the client knows where it is. In milliseconds. */
+/** The time until a master is elected and the client reaches it. */
 const SETTLE_MS = 15_000;
 
 /** The hosts that keepalived needs. */
@@ -29,7 +29,7 @@ export const KEEPALIVED_HOSTS: readonly Host[] = [
   { name: "client", ip: "10.0.10.50" },
 ];
 
-/** Runs every fault once for each of `runs`; the rows come as they are seen. */
+/** Runs every fault `runs` times, and reports each row when it is measured. */
 export async function keepalived(
   network: Network,
   folder: string,
@@ -146,7 +146,7 @@ vrrp_instance lab {
 `,
     );
     const files = [`--pid=${join(folder, "pid")}`, `--vrrp_pid=${join(folder, "vrrp.pid")}`];
-    // A file that a killed one has left would keep the next from starting.
+    // A PID file left by a killed keepalived would keep the next from starting.
     for (const file of ["pid", "vrrp.pid"]) await run(["rm", "-f", join(folder, file)]);
     const log = await Deno.open(join(folder, "log"), { append: true, create: true });
     const daemon = new Deno.Command("ip", {

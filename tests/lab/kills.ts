@@ -1,6 +1,6 @@
 /**
- * kill -9 of agents at random instants of what they do: while a group goes up, while it goes down, while a server takes
- * over from a dead one. After each, before anything is restarted, nothing may be left on the server whose agent died.
+ * Kills agents with kill -9 at random instants: while a group starts, while it stops, and while a server takes over
+ * from a dead one. After each kill, before anything is restarted, nothing may be left on the server whose agent died.
  *
  * @module
  */
@@ -20,16 +20,19 @@ export interface Kill {
   victim: string;
   /** The state of the victim when it was killed. */
   had: string;
-  /** From the end of the agent until nothing of it was seen any more, in milliseconds. */
+  /** From the agent's death until nothing of the group was left, in milliseconds. */
   goneMs: number;
   problems: string[];
 }
 
-/** The dead man's switch has stopped the group within the stop time of `timing: fast`. In milliseconds. */
+/** The dead man's switch stops the group within the stop time of `timing: fast`. */
 const SWITCH_MS = 1_500;
-/** It may go on after that: each of its last searches, and its release, has an overtime. In milliseconds. */
+/**
+ * The switch process may live longer: each of its final process scans, and its message to the other servers, may
+ * overrun.
+ */
 const SWITCH_END_MS = 4 * SWITCH_MS;
-/** Within this after a kill another server carries: detection, failover, and a restart in between. */
+/** The limit from a kill until another server runs the group: detection, failover, and a restart in between. */
 const CARRIED_MS = 15_000;
 
 /** Kills an agent at an instant that `random` chooses. The cluster is settled before. */
@@ -57,10 +60,10 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
   }
   if (!await until(SWITCH_END_MS, clean)) problems.push(`on ${victim.name}: ${(await victim.orphans()).join(", ")}`);
   const goneMs = Math.round(nowMs() - endedMs);
-  // What comes late: a program that went on, and ended only now.
+  // Wait for late effects of a program that kept running after the kill.
   await sleep(300);
   if (!await clean()) problems.push(`something came back on ${victim.name}: ${(await victim.orphans()).join(", ")}`);
-  // In a failover the switch of the former carrier may be at work too.
+  // In a failover the dead man's switch of the previous active server may be running too.
   await until(SWITCH_END_MS, async () => phase !== "failover" || (await carrier.orphans()).length === 0);
   await cluster.revive();
   const target = () =>
@@ -73,7 +76,7 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
   return { phase, atMs: Math.round(atMs), victim: victim.name, had, goneMs, problems };
 }
 
-/** Brings the phase about and waits for the instant. The victim is killed by the caller, at once. */
+/** Triggers the phase and waits for the chosen instant. The caller then kills the victim at once. */
 async function strike(
   cluster: LabCluster,
   phase: Kill["phase"],
@@ -95,7 +98,7 @@ async function strike(
     return { victim: peer, atMs };
   }
   await carrier.kill();
-  // The release of its switch comes within a few hundred milliseconds, and going up takes as long.
+  // Its dead man's switch notifies the others within a few hundred milliseconds, and the start takes as long.
   const others = cluster.servers.filter((server) => server !== carrier);
   const begun = () => others.find(({ name }) => cluster.observer.sees(name).service);
   if (random() < 0.5) await until(CARRIED_MS, () => begun() !== undefined);

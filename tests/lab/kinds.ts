@@ -6,10 +6,7 @@
 import { type Topology, vipTopology } from "../../sandbox/mod.ts";
 import type { Host } from "./network.ts";
 
-/**
- * The votes of a cluster: three servers; two and a tie-breaker, which is a weak vote; two and a witness, which
- * is a sound one.
- */
+/** The votes of a cluster: three servers; two and a tie-breaker (a weak vote); or two and a witness (a strong vote). */
 export type Kind = "three" | "tie-breaker" | "witness";
 
 export const KINDS: readonly Kind[] = ["three", "tie-breaker", "witness"];
@@ -24,14 +21,16 @@ export const LABELS: Readonly<Record<Kind, string>> = {
   witness: "baton 2+w",
 };
 
-/** The NAT instance: the tie-breaker of a tie-breaker. */
+/** The NAT instance, which the servers ping as their tie-breaker. */
 export const NAT: Host = { name: "nat", ip: "10.0.10.100" };
 /** Where the etcd of a witness runs. */
 export const WITNESS: Host = { name: "witness", ip: "10.0.30.100" };
 export const AWS: Host = { name: "aws", ip: "10.0.99.1" };
 const CLIENT: Host = { name: "client", ip: "10.0.10.50" };
 
-/** The owner of the vote that is no server's: the NAT instance, also where it is none; or the witness. */
+/**
+ * Returns the host of the extra vote: the witness, or else the NAT instance, even in a cluster without a tie-breaker.
+ */
 export function arbiterOf(kind: Kind): string {
   return kind === "witness" ? WITNESS.name : NAT.name;
 }

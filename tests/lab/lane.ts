@@ -1,6 +1,7 @@
 /**
- * One lane of the lab: a network of its own and everything that is done on it. It runs in the "aws" namespace of that
- * network, so that the sandbox is where the servers look for EC2; `main.ts` starts it, and cleans up behind it.
+ * One lane (parallel job) of the network lab: a network of its own and the work that runs on it. The process runs in
+ * the "aws" namespace of that network, so that the sandbox is where the servers expect EC2. `main.ts` starts it and
+ * cleans up after it.
  *
  *     lane.ts JSON
  */
@@ -40,7 +41,7 @@ export function kindOf(work: Exclude<Work, { kind: "keepalived" }>): Kind {
   return work.kind === "kills" ? "three" : "witness";
 }
 
-/** Does it, and tells. */
+/** Does the lane's work, and reports each result. */
 async function runLane(network: Network, order: LaneOrder, tell: (news: LaneNews) => void): Promise<void> {
   const { work, folder } = order;
   if (work.kind === "keepalived") {

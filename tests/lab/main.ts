@@ -1,6 +1,6 @@
 /**
- * `deno task lab`: network namespaces as servers, real agents, real addresses, real ping, real cuts; see `tests/lab/README.md`.
- * Linux, root.
+ * `deno task lab`: real agents in network namespaces, with real addresses, pings and link failures; see
+ * `tests/lab/README.md`. Linux, root.
  */
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -22,9 +22,9 @@ const LANE = fileURLToPath(new URL("./lane.ts", import.meta.url));
 /** How many networks share the kills. */
 const KILL_LANES = 3;
 const START_APART_MS = 4_000;
-/** A lane that is not done after this, for each run, hangs, however busy the machine is. In milliseconds. */
+/** The timeout of a lane, per run. It allows for a busy machine. */
 const LANE_MS = 600_000;
-/** On top of that, for each drawn fault. In milliseconds. */
+/** The additional timeout for each random fault. */
 const DRAWN_MS = 30_000;
 
 const USAGE = `deno task lab [--only FAULT] [--runs N] [--seed N] [--json FILE]
@@ -61,10 +61,10 @@ const values = taskOptions(USAGE, {
   keep: { type: "boolean", default: false },
 });
 
-/** Everything of this run has this at the beginning of its name. */
+/** The prefix of the names of everything that this run creates. */
 const prefix = `lab${Deno.pid}`;
 
-/** Deals the listed faults of one cluster to some networks. */
+/** Distributes the listed faults of one cluster over several networks. */
 function sharedOut(work: Work, networks: number): Work[][] {
   if (work.kind !== "faults") return [[work]];
   return Array.from(
@@ -94,7 +94,7 @@ class Lab {
     const compared: Work[] = only === undefined || "keepalived".includes(only)
       ? [{ kind: "keepalived", runs: this.runs }]
       : [];
-    // keepalived is soon done.
+    // keepalived finishes quickly.
     const tables = [table("three"), table("tie-breaker"), [...compared, ...table("witness")]];
     const first = tables.flat().length === 1 ? sharedOut(tables.flat()[0]!, networks) : tables;
     const share = Math.ceil((kills * this.runs) / KILL_LANES);
@@ -116,7 +116,7 @@ class Lab {
     await this.#side(then, "b");
   }
 
-  /** `count` drawn faults from number `from` on, shared out to some networks. */
+  /** Runs `count` random faults from number `from` on, distributed over several networks. */
   async runDrawn(count: number, from: number, networks: number): Promise<void> {
     const works = Array.from({ length: Math.min(networks, count) }, (_, lane): Work[] => {
       const numbers = Array.from({ length: count }, (_, index) => from + index);
@@ -129,7 +129,7 @@ class Lab {
     await this.#side(works, "d");
   }
 
-  /** Lanes side by side, their starts apart: a start needs the processor that measuring needs. */
+  /** Runs lanes in parallel, with staggered starts, because a start takes processor time from the measurements. */
   async #side(works: readonly (readonly Work[])[], letter: string): Promise<void> {
     await Promise.all(works.map(async (ones, index) => {
       await sleep(index * START_APART_MS);
@@ -137,7 +137,7 @@ class Lab {
     }));
   }
 
-  /** Ends all lanes at once. */
+  /** Kills all lanes at once. */
   abort(): void {
     this.#stop.abort();
     for (const { pid } of this.#children) signalTo(pid, "SIGKILL");

@@ -1,6 +1,7 @@
 /**
- * The ground: one network namespace for each host, all on one bridge in a namespace of its own, and a firewall on that
- * bridge by which the lab cuts any direction between any two hosts. Nothing is made outside the namespaces.
+ * The network of the lab: one network namespace for each host, all on one bridge in a namespace of its own, and a
+ * firewall on that bridge with which the lab cuts any direction between any two hosts. Nothing is created outside the
+ * namespaces.
  *
  * @module
  */
@@ -17,7 +18,7 @@ export interface Host {
 /** One direction between two hosts. */
 export type Direction = readonly [from: string, to: string];
 
-/** The hosts and what is between them. */
+/** The hosts and the links between them. */
 export class Network {
   private constructor(
     private readonly prefix: string,
@@ -50,8 +51,8 @@ export class Network {
       ];
       await run(["ip", "-n", bridge, "-batch", "-"], `${lines.join("\n")}\n`);
       await run(["ip", "-n", ns, "-batch", "-"], `link set lo up\nlink set eth0 up\naddr add ${ip}/16 dev eth0\n`);
-      // A server must not pass on what is for another, and a reply may leave with the VIP as its source. Connections
-      // that have ended must not be remembered: there are hundreds a second.
+      // A server must not forward packets, and a reply may leave with the VIP as its source. Closed connections must
+      // not be remembered, because there are hundreds a second.
       await network.run(name, [
         "sh",
         "-c",
@@ -67,7 +68,7 @@ export class Network {
       holder.unref();
       network.holders.set(name, holder.pid);
     }
-    // `ip netns exec` has joined the namespace when the holder has become sleep.
+    // `ip netns exec` has joined the namespace once the holder has exec'd `sleep`.
     await sleep(50);
     return network;
   }
@@ -76,7 +77,7 @@ export class Network {
     return `${this.prefix}-${host}`;
   }
 
-  /** The process that does nothing but show, in /proc, the namespace of a host. */
+  /** Returns the PID of the idle process through which /proc shows the namespace of a host. */
   holder(host: string): number {
     return this.holders.get(host)!;
   }
@@ -111,10 +112,10 @@ export class Network {
     await run(["ip", "-n", `${this.prefix}-sw`, "link", "set", port(host), plugged ? "up" : "down"]);
   }
 
-  /** The power of a host fails: all its processes end, and it has no addresses any more. */
+  /** Simulates a power failure of a host: kills all its processes, and removes its addresses. */
   async powerOff(host: string): Promise<void> {
     await this.cable(host, false);
-    // Twice: the first may have caught one that was just starting another.
+    // Twice, because a process may have been starting another during the first round.
     for (let round = 0; round < 2; round++) {
       for (const pid of await this.processes(host)) signalTo(pid, "SIGKILL");
     }
@@ -132,7 +133,7 @@ function port(host: string): string {
   return `p-${host}`;
 }
 
-/** Ends every process in the namespaces whose names begin with `prefix`, by its id, and deletes them. */
+/** Kills every process in the namespaces whose names begin with `prefix`, by PID, and deletes the namespaces. */
 export async function removeNamespaces(prefix: string): Promise<void> {
   const listed = await run(["ip", "netns", "list"]);
   const names = listed.split("\n").map((line) => line.split(" ")[0]!).filter((name) => name.startsWith(prefix));

@@ -1,8 +1,8 @@
 /**
- * The truth, seen by nobody in the lab but the lab: which namespace has the VIP on a NIC, and in which one something
- * listens on the service's port. Read from /proc, so that looking costs little and no cut gets in the way. The list of
- * sockets is long to read (the kernel walks a table for all namespaces), so the looks that go on all the time ask
- * whether the process of the service lives.
+ * Samples the ground truth of the network lab: which namespace has the VIP on a NIC, and in which one something listens
+ * on the service's port. It reads /proc, which is cheap and unaffected by network cuts. The list of sockets is slow to
+ * read (the kernel walks one table for all namespaces), so the continuous sampling only checks whether the service's
+ * process is alive.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import { type Interval, pairwiseMs } from "./intervals.ts";
 import type { Network } from "./network.ts";
 import { Pressure } from "./pressure.ts";
 
-/** Between two looks, in milliseconds. */
+/** The sampling interval. */
 const LOOK_EVERY_MS = 5;
 
-/** Longer without a look is worth knowing. In milliseconds. */
+/** A longer gap between two samples is recorded as a stall. */
 const LATE_MS = 40;
 
 /** The parts of the group that a server has. */
@@ -28,9 +28,9 @@ export class Observer {
   readonly #times = new Map<string, { address: Interval[]; service: Interval[]; any: Interval[] }>();
   readonly #timer: ReturnType<typeof setInterval>;
   readonly #listening: RegExp;
-  /** Looks so far. */
+  /** The number of samples so far. */
   looks = 0;
-  /** Times without a look that were long, because the lab itself was kept from running. */
+  /** Long gaps between samples, in which the lab itself was stalled. */
   #pauses: Interval[] = [];
   readonly pressure = new Pressure();
   #lookedMs = nowMs();
@@ -61,7 +61,7 @@ export class Observer {
     return { address: this.#hasAddress(server), service: this.#listening.test(sockets) };
   }
 
-  /** Each address of its own stands in the table as a host route. */
+  /** The routing table lists each local address as a host route. */
   #hasAddress(server: string): boolean {
     return Deno.readTextFileSync(`/proc/${this.network.holder(server)}/net/fib_trie`).includes(`|-- ${this.vip}\n`);
   }
@@ -69,7 +69,7 @@ export class Observer {
   #serves(server: string): boolean {
     try {
       const pid = Deno.readTextFileSync(this.pidFile(server)).trim();
-      // Empty for what has ended and nobody has waited for.
+      // The command line of a zombie is empty.
       return pid !== "" && Deno.readTextFileSync(`/proc/${pid}/cmdline`) !== "" && this.#noteWaiting(server, pid);
     } catch {
       return false;
@@ -93,7 +93,7 @@ export class Observer {
     return this.servers.filter((server) => this.#hasAddress(server) || this.#serves(server));
   }
 
-  /** When a server had anything of the group, or the address. */
+  /** Returns when a server had any part of the group, the address, or the service. */
   times(server: string, what: "any" | "address" | "service"): readonly Interval[] {
     return this.#times.get(server)![what];
   }
@@ -105,7 +105,7 @@ export class Observer {
     return { any: of("any"), address: of("address") };
   }
 
-  /** When the lab itself was kept from looking. */
+  /** The stalls of the lab itself. */
   get pauses(): readonly Interval[] {
     return this.#pauses;
   }
@@ -143,7 +143,7 @@ export class Observer {
   }
 }
 
-/** Longer than this without a look is a gap in what is known, not a time in which it was so. In milliseconds. */
+/** A longer gap between two samples counts as unknown, not as a time in which the state held. */
 const MAX_GAP_MS = 500;
 
 function note(intervals: Interval[], now: boolean, atMs: number): void {
@@ -157,5 +157,5 @@ function note(intervals: Interval[], now: boolean, atMs: number): void {
   } else if (open) openIntervals.delete(last);
 }
 
-/** Intervals that lasted at the latest look. */
+/** The intervals that were still open at the latest sample. */
 const openIntervals = new WeakSet<Interval>();

@@ -9,7 +9,7 @@ import { nowMs } from "./commands.ts";
 /** The time between two readings, in milliseconds. */
 const EVERY_MS = 25;
 
-/** The readings. A kernel without this information has none, and nobody has waited then. */
+/** The readings. A kernel without this information has none, and then no wait is reported. */
 export class Pressure {
   #readings: { atMs: number; totalMs: number }[] = [];
 

@@ -1,24 +1,24 @@
 /**
- * The client, as a program in its own namespace: connects to addresses again and again, and prints a line for each
- * answer: the time, what was asked, the number it sent, and what the server said of itself (`app.pl`). What is not
- * answered is silence. The VIP is asked to count, each time with a new number; the servers' own addresses are only
- * asked.
+ * The lab's client, as a program in its own namespace. It connects to addresses repeatedly, and prints a line for each
+ * response: the time, the target, the number that it sent, and the server's reply (`app.pl`). A failed request prints
+ * nothing. Each request to the VIP carries a new number for the service to count; the servers' own addresses are only
+ * probed.
  *
- * When this program itself was kept from running, it says so: `TIME pause MILLISECONDS`.
+ * It reports its own stalls as `TIME pause MILLISECONDS`.
  *
  *     prober.ts PORT NAME=ADDRESS=EVERY_MS ...
  */
 import { connect } from "node:net";
 import { nowMs } from "./commands.ts";
 
-/** A connection that takes longer is no answer. In milliseconds. */
+/** The timeout of a request. */
 const TIMEOUT_MS = 100;
-/** Questions in flight at most, for each address. */
+/** The greatest number of requests in flight for each address. */
 const MAX_IN_FLIGHT = 40;
-/** Later than this a timer was late because the program did not run. In milliseconds. */
+/** A timer that is later than this means that the program was stalled. */
 const LATE_MS = 40;
 const TICK_MS = 20;
-/** The one that is asked to count. */
+/** The target whose requests carry numbers to count. */
 const COUNTED = "vip";
 
 const [port = "0", ...targets] = Deno.args;

@@ -1,4 +1,4 @@
-/** Numbers from 0 up to 1 that are the same for the same seed. */
+/** Returns a seeded generator of random numbers from 0 up to 1. */
 export function randomOf(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

@@ -1,6 +1,6 @@
 /**
- * The VPC's router, played by the client's kernel: what the sandbox's route table says of the VIP stands in the
- * client's routing table a few milliseconds later.
+ * Simulates the VPC's router: copies the VIP's route from the sandbox's route table into the client's kernel routing
+ * table, within a few milliseconds.
  *
  * @module
  */

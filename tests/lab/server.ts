@@ -1,5 +1,5 @@
 /**
- * A server of the lab: its namespace, the folder with its `cluster.yaml`, and its agent.
+ * A server of the lab: its namespace, the directory with its `cluster.yaml`, and its agent.
  *
  * @module
  */
@@ -14,13 +14,13 @@ import type { AgentApi } from "./agent_api.ts";
 import { run, signalTo } from "./commands.ts";
 import type { Network } from "./network.ts";
 
-/** For how long a move waits for a server that was late. In milliseconds. */
+/** How long a move waits for a target that has recently responded late. */
 const PROMPT_AGAIN_MS = 30_000;
-/** An agent gives up asking a server that does not answer before this. In milliseconds. */
+/** The timeout of a history request, longer than the agent's own timeout for an unresponsive server. */
 const HISTORY_MS = 15_000;
 const MAIN = fileURLToPath(new URL("../../main.ts", import.meta.url));
 const APP = fileURLToPath(new URL("./app.pl", import.meta.url));
-/** An agent that was told to stop has at most this long. In milliseconds. */
+/** The timeout of a graceful stop of an agent. */
 const STOP_MS = 15_000;
 
 /** The service's port. */
@@ -33,7 +33,7 @@ const WITH_CGROUPS = 'mount -t cgroup2 cgroup2 /sys/fs/cgroup; exec "$@"';
 /** The programs that a running agent may start at any moment. */
 const PASSING = /^(?:\S*\/)?(?:ping|ip) /;
 
-/** The status of an agent by itself. */
+/** An agent's own status. */
 export type LabStatus = SeenStatus & {
   view: { votes: { visible: string[]; total: number }; witness: { reached: boolean | null } | null };
 };
@@ -55,7 +55,7 @@ export class LabServer {
   readonly ip: string;
   #agent: Deno.ChildProcess | null = null;
   #agentEnded = false;
-  /** Notes the end of the latest agent. */
+  /** Resolves when the exit of the latest agent has been recorded. */
   #ending: Promise<void> = Promise.resolve();
 
   private constructor(private readonly parts: ServerParts, private readonly network: Network) {
@@ -99,7 +99,7 @@ export class LabServer {
     if (this.#agent) signalTo(this.#agent.pid, signal);
   }
 
-  /** Waits for the end of the agent; null when that does not come in time. */
+  /** Waits for the agent to exit; null if it does not in time. */
   async ended(): Promise<number | null> {
     const agent = this.#agent;
     if (!agent) return 0;
@@ -120,7 +120,7 @@ export class LabServer {
     await this.ended();
   }
 
-  /** The agent ended although nobody asked it to. */
+  /** Whether the agent has exited unexpectedly. */
   get died(): boolean {
     return this.#agent === null || this.#agentEnded;
   }
@@ -137,15 +137,15 @@ export class LabServer {
     return null;
   }
 
-  /** Asks the agent to move the group, as `baton move` does; for those who can't wait for a program to start. */
+  /** Asks the agent to move the group, as `baton move` does, without the delay of starting a program. */
   async move(group: string, to: string): Promise<void> {
     const endsAt = performance.now() + PROMPT_AGAIN_MS;
     while (true) {
       const response = await this.parts.api.ask(this.ip, "operations/move", 1_000, { group, to });
       const text = await response.text();
       if (response.ok) return;
-      // A busy machine made the other server late. It is asked for again once it has been prompt for the detection
-      // time.
+      // A busy machine made the other server respond late. It is eligible again once it has been prompt for the
+      // detection time.
       const late = JSON.parse(text).why?.is?.kind === "answered-late";
       if (!late || performance.now() > endsAt) throw new Error(`the move was refused: ${text}`);
       await new Promise((resolve) => setTimeout(resolve, 100));
@@ -167,7 +167,10 @@ export class LabServer {
     if (code !== 0) throw new Error(`baton ${args.join(" ")} on ${this.name}: ${new TextDecoder().decode(stderr)}`);
   }
 
-  /** Processes of the group that nobody needs any more: all but the agent, its switches, and what it has just begun. */
+  /**
+   * Returns the orphaned processes: all but the agent, its dead man's switches, and the programs that it has just
+   * started.
+   */
   async orphans(): Promise<string[]> {
     const found: string[] = [];
     for (const pid of await this.network.processes(this.name)) {
@@ -191,7 +194,7 @@ export class LabServer {
     );
   }
 
-  /** The actions of an agent without another way out to turn its machine off. */
+  /** Returns the power actions that the agent has attempted as a last resort. */
   async power(): Promise<string> {
     const path = join(this.parts.folder, "power");
     const text = await Deno.readTextFile(path).catch(() => "");

@@ -1,3 +1,4 @@
+/** Formats the results of the network lab as text tables. */
 import type { Row } from "./trial.ts";
 
 /** The rows as a table, in the order in which they came; several runs of one fault as one row of medians. */

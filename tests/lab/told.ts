@@ -1,5 +1,5 @@
 /**
- * Compares what `baton why` tells about a fault with what the client has measured.
+ * Compares the outage that `baton why` reports for a fault with the one that the client has measured.
  *
  * @module
  */
@@ -16,28 +16,32 @@ import { nowMs } from "./commands.ts";
 import { outagesOf } from "./drawn/outages.ts";
 import type { LabServer } from "./server.ts";
 
-/** How exact the story has to be, in milliseconds. */
+/** The tolerance of the reported outage. */
 const TOLERANCE_MS = 100;
-/** Nobody knows what a silent server did after its last heartbeat. So an outage of "at most" may be shorter by this. */
+/**
+ * What an unreachable server did after its last heartbeat is unknown. So an outage of "at most" may be shorter by this.
+ */
 const UNHEARD_MS = TIMING_PRESETS.fast.intervalMs;
 /** The same for the dead man's switch, which may act a little later than computed. */
 const SWITCH_MS = TIMING_PRESETS.fast.pauseMs * SWITCH_NEWS;
-/** Baton dates an outage by its order to stop, and the client is served until `ip` has run. At most this, in ms. */
+/**
+ * Baton dates an outage from its stop command, but the client is served until `ip` has run, at most this much later.
+ */
 const STOPPING_MS = 250;
-/** A shorter time without an answer may be the client's own. In milliseconds. */
+/** A shorter gap between responses may be caused by the client itself. */
 const LEAST_MS = 50;
 
 /** The answer of `baton why --last` after a fault. */
 export interface ToldFault {
-  /** Word for word. */
+  /** The command's output. */
   text: string;
   /** How long the client got no answer, in milliseconds; 0 if that was no outage. */
   clientMs: number;
-  /** Where the story and the client disagree. */
+  /** Where the report and the client disagree. */
   problems: string[];
 }
 
-/** Asks `server` about what has happened since `startMs`. */
+/** Queries `server` for what has happened since `startMs`. */
 export async function toldBy(server: LabServer, cluster: LabCluster, startMs: number): Promise<ToldFault> {
   const { told, missing } = await findStory((query) => server.history(query), {}, tellStory);
   const { client, observer } = cluster;
@@ -48,10 +52,10 @@ export async function toldBy(server: LabServer, cluster: LabCluster, startMs: nu
   const clientMs = longest ? longest.toMs - longest.fromMs : 0;
   const { story } = told;
   const recent = story !== null && (story.servedMs ?? Infinity) > startMs ? story : null;
-  // Without a story there was no outage, but the client may have had a short pause.
+  // Without a report there was no outage, but the client may have seen a short gap.
   const spans = recent === null ? [{ leastMs: 0, mostMs: OUTAGE_MS }] : meantBy(recent, {
     intervalMs: UNHEARD_MS,
-    // A server that can't be asked may have served until its lease ended.
+    // A server that can't be queried may have served until its lease ended.
     silentMs: missing.length > 0 ? Infinity : UNHEARD_MS,
     switchMs: SWITCH_MS,
   });

@@ -5,7 +5,7 @@
  */
 import { run } from "./commands.ts";
 
-/** A slow mirror is slow. In milliseconds. */
+/** The timeout of apt, which allows for a slow Debian mirror. */
 const APT_MS = 180_000;
 
 /** Programs, and the packages that have them. */

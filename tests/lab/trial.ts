@@ -1,5 +1,5 @@
 /**
- * One fault, from a settled cluster to a settled cluster, with everything that was seen in between.
+ * Runs one fault of the network lab, from a settled cluster to a settled cluster, and records the observations between.
  *
  * @module
  */
@@ -18,7 +18,7 @@ export interface Row {
   system: string;
   fault: string;
   expected: Expected;
-  /** The carriers with their times, from the fault on. */
+  /** The active servers with their times, from the fault on. */
   carried: string;
   /** The longest time in which the client got no answer on the VIP while the fault lasted, and until it was over. */
   outageMs: number;
@@ -30,20 +30,20 @@ export interface Row {
   twoCarriedMs: number;
   /** The leftovers where nothing should be, before anything was restarted. */
   leftovers: string[];
-  /** Why it is not as it must be; empty: it is. */
+  /** The violated expectations; empty if the trial passed. */
   problems: string[];
-  /** The answers of `baton why` while the fault lasted, and when all was well again. */
+  /** The reports of `baton why` while the fault lasted, and after the recovery. */
   told: ToldFault[];
 }
 
-/** Leftovers are looked for this long after the fault has ended, so that what fires late has fired. */
+/** The delay between the end of the fault and the check for leftovers, so that late timers have fired. */
 const CALM_MS = 700;
-/** From a healed network to both having stopped. */
+/** The limit from healing the network until both servers of a split brain have stopped the group. */
 const REJOIN_MS = 5_000;
-/** The client's addresses are asked every few milliseconds; two that answer in turn never do so for less than this. */
+/** The client probes every few milliseconds, so a shorter overlap of two servers' responses is measurement noise. */
 const ANSWER_NOISE_MS = 30;
 
-/** Strikes, watches, heals, and judges. */
+/** Injects a fault, observes the cluster, heals it, and judges the result. */
 export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> {
   const carrier = await cluster.settle();
   const peers = cluster.servers.filter((server) => server !== carrier);
@@ -57,13 +57,13 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   await sleep(fault.holdMs - (nowMs() - startMs));
   fault.end?.(scene);
   await sleep(CALM_MS);
-  // It is at the edge of the lease, so another server may just have begun to take over.
+  // The fault lasts about as long as the lease, so another server may just have begun to take over.
   if (expected === "either") await until(FAILOVER_MS, async () => (await leftoversOf(cluster)).length === 0);
   const lastMs = nowMs();
   const leftovers = await leftoversOf(cluster, expected);
   const holders = cluster.observer.carriers();
   const outageMs = cluster.client.outageMs(startMs, lastMs);
-  // The client may be served before the routes are read back. Until then the story has no end, and no length.
+  // The client may be served before the agent has read the routes back. Until then the reported outage has no end.
   if (expected === "either" || expected === "moves") await until(FAILOVER_MS, () => isOnline(cluster, holders));
   const told = await Promise.all(holders.map((name) => toldBy(cluster.server(name), cluster, startMs)));
   let rejoined = "";
@@ -74,7 +74,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     if (!ended) problems.push(`${cluster.observer.carriers().join(" and ")} went on after the network was whole`);
     await sleep(CALM_MS);
     rejoined = `; together again: ${cluster.observer.carriers().map(short).join(" and ") || "nobody"}`;
-    // A server that was told to stay down does so until an operator has looked.
+    // After a split brain the group stays down until an operator starts it.
     await cluster.startGroup();
   }
   told.push(await toldBy(await cluster.settle(), cluster, startMs));
@@ -114,7 +114,7 @@ async function isOnline(cluster: LabCluster, holders: readonly string[]): Promis
   return seen.some((status) => status?.view.groups[0]?.status === "online");
 }
 
-/** The longest gap of a service that never stopped through a client that asks every 5 ms on a busy machine. */
+/** The longest gap that a client, probing every 5 ms on a busy machine, sees from a service that never stopped. */
 const NO_OUTAGE_MS = 250;
 
 function judge(
@@ -141,7 +141,8 @@ function judge(
 }
 
 /**
- * Anything of the group on a server that does not carry it, processes without an agent, and routes to the wrong one.
+ * Returns the leftovers: parts of the group on a server that is not active, processes without an agent, and routes to
+ * the wrong server.
  */
 export async function leftoversOf(cluster: LabCluster, expected: Expected = "moves"): Promise<string[]> {
   const found: string[] = [];
@@ -161,7 +162,7 @@ export async function leftoversOf(cluster: LabCluster, expected: Expected = "mov
   return found;
 }
 
-/** The carriers with their times. */
+/** Describes the active servers with their times. */
 export function story(
   seen: { observer: Observer; servers: readonly { name: string }[] },
   startMs: number,

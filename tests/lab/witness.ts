@@ -9,9 +9,9 @@ import { WITNESS } from "./kinds.ts";
 import type { Network } from "./network.ts";
 
 const PORT = 2379;
-/** It is up about a second after its start, on an idle machine. In milliseconds. */
+/** The startup timeout. It takes about a second on an idle machine. */
 const START_MS = 20_000;
-/** A question that takes longer was not answered. In milliseconds. */
+/** The timeout of a request. */
 const ANSWER_MS = 300;
 const LOOK_PAUSE_MS = 20;
 
@@ -21,7 +21,7 @@ export const WITNESS_URL = `http://${WITNESS.ip}:${PORT}`;
 /** The etcd of one network. */
 export class LabWitness {
   #process: Deno.ChildProcess | null = null;
-  /** Its end has been noticed. */
+  /** Resolves when its exit has been recorded. */
   #status: Promise<void> = Promise.resolve();
 
   constructor(private readonly network: Network, private readonly folder: string) {}
@@ -55,7 +55,7 @@ export class LabWitness {
     await this.start();
   }
 
-  /** It takes part: a read through its consensus is answered. Asked from where no cut gets in the way. */
+  /** Returns whether it serves a linearizable read. The request is sent from where no cut affects it. */
   async answers(): Promise<boolean> {
     try {
       const response = await fetch(`${WITNESS_URL}/v3/kv/range`, {
@@ -74,9 +74,9 @@ export class LabWitness {
     return join(this.folder, "etcd.log");
   }
 
-  /** Also when the power of its host has failed. */
+  /** Returns whether it has exited, also through a power failure of its host. */
   async #ended(): Promise<boolean> {
-    // What has ended a moment ago is known in the next turn of the event loop.
+    // A very recent exit becomes known in the next turn of the event loop.
     await sleep(0);
     return this.#process === null;
   }

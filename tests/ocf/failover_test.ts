@@ -1,11 +1,11 @@
-/** An agent of a distribution as a resource of a real cluster: two agent processes on the sandbox. */
+/** A distribution's OCF agent as a resource of a real cluster: two Baton agents on the sandbox. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
 
-/** Agents whose effect is one file of each server, and how they are told which. */
+/** OCF agents whose effect is one file on each server, with the option that names the file. */
 const AGENTS: Readonly<Record<string, (file: string) => string>> = {
   Dummy: (file) => `state: ${file}`,
   symlink: (file) => `link: ${file}, target: /etc/hostname`,
@@ -50,7 +50,7 @@ for (const agent of Object.keys(AGENTS)) {
         reasons.map(({ text }) => text).join("\n"),
       );
 
-      // Nobody stops it in order: the dead man's switch runs the agent's stop.
+      // Without a graceful stop, the dead man's switch runs the OCF agent's stop action.
       await one.kill();
       await until("the switch has stopped it on server1", async () => !await runs(one));
       await until("server2 carries", () => online(two));

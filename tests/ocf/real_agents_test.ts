@@ -1,4 +1,6 @@
-/** Agents of the package resource-agents, with their effect. Needs root for the network namespace. */
+/**
+ * Runs OCF agents of the package resource-agents, and checks their real effect. Needs root for the network namespace.
+ */
 import assert from "node:assert/strict";
 import { openConfig } from "../../core/cli/config_file.ts";
 import { join } from "node:path";
@@ -16,7 +18,7 @@ const sources = { builtIns, dropInDirs: [], families: families(os) };
 const signal = () => AbortSignal.timeout(20_000);
 const refuse = () => Promise.reject(new Error("nobody asks AWS here"));
 
-/** A context with options as they are written in the file. */
+/** A context with options as they are written in the configuration. */
 function contextOf(plugin: Pick<ResourcePlugin, "options">, name: string, written: Record<string, unknown>) {
   const { values, problems } = parseOptions(plugin.options, written, { baseDir: "/" });
   assert.deepEqual(problems, []);
@@ -34,7 +36,7 @@ function contextOf(plugin: Pick<ResourcePlugin, "options">, name: string, writte
   });
 }
 
-/** Starts, asks and stops, each twice, and asks whether it is there in another way than the agent's. */
+/** Starts, monitors and stops a resource, each twice, and verifies its state independently of the OCF agent. */
 async function drive(type: string, options: Record<string, unknown>, isActive: () => Promise<boolean>): Promise<void> {
   const resource = await loadPlugin(type, "resource", sources);
   const monitor = await loadPlugin(type, "monitor", sources);
@@ -56,7 +58,7 @@ async function drive(type: string, options: Record<string, unknown>, isActive: (
     await resource.deactivate(deactivateContext(context, "stop"));
     assert.equal(await isActive(), false);
   }
-  // The same by the dead man's switch, without the agent.
+  // The same stop through the commands of the dead man's switch, which needs no Baton agent.
   await resource.activate(activateContext(context, "start", 2));
   const [probe] = (await resource.stopPlan!(context)).probe!;
   const saysDown = async () => (await os.exec(probe!, { signal: signal() })).status === 0;
@@ -69,14 +71,14 @@ Deno.test("every agent that is installed has meta-data that can be used", async 
   const types = await ocfTypes();
   assert.ok(types.length > 20, "the package resource-agents is needed");
   const broken: string[] = [];
-  // Some packages lay parts of their agents beside them (drbd-utils: drbd.shellfuncs.sh).
+  // Some packages install helper files beside their agents (drbd-utils: drbd.shellfuncs.sh).
   for (const type of types.filter((type) => !type.endsWith(".sh"))) {
     await loadPlugin(type, "resource", sources).catch((error) => broken.push(`${type}: ${error.message}`));
   }
   assert.deepEqual(broken, []);
 });
 
-Deno.test("Dummy: start, monitor, stop and the switch", async () => {
+Deno.test("Dummy: start, monitor, stop and the dead man's switch", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-ocf-" });
   const state = join(folder, "state");
   try {
@@ -110,7 +112,7 @@ Deno.test("IPaddr2: an address in a network namespace", async () => {
   }
 });
 
-Deno.test("IPaddr2: what it can't do is told with its own words, before and when it bites", async () => {
+Deno.test("IPaddr2: an impossible configuration is reported with the agent's own message, in the preflight and at the start", async () => {
   const resource = await loadPlugin("ocf:heartbeat:IPaddr2", "resource", sources);
   const context = contextOf(resource, "thing1", { ip: "10.77.0.20", nic: "nosuchnic0" });
   const preflight = { ...context, everywhere: new Map(), thorough: false, inspect: refuse };

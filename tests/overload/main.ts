@@ -1,11 +1,11 @@
 /**
- * Many groups with a short timing on a machine that has too much to do: do the servers shut each other down?
+ * Many groups with a short timing on an overloaded machine: do the servers shut each other down?
  *
  *     deno run -A tests/overload/main.ts [--groups 20] [--load 25] [--seconds 60] [--timing fast]
  *
- * Two servers and a tie-breaker, real agents on the sandbox, beside as many busy loops as `--load` says. Looks ten
- * times a second at what is really up where. A machine that is turned off stays off; one that is rebooted is back after
- * 5 s. Exit status 1 when a group was up on both, or when in the end no server runs.
+ * Two servers and a tie-breaker, real agents on the sandbox, beside as many busy loops as `--load` says. Samples ten
+ * times a second which groups really run where. A machine that is turned off stays off; one that is rebooted is back
+ * after 5 s. Exit status 1 when a group was up on both, or when in the end no server runs.
  */
 import { join } from "node:path";
 import { Machine } from "../../sandbox/demo/machine.ts";
@@ -105,7 +105,9 @@ const off = new Set<string>();
 const startedMs = performance.now();
 let nowhereSinceMs: number | null = null;
 
-/** The state that a machine loses with its power, and whether it comes back. */
+/**
+ * Simulates a machine's power action: clears the state that it loses with its power, and restarts it after a reboot.
+ */
 function follow(machine: Machine): void {
   const path = join(machine.folder, "machine", "power");
   let action: string;

@@ -1,4 +1,7 @@
-/** Real servers on loopback, each in a temporary folder, and checks with options as they are written in YAML. */
+/**
+ * The fixture of the protocol tests: real servers on loopback, each in a temporary directory, and checks with options
+ * as they are written in YAML.
+ */
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer } from "node:net";
@@ -36,7 +39,7 @@ export class ServerBench<Options> implements AsyncDisposable {
     return new ServerBench(plugin, await createBench(), await Deno.makeTempDir());
   }
 
-  /** Runs a command in the server's folder, and returns its output. */
+  /** Runs a command in the server's directory, and returns its output. */
   async run(...[program, ...args]: string[]): Promise<string> {
     const { success, stdout, stderr } = await new Deno.Command(program!, { args, cwd: this.folder }).output();
     assert.ok(success, new TextDecoder().decode(stderr));
@@ -68,7 +71,7 @@ export class ServerBench<Options> implements AsyncDisposable {
     this.#server = undefined;
   }
 
-  /** Freezes the server until the result is disposed of. */
+  /** Pauses the server's processes until the result is disposed of. */
   freeze(): Disposable {
     this.#server!.kill("SIGSTOP");
     return { [Symbol.dispose]: () => this.#server!.kill("SIGCONT") };

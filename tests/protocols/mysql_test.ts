@@ -49,7 +49,7 @@ Deno.test("mysql: MySQL", async (t) => {
       await db.expect("normal", { ...login, role: "primary", host });
     }
   });
-  await t.step("a login from another host needs TLS, and says so", async () => {
+  await t.step("a login from another host needs TLS, and the message says so", async () => {
     // This address leads to this machine, but is no loopback address.
     const remote = { ...login, host: "0.0.0.0" };
     await sql("FLUSH PRIVILEGES");

@@ -1,10 +1,10 @@
-/** A blocked group beside the engine of 0.2.0, which knows no blocks. */
+/** A blocked group in a cluster with the engine of 0.2.0, which has no concept of blocks. */
 import assert from "node:assert/strict";
 import type { World } from "../../core/simulation/world.ts";
 import { Stage } from "../scenarios/stage.ts";
 import { loadPreviousEngine } from "../sim/previous_engine.ts";
 
-Deno.test("0.2.0 does not start a blocked group, and ends the block after a rollback and a sweep", async () => {
+Deno.test("0.2.0 does not start a blocked group, and ends the block after a rollback and a startup cleanup", async () => {
   let world!: World;
   const stage = new Stage((seen) => world = seen);
   const play = (...commands: string[]) => commands.forEach((command) => stage.perform(command));

@@ -1,4 +1,4 @@
-/** `baton check --here` says before an upgrade whether this version can go on with what is stored. */
+/** Before an upgrade, `baton check --here` reports whether this version can use the stored state. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { batonCommand } from "../baton.ts";

@@ -1,4 +1,4 @@
-/** A release refuses a state with a field that it does not know, so the way back needs the very same layout. */
+/** A release refuses stored state with a field that it does not know, so a downgrade needs exactly the same layout. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";

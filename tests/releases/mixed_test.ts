@@ -1,6 +1,7 @@
 /**
- * The executables of the first and the latest release beside today's, in one cluster: the upgrade of one server after
- * the other, failovers and commands across the versions, and the way back. The service says who carries, not the agents.
+ * Runs the executables of the first and the latest release beside today's, in one cluster: a rolling upgrade, failovers
+ * and commands across the versions, and a downgrade. The tests find the active server from the service, not from the
+ * agents.
  */
 import assert from "node:assert/strict";
 import { join, resolve } from "node:path";
@@ -34,7 +35,7 @@ async function done(command) {
   return answer;
 }
 
-/** A cluster that a release has founded, and what an operator does with it. */
+/** A cluster that was created by a release, with an operator's actions on it. */
 class MixedCluster {
   /** The machines that have today's version. */
   upgraded = new Set();
@@ -61,8 +62,8 @@ class MixedCluster {
   }
 
   /**
-   * Waits until each server sees that all of them are there and could take the group. One that has left may have given
-   * its vote to the carrier, and needs it back before that is killed.
+   * Waits until each server sees that all are online and eligible. A server that has shut down may have transferred its
+   * vote to the active server, and needs it back before that one is killed.
    */
   async settled() {
     for (const machine of this.machines) {
@@ -86,7 +87,7 @@ class MixedCluster {
     assert.equal(this.observer.overlaps, 0, this.#evidence());
   }
 
-  /** The folders are removed after a failure, so its message has to say what each server ran and logged. */
+  /** The directories are removed after a failure, so its message has to say what each server ran and logged. */
   #evidence() {
     return this.machines.map((machine) => {
       const log = Deno.readTextFileSync(join(machine.folder, "agent.log")).trimEnd().split("\n").slice(-12);
@@ -100,7 +101,7 @@ class MixedCluster {
     this.drained = machine.name;
   }
 
-  /** Stops the agent in order, and starts that of another version on the same file and state. */
+  /** Stops the agent gracefully, and starts that of another version with the same configuration and state. */
   async replace(machine, next, meanwhile = () => {}) {
     assert.equal(await machine.stop(), 0);
     await meanwhile();
@@ -130,7 +131,7 @@ class MixedCluster {
     assert.equal(this.observer.takeLongest(), null, "the address or a route was gone");
   }
 
-  /** Replaces the agent of the carrier under a freeze, which `other` ends. */
+  /** Replaces the active server's agent while the group is frozen. `other` thaws it. */
   replaceFrozen(carrier, version, other) {
     return this.unnoticed(carrier, async () => {
       await done(carrier.baton("freeze", GROUP, ...WAIT));
@@ -140,7 +141,7 @@ class MixedCluster {
     });
   }
 
-  /** Kills the agent of the carrier, and starts it again when `next` serves. */
+  /** Kills the active server's agent, and starts it again when `next` serves. */
   async failOver(carrier, next) {
     await this.settled();
     await carrier.kill();
@@ -173,14 +174,14 @@ class MixedCluster {
     assert.match(text, /its\s+format\s+is\s+2/);
   }
 
-  /** Moves the group with the command line of a version, typed on the server that is to get it. */
+  /** Moves the group with the CLI of a version, run on the target server. */
   async move({ path }, to) {
     await this.settled();
     await done(to.batonOf(path, "move", GROUP, to.name, ...WAIT));
     await this.serves(to);
   }
 
-  /** The agents of both servers tell the command line of the other version that the group has changed hands. */
+  /** Asserts that the CLI of the other version gets a report of the move from the agents of both servers. */
   async tells(from, to) {
     for (const asked of [from, to]) {
       await until(`${asked.name} knows where the group is online`, async () => {
@@ -218,7 +219,7 @@ for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.
     // Each step needs the ones before it.
     const step = async (name, work) => assert.ok(await t.step(name, work), name);
     try {
-      await step("the release founds the cluster", async () => {
+      await step("the release creates the cluster", async () => {
         await mixed.found();
         // So each failover goes to the other version, and needs the vote of a server of the first one.
         if (three) await mixed.drain(three);
@@ -244,17 +245,17 @@ for (const [release, kind, title] of [FIRST, LATEST].flatMap((release) => KINDS.
         await mixed.move(today, one);
         await mixed.tells(two, one);
       });
-      await step("the carrier is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
+      await step("the active server is upgraded under a freeze", () => mixed.replaceFrozen(one, today, two));
       await step("its dead man's switch is armed again", () => mixed.failOver(one, two));
-      await step("the way back: the carrier under a freeze", () => mixed.replaceFrozen(two, released, one));
-      await step("the way back: a carrier without a freeze, and the rest", async () => {
+      await step("downgrade: the active server under a freeze", () => mixed.replaceFrozen(two, released, one));
+      await step("downgrade: an active server without a freeze, and the rest", async () => {
         await mixed.move(today, one);
         await mixed.replace(one, released, () => mixed.serves(two));
         if (three) await mixed.unnoticed(two, () => mixed.replace(three, released));
       });
       await step("the release fails over as before", () => mixed.failOver(two, one));
       if (canRise && !three) {
-        await step("an operator raises the version, and closes the way back", () => mixed.raise(one, two));
+        await step("an operator raises the version, which rules out a downgrade", () => mixed.raise(one, two));
       }
     } finally {
       await cluster.close();

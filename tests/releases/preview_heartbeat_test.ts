@@ -1,4 +1,7 @@
-/** A heartbeat that the preview really sent, from server2 to server1 of the cluster c, at today's interconnect. */
+/**
+ * Feeds today's interconnect a heartbeat that the preview release really sent, from server2 to server1 of the cluster
+ * c.
+ */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { Beacons } from "../../core/agent/interconnect/beacons.ts";
@@ -32,7 +35,7 @@ Deno.test("a heartbeat of the preview makes this server yield, also right after 
   assert.deepEqual(told, [{ server: "server2", blind: false }, { server: "server2", blind: true }]);
 });
 
-Deno.test("one with another key, for another cluster or for another server does not", () => {
+Deno.test("a heartbeat of the preview with another key, or for another cluster or server, is ignored", () => {
   for (const other of [{ key: "x" }, { cluster: "d" }, { me: "server3" }]) {
     const { signs, told } = receiver(other);
     signs.otherVersion(PACKET, THERE);
@@ -40,7 +43,7 @@ Deno.test("one with another key, for another cluster or for another server does 
   }
 });
 
-Deno.test("nor does a recording, once its server was heard in a later format", () => {
+Deno.test("a replayed heartbeat of the preview is ignored once its server has sent a later format", () => {
   const { signs, told } = receiver();
   signs.heard(heartbeatOf("server2", 1), THERE, undefined);
   signs.otherVersion(PACKET, THERE);

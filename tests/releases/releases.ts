@@ -35,7 +35,7 @@ export function isSince(release: Release, first: Release): boolean {
   return RELEASES.indexOf(release) >= RELEASES.indexOf(first);
 }
 
-/** Writes the source of a release into a folder. A shallow clone does not have it. */
+/** Writes the source of a release into a directory. A shallow clone does not have it. */
 export async function unpack(release: Release, folder: string): Promise<void> {
   const archive = join(folder, "source.tar");
   await run(["git", "-C", ROOT, "archive", "--output", archive, release.commit]);

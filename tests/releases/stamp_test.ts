@@ -1,4 +1,7 @@
-/** The records of today's witness, read by the source of 0.1.0. */
+/**
+ * The source of 0.1.0 reads today's witness records. A stamp is the mark in such a record that stores the configuration
+ * revision.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -6,7 +9,7 @@ import { recordText } from "../../core/agent/votes/witness_record.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 import { FIRST, unpack } from "./releases.ts";
 
-Deno.test("0.1.0 reads a record with the mark of its cluster, and refuses one with the stamp of a later file", () =>
+Deno.test("0.1.0 reads a record with the mark of its cluster, and refuses one with the stamp of a later configuration", () =>
   inFolder(async (folder) => {
     await unpack(FIRST, folder);
     const { readRecord } = await import(pathToFileURL(join(folder, "core/agent/votes/witness_record.ts")).href);

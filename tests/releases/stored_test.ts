@@ -29,7 +29,7 @@ import { run } from "../lab/commands.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 import { isSince, PREVIEW, RELEASES, THIRD } from "./releases.ts";
 
-/** Registers a test that gets the unpacked folder of the server, and its state folder. */
+/** Registers a test that gets the unpacked directory of the server, and its state directory. */
 function stored(archive: string, what: string, work: (home: string, dir: string) => Promise<void>): void {
   Deno.test(`stored by ${archive}: ${what}`, () =>
     inFolder(async (home) => {
@@ -51,7 +51,7 @@ async function memoryIn(dir: string) {
   return state;
 }
 
-/** Returns the state as it stands in the later one of the two files. */
+/** Returns the state as it is written in the newer of the two files. */
 function writtenIn(dir: string) {
   const [first, second] = [jsonOf(dir, "state.json"), jsonOf(dir, "state.before.json")];
   return (second.number > first.number ? second : first).state;
@@ -99,13 +99,17 @@ for (const release of RELEASES) {
     return Promise.resolve();
   });
 
-  stored(name, "the file, its generation, and nothing that keeps an agent from starting", async (home, dir) => {
-    const config = await openConfig(join(home, "cluster.yaml"));
-    const applied = await new ConfigStore(config.path, dir).recall();
-    assert.deepEqual(applied, jsonOf(dir, "applied.json"));
-    assert.deepEqual([applied.generation, applied.digest], [1, config.digest]);
-    assert.deepEqual(await stateFindings(config, "server1", name), []);
-  });
+  stored(
+    name,
+    "the configuration, its generation, and nothing that keeps an agent from starting",
+    async (home, dir) => {
+      const config = await openConfig(join(home, "cluster.yaml"));
+      const applied = await new ConfigStore(config.path, dir).recall();
+      assert.deepEqual(applied, jsonOf(dir, "applied.json"));
+      assert.deepEqual([applied.generation, applied.digest], [1, config.digest]);
+      assert.deepEqual(await stateFindings(config, "server1", name), []);
+    },
+  );
 
   stored(name, "the keys", async (home) => {
     const keys = (await readKeys(join(home, "baton.key"))).map((key) => new TextDecoder().decode(key));
@@ -123,12 +127,12 @@ for (const release of RELEASES) {
   });
 
   if (release === PREVIEW) {
-    stored(name, "every vote and every move that was dealt with", async (_, dir) => {
+    stored(name, "every vote and every move that was handled", async (_, dir) => {
       const { registers, handover, served } = writtenIn(dir);
       const state = await memoryIn(dir);
       assert.deepEqual([state.voteRecords, state.voteTransfer, state.served], [registers, handover, served]);
     });
-    // It had nothing of what follows.
+    // The preview had none of the files below.
     continue;
   }
 
@@ -142,7 +146,7 @@ for (const release of RELEASES) {
     assert.deepEqual(recordIn(home, "frozen").pins, state.pins.frozen);
   });
 
-  stored(name, "as what a frozen group was started", async (home) => {
+  stored(name, "the settings with which a frozen group was started", async (home) => {
     const path = join(home, "cluster.yaml");
     await Deno.writeTextFile(path, textOf(path).replace(/(frozen-app: .*?stop: )\["true"\]/, '$1["false"]'));
     const [finding] = await stateFindings(await openConfig(path), "server1", name);
@@ -162,7 +166,7 @@ for (const release of RELEASES) {
     const copy = new DatabaseSync(join(home, "history.db"));
     const { rows } = copy.prepare("SELECT count(*) AS rows FROM record").get()!;
     copy.close();
-    // The records grow older than an agent keeps them.
+    // The recorded history eventually becomes older than an agent's retention time.
     const store = Store.open(dir, { ...STORE_LIMITS, maxAgeMs: Date.now() });
     const records = store.select({ limit: MOST_RECORDS });
     store.close();
@@ -214,15 +218,19 @@ for (const release of RELEASES) {
     assert.equal((await spared()).length, 4);
   });
 
-  stored(`${name}-power`, "the reasons for the power actions of the agent and of a switch", async (_, dir) => {
-    const reasons = [];
-    await new PowerReasons(dir, "server1").report((found) => reasons.push(...found), AbortSignal.abort());
-    const { action, why } = jsonOf(dir, "power.reason");
-    assert.partialDeepStrictEqual(reasons.sort((a, b) => a.kind.localeCompare(b.kind)), [
-      { kind: "power-action", action, why },
-      { kind: "switch-power-action", group: "stuck", failed: [{ resource: "app", status: 7, stderr: "stuck" }] },
-    ]);
-  });
+  stored(
+    `${name}-power`,
+    "the reasons for the power actions of the agent and of a dead man's switch",
+    async (_, dir) => {
+      const reasons = [];
+      await new PowerReasons(dir, "server1").report((found) => reasons.push(...found), AbortSignal.abort());
+      const { action, why } = jsonOf(dir, "power.reason");
+      assert.partialDeepStrictEqual(reasons.sort((a, b) => a.kind.localeCompare(b.kind)), [
+        { kind: "power-action", action, why },
+        { kind: "switch-power-action", group: "stuck", failed: [{ resource: "app", status: 7, stderr: "stuck" }] },
+      ]);
+    },
+  );
 
   stored(`${name}-transient`, "a prepared configuration, which can still be committed", async (home, dir) => {
     const store = new ConfigStore(join(home, "cluster.yaml"), dir);
@@ -245,11 +253,11 @@ for (const release of RELEASES) {
 
   stored(`${name}-transient`, "the note of a first installation", async (home) => {
     const config = await openConfig(join(home, "cluster.yaml"));
-    // A group of scripts asks the operating system nothing.
+    // A group of scripts needs no query of the operating system.
     assert.deepEqual(await findPreexisting(config, "server1", {}, {}), { running: "unknown" });
   });
 
-  stored(`${name}-transient`, "the note of a switch that waits for the next agent", async (_, dir) => {
+  stored(`${name}-transient`, "the note of a dead man's switch that waits for the next agent", async (_, dir) => {
     // The note counts only while its process exists, in a session of its own.
     await using process = new Deno.Command("sleep", { args: ["600"], detached: true }).spawn();
     const switches = Object.assign(new SwitchPidFiles(dir), { working: () => Promise.resolve(process.pid) });

@@ -1,12 +1,12 @@
-/** A program that was written against a release finds everything that it had there. */
+/** Backward compatibility: today's public surface must contain everything that each release offered. */
 import assert from "node:assert/strict";
 import { PREVIEW, RELEASES } from "./releases.ts";
 import { broken, Surface } from "./surface/lines.ts";
 import { snapshotOf, surfaceOf } from "./surface/snapshots.ts";
 
 /**
- * The promises of the preview that can't be kept; docs/upgrading.md names them. In all but the last, 0.1.0 has put
- * another word in the same place, and has its promise too. The list is closed: no later release gets one.
+ * The parts of the preview's surface that can't be kept; docs/upgrading.md names them. For all but the last, 0.1.0 put
+ * another value in the same place, which must be kept too. The list is closed: no later release gets one.
  */
 const LOST_WITH_THE_PREVIEW = [
   ...["both-active", "device-lost", "device-reached", "fence-failed", "fenced", "permit-lost", "roster"]

@@ -7,7 +7,7 @@ const STATUS_PORT = 2224;
 const ANSWER_MS = 10_000;
 const UNITS = "/etc/systemd/system";
 
-/** Opens the status endpoint to the lab, and sends the agent's log to `NAME.log`, where it outlives a loss of power. */
+/** Opens the status endpoint to the lab, and sends the agent's log to `NAME.log`, where it survives a loss of power. */
 export async function exposeAgent(guest: Guest): Promise<void> {
   await guest.writeAll({
     [`${UNITS}/baton.service.d/log.conf`]: `[Service]\nStandardOutput=append:/host/${guest.name}.log\n`,

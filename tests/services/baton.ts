@@ -1,5 +1,6 @@
 /**
- * Baton on both servers, under its own unit, with `timing: standard` and a witness.
+ * Baton as a cluster manager in the services lab: on both servers, under its own unit, with `timing: standard` and a
+ * witness.
  *
  * @module
  */
@@ -95,7 +96,7 @@ export async function startBaton(guests: Guests, service: Service, etcd: Etcd): 
     async toldMs(fromMs, cutsClient) {
       const { story, earlier } = await askAgent<WhyAnswer>(guests.guest(1), "why");
       if (story === null || (story.servedMs ?? Infinity) < fromMs) return 0;
-      // Where it tells two figures, the longer one is that of clients who were cut off too.
+      // If the report has two figures, the longer one applies to clients that were cut off too.
       const latestMs = (story.outageMs ?? 0) + (cutsClient ? story.began?.cutOffMs ?? 0 : 0);
       return Math.max(latestMs, ...earlier.map(({ ms, outageMs }) => ms! + outageMs! > fromMs ? outageMs ?? 0 : 0));
     },

@@ -1,6 +1,6 @@
 /**
  * A client that measures when one address serves. It keeps its connection while it is served. Once the address is
- * unreachable it connects anew, so that TCP's back-off on the old connection does not count as downtime.
+ * unreachable it reconnects, so that TCP's back-off on the old connection does not count as downtime.
  *
  * @module
  */
@@ -17,11 +17,11 @@ export const PATIENCE_MS = 600_000;
 
 /** How closely a client follows the service. In milliseconds. */
 export interface Pace {
-  /** The pause between two requests. */
+  /** The interval between two requests. */
   pauseMs: number;
-  /** The time for a connection. It is short, so that the back-off of TCP does not add to the downtime. */
+  /** The connection timeout. It is short, so that the back-off of TCP does not add to the downtime. */
   connectMs: number;
-  /** The time for an answer, after which the client connects anew. */
+  /** The response timeout, after which the client reconnects. */
   answerMs: number;
   /** A longer wait between two answers is an outage. */
   outageMs: number;
@@ -29,7 +29,7 @@ export interface Pace {
 
 /** For services at native speed. */
 export const QUICK: Pace = { pauseMs: 20, connectMs: 50, answerMs: 250, outageMs: 150 };
-/** It waits for a frozen service. A new connection makes most services fork, which would keep a slow guest slow. */
+/** It waits for a paused service. A new connection makes most services fork, which would keep a slow guest slow. */
 export const SLOW: Pace = { pauseMs: 200, connectMs: 300, answerMs: PATIENCE_MS, outageMs: PROMPT_MS };
 
 /** The client. */

@@ -1,6 +1,7 @@
 /**
- * The events that a service goes through. Each one begins at a site at rest. When it has been played, the trial waits
- * until the client is served, and only then heals the network and switches on what is off.
+ * The events (faults and routine work) that the services lab puts a service through. Each one begins with a healthy,
+ * idle cluster. After the event, the trial waits until the client is served, and only then heals the network and
+ * switches on what is off.
  *
  * @module
  */
@@ -30,7 +31,7 @@ export interface LabEvent {
   failsOver?: true;
   /** `baton health` has to report it. */
   needsAlarm?: true;
-  /** The site is not used again. */
+  /** The cluster is not used again afterwards. */
   spoilsSite?: true;
   /** The client loses its path to an active server that runs. */
   cutsClient?: true;
@@ -74,7 +75,7 @@ function outage(kind: "failure" | "quorum", seconds: number): LabEvent {
       for (const link of ["interconnect", "mirror"] as const) await network.cut(link, 1, 2);
       await over;
       await network.heal();
-      // Whatever the outage has set off shows within this time.
+      // Any effect of the outage shows within this time.
       await sleep(DETECTION_MS - lengthMs);
     },
   };
@@ -150,7 +151,7 @@ export const EVENTS: Readonly<Record<string, LabEvent>> = {
       // A leader stays where it is, and so no other server may have the address.
       if (site.service.elects) await sleep(1.5 * DETECTION_MS);
       else if (!await site.isServed(standby)) throw new Error("the standby did not take over");
-      // The machine may be off, or end before it answers.
+      // The machine may be off, or go off before it responds.
       if (active.isOn) await active.run(signal("CONT"), 5_000).catch(() => {});
     },
   },

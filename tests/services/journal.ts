@@ -20,7 +20,7 @@ export async function logsOf(guests: Guests): Promise<Record<string, string>> {
   return Object.fromEntries(await Promise.all(names.map(async (name) => [name, await guests.read(name)])));
 }
 
-/** Writes logs into a new folder. */
+/** Writes logs into a new directory. */
 export async function saveLogs(folder: string, logs: Readonly<Record<string, string>>): Promise<void> {
   await Deno.mkdir(folder, { recursive: true });
   for (const [name, text] of Object.entries(logs)) await Deno.writeTextFile(join(folder, name), text);

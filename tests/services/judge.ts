@@ -1,5 +1,6 @@
 /**
- * Judges the figures of a cell. Counts fail the lab. Times depend on the machine, so they are only reported.
+ * Judges the figures of a cell: one service under one cluster manager in one event. A wrong count fails the lab. Times
+ * depend on the machine, so they are only reported.
  *
  * @module
  */
@@ -8,11 +9,11 @@ import { EVENTS } from "./events.ts";
 import { type Column, DETECTION_MS } from "./manager.ts";
 import { CHECK_MS, SERVICES } from "./services.ts";
 
-/** How far `baton why` may be from the client. */
+/** The tolerance between the outage that `baton why` reports and the client's. */
 const TOLD_WITHIN_MS = 1_000 + CHECK_MS;
 /** How much Baton may add to the service's own times after `kill -9`. */
 const KILL_ADDS_MS = 500;
-/** How much it may add to the downtime of a single server in ordinary life. */
+/** How much it may add to the downtime of a single server during routine work. */
 const ORDINARY_ADDS_MS = 2_000;
 /** How much it may add to the length of a network outage, and a connected mirror to a takeover. */
 const OUTAGE_ADDS_MS = 3_000;
@@ -59,11 +60,11 @@ export interface Figures {
   takeoverMs?: number | undefined;
   /** The outage according to `baton why`. */
   toldMs?: number | undefined;
-  /** After `kill -9`, for a group that Baton sees whole: the outage of a stop and a start by hand. */
+  /** After `kill -9`, for a group whose processes Baton tracks completely: the outage of a stop and a start by hand. */
   ownMs?: number | undefined;
   /** The mean load average of the host. */
   load: number;
-  /** Why the cluster did not come to rest afterwards. */
+  /** Why the cluster did not settle afterwards. */
   error?: string | undefined;
 }
 
@@ -79,7 +80,7 @@ export function find(results: readonly Result[], cell: Cell): Result | undefined
   return results.findLast((result) => nameOf(result) === nameOf(cell));
 }
 
-/** Returns whether this combination can be played. */
+/** Returns whether this combination can be run. */
 export function exists({ service, column, event }: Cell): boolean {
   const { basic = false, columns } = EVENTS[event]!;
   const { scored, mirrorMb, events = [] } = SERVICES[service]!;

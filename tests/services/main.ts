@@ -9,7 +9,7 @@ import { playCluster, prepare } from "./run.ts";
 import { SERVICES } from "./services.ts";
 import { tables } from "./summary.ts";
 
-/** The most cells that one cluster plays, so that a long list of events is shared between the jobs. */
+/** The most cells that one cluster runs, so that a long list of events is shared between the jobs. */
 const CELLS_PER_CLUSTER = 13;
 
 const USAGE = `deno task lab:services [--only NAMES] [--columns NAMES] [--events NAMES] ...

@@ -1,5 +1,5 @@
 /**
- * The program that keeps the service available, as the events need to know it.
+ * The interface through which the events of the services lab control a cluster manager: Baton, or one of its baselines.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Guest } from "../guests/guest.ts";
 export const COLUMNS = ["single", "script", "pacemaker", "baton"] as const;
 export type Column = typeof COLUMNS[number];
 
-/** The servers by what they do. */
+/** The servers by their roles. */
 export interface Roles {
   active: Guest;
   /** A single server has none. */
@@ -22,12 +22,14 @@ export interface Roles {
 export interface Manager {
   /** The port outside the servers that decides between them: the witness, or the fence. */
   readonly thirdPort: number;
-  /** Returns whether it is at rest, and could fail over. */
+  /** Returns whether it has settled, and could fail over. */
   isReady(): Promise<boolean>;
   /** Does what an operator does after repairing a failed service. */
   reset(): Promise<unknown>;
   move?(roles: Roles): Promise<unknown>;
-  /** Tells the script of an event, and waits for its remedy. The other managers have to find out by themselves. */
+  /**
+   * Notifies the script of an event, and waits for its remedy. The other managers have to detect the event themselves.
+   */
   tell?(remedy: "restart" | "take over" | "move", roles: Roles): Promise<unknown>;
   /** Returns a command that sends a signal to its daemons on a server. */
   signal?(name: "KILL" | "STOP" | "CONT"): string;
@@ -52,5 +54,5 @@ export interface BatonOperations {
   addBrokenGroup(active: Guest): Promise<unknown>;
 }
 
-/** The silence after which both take a server for dead, in milliseconds: that of `timing: standard`. */
+/** The detection time of both Baton and Pacemaker: that of `timing: standard`. */
 export const DETECTION_MS = 10_000;

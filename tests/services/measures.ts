@@ -14,7 +14,7 @@ export function outages(servedMs: readonly number[], fromMs: number, toMs: numbe
     .filter(({ fromMs, toMs }) => toMs - fromMs > longMs);
 }
 
-/** Returns how long two servers both answered. One answer is enough: a frozen service may be thawed only briefly. */
+/** Returns how long two servers both answered. One answer is enough: a paused service may resume only briefly. */
 export function bothAnsweredMs(servers: readonly (readonly number[])[], fromMs: number): number {
   const active = servers.map((times) => merged(times, ACTIVE_MS).map((one) => ({ ...one, toMs: one.toMs + 1 })));
   return pairwiseMs(active, fromMs, Infinity);

@@ -1,6 +1,6 @@
 /**
- * Looks into a server again and again, over the network that is never cut: does it have the address, and which
- * is the main process of the service?
+ * Samples a server repeatedly, over the network that is never cut: whether it has the address, and which process is the
+ * service's main one.
  *
  * @module
  */
@@ -12,14 +12,14 @@ import { addressOf } from "../guests/network.ts";
 import { ask } from "./client.ts";
 
 const PORT = 2223;
-/** The pause between two looks, in milliseconds. */
+/** The interval between two samples. */
 const PAUSE_MS = 200;
-/** The time for a look, in milliseconds. */
+/** The timeout of a sample. */
 const LOOK_MS = 5_000;
-/** A server that has not answered for this long counts as having what it had. In milliseconds. */
+/** A server that has not responded for this long is assumed to be in its last known state. */
 const BLIND_MS = 2_000;
 
-/** Returns the files that answer the looks in a guest. `processes` matches the command line of the main process. */
+/** Returns the files that serve the samples in a guest. `processes` matches the command line of the main process. */
 export function observerFiles(address: string, processes: RegExp): Record<string, string> {
   // Without default dependencies, a shutdown ends them only with the last processes.
   const unit = "[Unit]\nDefaultDependencies=no\nIgnoreOnIsolate=yes\n";
@@ -50,12 +50,12 @@ while (<STDIN>) {
   };
 }
 
-/** The times in which something was there. */
+/** The intervals in which something was present. */
 class Presence {
   readonly times: Interval[] = [];
   isThere = false;
 
-  /** Notes a look that was sent at `askedMs`, and has just ended. */
+  /** Records a sample that was requested at `askedMs`, and has just arrived. */
   note(isThere: boolean, askedMs: number): void {
     if (isThere && this.isThere) this.times.at(-1)!.toMs = askedMs;
     else if (isThere) this.times.push({ fromMs: nowMs(), toMs: nowMs() });
@@ -68,7 +68,7 @@ export class Observer implements AsyncDisposable {
   readonly address = new Presence();
   /** The main process of the service, or 0. */
   pid = 0;
-  /** When the latest look was sent that got an answer. */
+  /** When the latest successful sample was requested. */
   seenMs = 0;
   readonly #running: Promise<unknown>;
   #ended = false;

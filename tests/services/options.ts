@@ -46,7 +46,7 @@ export async function executableOf(given: string | undefined, parts: AsyncDispos
   return given ? resolve(given) : parts.adopt(await buildExecutable(), (built) => built.remove()).path;
 }
 
-/** Returns the folder for logs: the given one, or a new one that `parts` removes if it stays empty. */
+/** Returns the directory for logs: the given one, or a new one that `parts` removes if it stays empty. */
 export async function logFolder(given: string | undefined, parts: AsyncDisposableStack): Promise<string> {
   if (given) return resolve(given);
   return parts.adopt(await Deno.makeTempDir({ prefix: "baton-logs-" }), (path) => Deno.remove(path).catch(() => {}));

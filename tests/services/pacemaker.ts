@@ -1,7 +1,7 @@
 /**
- * Debian's Corosync and Pacemaker on both servers, with the service's resource agent and `IPaddr2`. It detects a silent
- * server and checks the service as Baton's recipes do. The fence cuts a guest's power at once, where EC2 would take
- * many seconds.
+ * Debian's Corosync and Pacemaker on both servers, with the service's resource agent and `IPaddr2`. It detects an
+ * unreachable server and checks the service as Baton's recipes do. The fence cuts a guest's power at once, where EC2
+ * would take many seconds.
  *
  * @module
  */
@@ -68,7 +68,7 @@ ${primitive("vip", ocf("IPaddr2"), { ip: ADDRESS, cidr_netmask: "24", nic: "vec0
 </meta_attributes></rsc_defaults></configuration><status/></cib>`;
 }
 
-/** Configures and starts Pacemaker. `parts` gets the power switch, to end it. */
+/** Configures and starts Pacemaker. The fence's power switch is added to `parts` for disposal. */
 export async function startPacemaker(guests: Guests, service: Service, parts: AsyncDisposableStack): Promise<Manager> {
   const power = parts.use(Deno.serve({ hostname: addressOf(OUTSIDE), port: 0, onListen() {} }, async ({ url }) => {
     await guests.all.find(({ name }) => url.endsWith(name))!.pullPower();

@@ -9,7 +9,7 @@ import { ask, type Pace } from "./client.ts";
 import type { Protocol } from "./protocols.ts";
 
 const PATIENCE_MS = 30_000;
-/** It sends one request for this many of the measuring client. */
+/** It sends one request for every so many requests of the measuring client. */
 const THINNING = 5;
 
 /** The client. It begins at once. */

@@ -1,4 +1,6 @@
-/** The power of the guests: boots one again that has rebooted, and counts the shutdowns that no event has ordered. */
+/**
+ * Controls the power of the guests: restarts one that has rebooted, and counts the shutdowns that no event has ordered.
+ */
 import { sleep, until } from "../lab/commands.ts";
 import type { Guest } from "../guests/guest.ts";
 import type { Guests } from "../guests/guests.ts";

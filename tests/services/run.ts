@@ -1,4 +1,4 @@
-/** Runs cells on a cluster of their own. */
+/** Runs cells (one service under one cluster manager in one event) on a cluster of their own. */
 import { fileURLToPath } from "node:url";
 import { containerImage } from "../guests/container_image.ts";
 import { GUEST_TOOLS } from "../guests/guests.ts";
@@ -9,7 +9,7 @@ import { inNamespace } from "../guests/namespace.ts";
 import { ensureTools } from "../lab/tools.ts";
 import { backEndOf, type Cell, type Result } from "./judge.ts";
 
-/** Far longer than a cell takes that goes wrong, with a new site after it. */
+/** The timeout of a cell, far longer than a failing one takes, including a new cluster after it. */
 const CELL_MS = 15 * 60_000;
 const WORKER = fileURLToPath(new URL("worker.ts", import.meta.url));
 
@@ -18,7 +18,7 @@ export interface Run {
   executable: string;
   /** The release of Debian in containers. */
   release: Release;
-  /** The folder for the logs of failed cells, or of all. */
+  /** The directory for the logs of failed cells, or of all. */
   logs: string;
   keepsAllLogs: boolean;
   /** True if the last cell of a cluster need not wait for a lost server to return. */

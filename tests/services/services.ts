@@ -18,22 +18,22 @@ export const CHECK_MS = 1_000;
 /** The file with the password of a check. */
 export const PASSWORD_FILE = "/etc/baton/checker.password";
 
-/** A service, and how Baton is told to run it. */
+/** A service, and its configuration for Baton. */
 export interface Service {
   protocol: Protocol;
   /** Matches the command line of its main process. */
   processes: RegExp;
   /** Sets a server up. `etcd` is the host and port of a store. */
   prepare?(guest: Guest, etcd: string): Promise<unknown>;
-  /** The recipe that is its file. */
+  /** The example configuration that serves as its `cluster.yaml`. */
   recipe?: string | undefined;
   /** Without one: the keys of its resource, which comes before the address. */
   resource?: string;
   /** Further keys of the group. */
   group?: string;
-  /** True if the group has the long lease, and so has to run through every blip. */
+  /** True if the group has the long lease, and so has to keep running through every short network outage. */
   ridesOutBlips: boolean;
-  /** If Baton sees all of it: the commands that start and stop it without Baton. */
+  /** If Baton tracks all its processes: the commands that start and stop it without Baton. */
   byHand?: { start: string; stop: string } | undefined;
   /** If it runs on both servers and chooses a leader by itself: commands for the standby. */
   elects?: { isReady: string; takeOver: string };

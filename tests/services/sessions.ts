@@ -48,7 +48,7 @@ export class Sessions implements Disposable {
     }
   }
 
-  /** Asks once more on each connection, or commits. Returns how many have failed, or don't answer in time. */
+  /** Sends one more request on each connection, or commits. Returns how many have failed, or don't answer in time. */
   async end(withinMs: number): Promise<number> {
     this.#ending.resolve(false);
     const pending = new Set(this.#running.keys());

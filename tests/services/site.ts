@@ -1,5 +1,6 @@
 /**
- * One or two servers with one service and its manager, a client, and an observer for each server.
+ * The fixture of the services lab, called a site: one or two servers with one service and its cluster manager, a
+ * client, and an observer for each server.
  *
  * @module
  */
@@ -29,7 +30,7 @@ import { startSingle } from "./single.ts";
 const WAIT_MS = 240_000;
 /** The longest wait for a service of the scorecard to recover by itself. */
 const RECOVERY_MS = { container: 40_000, kernel: 60_000 };
-/** A site is at rest when it has looked so for this long. */
+/** A site has settled when it has been healthy for this long. */
 const REST_MS = 2_000;
 
 /** The kind of guests. */
@@ -50,7 +51,7 @@ export class Site implements AsyncDisposable {
   readonly client: Client;
   readonly sessions: Sessions | undefined;
   readonly observers: ReadonlyMap<Guest, Observer>;
-  /** Clients of each server's own address, on the network that is never cut. They wait for a frozen service. */
+  /** Clients of each server's own address, on the network that is never cut. They wait for a paused service. */
   readonly probes: ReadonlyMap<Guest, Client>;
   readonly power: Power;
   /** There is none before {@linkcode manage}. */
@@ -69,7 +70,7 @@ export class Site implements AsyncDisposable {
     this.client = parts.use(new Client(ADDRESS, scored?.workload.protocol ?? protocol, pace));
     this.sessions = scored && parts.use(new Sessions(ADDRESS, scored.workload));
     this.observers = new Map(guests.all.map((guest) => [guest, parts.use(new Observer(guest))]));
-    // A service that elects its leader answers for that by itself.
+    // A service that elects its own leader is itself responsible for preventing an overlap.
     const probed = service.elects ? [] : guests.all;
     this.probes = new Map(
       probed.map((guest) => [guest, parts.use(new Client(addressOf(guest.number, "shell"), protocol, SLOW))]),
@@ -87,7 +88,7 @@ export class Site implements AsyncDisposable {
         ? await startContainers(count)
         : await startKernels({ guests: count, init: "systemd", memoryMb: 768, disksMb, recipe: WITH_SERVICES }),
     );
-    // For the clients. These settings belong to the network namespace, which the guests have insisted on.
+    // For the clients. These settings affect only the lab's own network namespace, without which no guest starts.
     for (const [name, value] of Object.entries({ time: 1, intvl: 1, probes: 127 })) {
       await Deno.writeTextFile(`/proc/sys/net/ipv4/tcp_keepalive_${name}`, String(value));
     }
@@ -163,7 +164,7 @@ export class Site implements AsyncDisposable {
     const recentMs = nowMs() - 2 * PROMPT_MS;
     const [active, second] = all.filter((guest) => this.observers.get(guest)!.address.isThere);
     if (active === undefined || second !== undefined || !this.client.servedSince(recentMs)) return undefined;
-    // An observer or a probe that is blind would find no overlap.
+    // An observer or a probe that gets no responses would find no overlap.
     if ([...this.observers.values()].some(({ seenMs }) => seenMs < recentMs)) return undefined;
     if (this.probes.get(active)?.servedSince(recentMs) === false) return undefined;
     const { pid } = this.observers.get(active)!;

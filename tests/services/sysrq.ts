@@ -1,6 +1,6 @@
 /**
- * Stands in for SysRq, which a container lacks. It is Baton's last way to end a machine, when the commands before it are
- * too slow. Without it, a power action on a busy host would fail, and the lab would not see it.
+ * Emulates SysRq, which a container lacks. SysRq is Baton's last way to power off or reboot a machine, when the
+ * commands before it are too slow. Without it, a power action on a busy host would fail, and the lab would not see it.
  *
  * @module
  */
@@ -11,7 +11,7 @@ const STATE = "/var/lib/baton";
 /** The time that Baton's own commands get. */
 const COMMANDS_MS = 200;
 
-/** Returns how a container has to end, if Baton has ordered a power action since `sinceMs`, which is overdue. */
+/** Returns how a container has to go off, if Baton has ordered a power action since `sinceMs` that is now overdue. */
 export async function overdueAction(guest: Guest, sinceMs: number): Promise<Ending | undefined> {
   if (!(guest instanceof Container)) return undefined;
   const folder = guest.pathOf(STATE);

@@ -1,6 +1,6 @@
 /**
- * Takes one service through events, and measures each. After an event from which the site does not recover, it goes
- * on with a new one.
+ * Takes one service through events, and measures each. After an event from which the cluster (`site.ts`) does not
+ * recover, it continues with a new one.
  *
  * @module
  */
@@ -26,7 +26,7 @@ export interface Outcome {
   logs: Record<string, string>;
 }
 
-/** Plays cells of one service, column and back end, in their order. */
+/** Runs cells of one service, column and back end, in their order. */
 export async function* play(cells: readonly Cell[], endsWhenServed = false): AsyncGenerator<Outcome> {
   const left = [...cells];
   let cell = left.shift();
@@ -94,7 +94,7 @@ function sample(site: Site): { health: HealthSample[]; loads: number[] } & Dispo
 
 interface Measured {
   figures: Figures;
-  /** The roles afterwards, if the site has come to rest. */
+  /** The roles afterwards, if the site has settled. */
   after: Roles | undefined;
   /** The lab's own observations, with times that match those of the logs. */
   timeline: string;

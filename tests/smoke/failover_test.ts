@@ -1,11 +1,13 @@
-/** The shortest story of whole agents: two processes, one dies, the other one takes over, and leaves in order. */
+/**
+ * The shortest test of real agents: of two processes one is killed, and the other takes over and shuts down gracefully.
+ */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { STANDARD } from "../e2e/times.ts";
 import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
 
-Deno.test("two agents: kill -9 of the carrier, the other one takes over, never both", async () => {
+Deno.test("two agents: after kill -9 of the active server the other one takes over, and the group never runs on both", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const cluster = await DemoCluster.make("vip", folder, undefined, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];

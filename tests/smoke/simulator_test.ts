@@ -1,4 +1,4 @@
-/** A few seeds of the simulator for each kind of cluster; `tests/sim` has hundreds, and asks more of them. */
+/** A few seeds of the simulator for each kind of cluster; `tests/sim` has hundreds, and checks more. */
 import assert from "node:assert/strict";
 import { history } from "../sim/history.ts";
 import { KINDS } from "../sim/kinds.ts";

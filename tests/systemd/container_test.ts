@@ -1,7 +1,7 @@
 /**
  * A container can't change this machine, and its power actions end only itself.
  *
- * These tests must be harmless even if that is untrue. They write only files of their own, ask about everything else
+ * These tests must be harmless even if that is untrue. They write only files of their own, query everything else
  * without changing it, and run a power action only after they have seen the namespaces that confine it.
  */
 import assert from "node:assert/strict";

@@ -1,11 +1,11 @@
-/** The processes of a script under real systemd, PAM and logind: the logins that they open. */
+/** Process tracking of a script resource under real systemd, PAM and logind, when its processes open login sessions. */
 import assert from "node:assert/strict";
 import { clusterFile, install, withJournal } from "../guests/baton.ts";
 import { startContainers } from "../guests/container.ts";
 
 const SLOW_MS = 120_000;
 
-/** The stop script ends nothing, so only Baton can end the daemons. */
+/** The stop script stops nothing, so only Baton can kill the daemons. */
 const GROUPS = `groups:
   main:
     resources:
@@ -23,7 +23,7 @@ sudo su - postgres -c ${daemon(7001)}
 touch /run/once /run/started
 `;
 
-Deno.test("members: a daemon in a login session ends with its resource", async (test) => {
+Deno.test("members: a daemon in a login session is killed when its resource stops", async (test) => {
   await using guests = await startContainers();
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUPS));
@@ -42,13 +42,13 @@ Deno.test("members: a daemon in a login session ends with its resource", async (
     return pids;
   };
 
-  await step("a stop ends it", async () => {
+  await step("a stop kills it", async () => {
     await startBy("systemctl start baton");
     await guest.run("baton stop main", SLOW_MS);
     assert.deepEqual(await daemons(), []);
   });
 
-  await step("a sweep ends it", async () => {
+  await step("the startup cleanup kills it", async () => {
     const before = await startBy("baton start main");
     await guest.run(`kill -STOP ${agent} && kill -KILL $(head -qn1 /var/lib/baton/switch.*.pid) ${agent}`);
     await guest.up("! systemctl -q is-active baton");
@@ -56,7 +56,7 @@ Deno.test("members: a daemon in a login session ends with its resource", async (
     assert.deepEqual((await startBy("systemctl start baton")).filter((pid) => before.includes(pid)), []);
   });
 
-  await step("the dead man's switch ends it", async () => {
+  await step("the dead man's switch kills it", async () => {
     await guest.run(`kill -KILL ${agent}`);
     await guest.up("! pgrep -fx 'sleep 7001'", SLOW_MS);
   });

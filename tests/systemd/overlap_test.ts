@@ -1,4 +1,7 @@
-/** A check that may pass before the start job has ended, and the report of a crash. The tests assert orders, not times. */
+/**
+ * A check that may pass before the start job has ended, and the report of a crash. The tests assert the order of
+ * events, not their times.
+ */
 import assert from "node:assert/strict";
 import { clusterFile, install, withJournal } from "../guests/baton.ts";
 import { startContainers } from "../guests/container.ts";

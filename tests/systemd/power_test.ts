@@ -7,6 +7,6 @@ Deno.test("power, by systemd: a shutdown leaves the machine off, a reboot starts
   await using guests = await startContainers(2);
   await rebootAndShutDown(guests, "systemctl daemon-reload && systemctl start --no-block baton");
   assert.ok(await guests.guest(1).hasShutDown());
-  // Baton skips the orderly stop of services, which may be what hangs.
+  // Baton skips the graceful stop of services, which may be what hangs.
   assert.deepEqual(await guests.guest(1).ending(), { reboots: false, forced: true });
 });

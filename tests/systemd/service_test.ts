@@ -9,10 +9,10 @@ import { programs } from "../guests/programs.ts";
 import { type Call, serviceCalls } from "../guests/service_calls.ts";
 import { runsAnew, shown } from "../guests/shared/units.ts";
 
-/** An agent has started or left within this, also on a busy machine. In milliseconds. */
+/** The time within which an agent starts or shuts down, also on a busy machine. */
 const SLOW_MS = 120_000;
 
-/** A service of systemd, and a monitor that ends the agent once `/run/broken` exists. */
+/** A systemd service, and a monitor whose final action stops the agent once `/run/broken` exists. */
 const GROUPS = `groups:
   web: { resources: { app: { type: service, service: app } } }
 monitors:
@@ -24,7 +24,7 @@ monitors:
     recovery: { target: LocalServer, finalAction: stop-service }
 `;
 
-Deno.test("systemd: what ends the agent ends its services, and the unit starts it again when it should", async (test) => {
+Deno.test("systemd: however the agent exits, its services stop, and the unit restarts it when it should", async (test) => {
   await using guests = await startContainers();
   const guest = guests.guest(1);
   await install(guests, guest, clusterFile([guest], GROUPS));
@@ -36,12 +36,12 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 
   await step("start: the group comes up with the agent", async () => {
     await guest.run("systemctl start baton", SLOW_MS);
-    // The agent has said that it is ready, so it answers.
+    // The agent has notified systemd that it is ready, so it must accept connections.
     await guest.run(": </dev/tcp/127.0.0.1/7711");
     run = await runsAnew(guest, "app");
   });
 
-  await step("restart: the group keeps running, under a new switch", async () => {
+  await step("restart: the group keeps running, under a new dead man's switch", async () => {
     const switches = "cat /var/lib/baton/switch.web.pid";
     const before = (await guest.run(switches)).trim();
     await guest.run("systemctl restart baton", SLOW_MS);
@@ -49,7 +49,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     assert.equal(await runsAnew(guest, "app"), run);
   });
 
-  await step("stop and start: the group goes down gracefully and comes up anew", async () => {
+  await step("stop and start: the group goes down gracefully and comes up again", async () => {
     await guest.run("systemctl stop baton && systemctl start baton", SLOW_MS);
     run = await runsAnew(guest, "app", run);
   });
@@ -74,7 +74,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
     run = await runsAnew(guest, "app", run);
   });
 
-  await step("a final action ends the agent with 3, and it stays down", async () => {
+  await step("a final action makes the agent exit with 3, and it stays down", async () => {
     const restarts = await shown(guest, "baton", "NRestarts");
     await guest.run("touch /run/broken");
     await guest.up("systemctl -q is-failed baton", SLOW_MS);
@@ -116,7 +116,7 @@ Deno.test("systemd: what ends the agent ends its services, and the unit starts i
 });
 
 const SLEEP = "ExecStart=/bin/sleep infinity";
-/** Units that systemd calls started or stopped when they are not, or starts unasked. */
+/** Units that systemd reports as started or stopped when they are not, or that it starts by itself. */
 const UNITS = {
   "leaky.service":
     `[Service]\nExecStart=/bin/sh -c '(trap "" TERM; exec sleep 7001) & exec sleep infinity'\nKillMode=process`,
@@ -156,7 +156,7 @@ const DATABASE = `groups:
       front: { type: script, start: [/bin/true], stop: [/bin/sh, -c, "sleep 3; echo front >>/host/stops"] }
 `;
 
-Deno.test("systemd: a service is all that belongs to its unit", async (test) => {
+Deno.test("systemd: a service includes everything that belongs to its unit", async (test) => {
   await using guests = await startContainers();
   const guest = guests.guest(1);
   await programs(guests);
@@ -302,7 +302,7 @@ Deno.test("systemd: a service is all that belongs to its unit", async (test) => 
     await guest.up(`${ready} && [ ${postmaster} != ${before} ]`, SLOW_MS);
   });
 
-  await test.step("at a shutdown the agent stops the group in its order", async () => {
+  await test.step("at a shutdown the agent stops the group's resources in their order", async () => {
     await guest.up("systemctl -q is-active held-for-baton-postgresql && baton health", SLOW_MS);
     await guest.run(
       ": >/host/stops; systemd-run -q --on-active=2 --timer-property=AccuracySec=1 systemctl --no-block poweroff",

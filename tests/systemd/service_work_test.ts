@@ -24,7 +24,7 @@ const BEGIN_INSTALL = does(
 );
 const END_INSTALL = does("sh echo >/run/go", awaits("[ -s /run/status ]"), "sh grep -qx 0 /run/status");
 
-Deno.test("systemd: an administrator's work is told from a crash", async (test) => {
+Deno.test("systemd: an administrator's work is distinguished from a crash", async (test) => {
   await using guests = await startContainers();
   const guest = guests.guest(1);
   await programs(guests);

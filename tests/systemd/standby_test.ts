@@ -1,4 +1,4 @@
-/** The faults of a standby reach the active server, and veto no failover. */
+/** The faults of a standby are reported to the active server, and don't veto a failover. */
 import { clusterFile, install, installService, withJournal } from "../guests/baton.ts";
 import { startContainers } from "../guests/container.ts";
 

@@ -69,7 +69,7 @@ Deno.test("nginx: the user data of a stack reports success when it is served, an
   onContainers(async (a, b, init) => {
     const file = await init("--recipe nginx");
     const sha256 = createHash("sha256").update(await Deno.readFile(EXECUTABLE)).digest("hex");
-    // These stand for AWS. The first question for the key fails, as it may while a role is new.
+    // Stubs for AWS. The first request for the key fails, as it may while a role is new.
     const stubs = {
       dnf: "true",
       curl: 'cp "$3" /root/signal',

@@ -73,7 +73,7 @@ Deno.test("systemd: the supervisor is replaceable, and so is the release", async
     assert.equal(await running(), pids);
   });
 
-  await step("the way back keeps them running, and the unit can then start on the standby", async () => {
+  await step("a downgrade keeps them running, and the unit can then start on the standby", async () => {
     await standby.run("systemctl start db && ! systemctl is-active db");
     for (const guest of [standby, active]) await change(guest, "baton-0.3.0");
     await active.up(`! ${SUPERVISOR}`, SLOW_MS);

@@ -14,7 +14,7 @@ const WATCH_MS = 9_000;
 /** The time for a cluster to serve with a standby again. */
 const RECOVERY_MS = 60_000;
 
-/** The typos that Baton accepts although they take the service from its clients, and why it can't know. */
+/** The typos that Baton accepts although they make the service unavailable, and why it can't detect them. */
 const UNKNOWABLE: Readonly<Record<string, string>> = {
   "groups.main.resources.vip.ip": "another free address of the subnet is a valid choice",
 };

@@ -1,4 +1,4 @@
-/** Whatever ends the agent on Windows, its group is gone before Linux has it, and no process is left. */
+/** However the agent on Windows exits, its group is down before the Linux server starts it, and no process is left. */
 import assert from "node:assert/strict";
 import { signalTo, sleep } from "../lab/commands.ts";
 import { randomOf } from "../lab/random.ts";
@@ -17,7 +17,7 @@ const KILLS: Record<string, () => unknown> = {
   "end of its job object": () => signalTo(processes(/tool\.exe wrap/)[0]!.pid, "SIGKILL"),
   "suspension": () => succeed("tool.exe", "suspend", "baton.exe"),
 };
-/** After these, the agent leaves in order. */
+/** After these, the agent shuts down gracefully. */
 const EVENTS = {
   "Ctrl-C": event(0),
   "Ctrl-Break": event(1),
@@ -54,14 +54,14 @@ Deno.test("the agent on Windows ends", async (test) => {
     const agent = pair.startAgent();
     await pair.moveToWindows();
     console.log(`figure: an emergency stop took ${await pair.cutOffWindows()} ms`);
-    // When the two meet again, either may be the one that takes the group.
+    // When the two reconnect, either may acquire the group.
     await pair.ready();
     signalTo(pair.agent!, "SIGKILL");
     await pair.failedOver();
     await Promise.all([pair.nothingLeft(), agent.ended]);
   });
 
-  await test.step("at drawn moments of a move to Windows, and of one back", async () => {
+  await test.step("at random moments of a move to Windows, and of one back", async () => {
     const [random, kills] = [randomOf(1), Number(Deno.env.get("BATON_KILLS"))];
     let hits = 0;
     for (let kill = 0; kill < kills; kill++) {

@@ -1,6 +1,6 @@
 /**
  * The two clusters of the guide, with Linux as server1 and `baton.exe` as server2, against the EC2 of the sandbox. Wine
- * can't add an address, so both are simulated machines; their programs and switches are real.
+ * can't add an address, so both are simulated machines; their programs and dead man's switches are real.
  */
 import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";

@@ -6,7 +6,7 @@ const only = Deno.env.get("BATON_ALL") === "true" ? [] : ["--only", "eip"];
 
 await boot({ privateFiles: true });
 
-Deno.test("each step of the demo holds under deno.exe", async () => {
+Deno.test("each step of the demo passes under deno.exe", async () => {
   const { code, text } = await launchDeno("task", "demo", "--exit", ...only).ended;
   assert.equal(code, 0, text);
   console.log(`figure: ${/\d+ of \d+ steps passed.*/.exec(text)}`);

@@ -1,9 +1,9 @@
-/** Runs the file of `tests/e2e` that its argument names under `deno.exe`, and ends as that does. */
+/** Runs the file of `tests/e2e` that its argument names under `deno.exe`, and exits with the same status. */
 import { sleep } from "../lab/commands.ts";
 import { boot, DRIVE, launchDeno } from "./lab/windows.ts";
 
 await boot({ privateFiles: true });
-/** The programs of Linux that stand for a service in many tests. */
+/** Stubs for the Linux programs that many tests use as a service. */
 const STAND_INS = { true: "exit /b 0", false: "exit /b 1", touch: "echo. >%1", rm: "if exist %2 del %2" };
 for (const [name, line] of Object.entries(STAND_INS)) {
   await Deno.writeTextFile(`${DRIVE}/windows/system32/${name}.cmd`, `@${line}\r\n`);

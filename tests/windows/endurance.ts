@@ -1,4 +1,7 @@
-/** `deno task test:windows --endure MINUTES`: a carrier on Windows keeps `timing: fast` while all processors are busy. */
+/**
+ * `deno task test:windows --endure MINUTES`: an active server on Windows keeps its lease at `timing: fast` while all
+ * processors are busy.
+ */
 import assert from "node:assert/strict";
 import { sleep } from "../lab/commands.ts";
 import { PING_GATEWAY } from "./lab/gateway.ts";
@@ -13,7 +16,7 @@ Deno.test("Windows keeps its lease under load", { sanitizeOps: false, sanitizeRe
   pair.startAgent();
   await pair.moveToWindows();
   const [{ group }, before] = [pair, pair.journal()];
-  // They end with the root of this file.
+  // The loops are killed with this file's sandbox (`lab/root.ts`).
   for (let loops = 0; loops < navigator.hardwareConcurrency; loops++) {
     new Deno.Command("sh", { args: ["-c", "while :; do :; done"] }).spawn().unref();
   }

@@ -1,4 +1,4 @@
-/** The life of `baton.exe` as a service, by the steps of docs/windows.md. */
+/** The life cycle of `baton.exe` as a service, by the steps of docs/windows.md. */
 import assert from "node:assert/strict";
 import { signalTo } from "../lab/commands.ts";
 import { EXE, HOME, HOME_HERE, Pair } from "./lab/pair.ts";
@@ -81,9 +81,12 @@ Deno.test("the service", async (test) => {
   });
   const { group } = pair;
 
-  await step("goes on when a user logs off", async () => void await succeed("tool.exe", "event", "baton.exe", "5"));
+  await step(
+    "keeps running when a user logs off",
+    async () => void await succeed("tool.exe", "event", "baton.exe", "5"),
+  );
 
-  await step("takes a new file, and a drop-in that spins costs only itself", async () => {
+  await step("applies a new configuration, and a drop-in that spins fails only its own check", async () => {
     await apply(true);
     await probeIs("unknown");
     await apply(false);
@@ -96,7 +99,7 @@ Deno.test("the service", async (test) => {
     await Deno.writeTextFile(`${HOME_HERE}/baton.old`, "");
     await succeed(built("baton-windows-x64.exe"), "install", "--now", "--server", "windows");
     assert.notEqual((await Deno.stat(`${HOME_HERE}/baton.old`)).size, 0);
-    // A host that ends now comes back as the running version.
+    // A drop-in host that exits now is restarted from the running version.
     const hosts = () => processes(/^C:.*__plugin-host/).map(({ pid }) => pid);
     const before = hosts();
     for (const pid of before) signalTo(pid, "SIGKILL");
@@ -108,7 +111,7 @@ Deno.test("the service", async (test) => {
     assert.deepEqual(pair.group, group);
   });
 
-  await step("is stopped in order and removed", async () => {
+  await step("is stopped gracefully and removed", async () => {
     assert.match(await succeed(EXE, "uninstall"), /stopped and removed/);
     await pair.failedOver();
     await pair.nothingLeft();

@@ -12,7 +12,7 @@ const run = async (command: readonly [string, ...string[]], signal: AbortSignal)
   const { status, stdout, stderr } = await exec(command, { signal });
   return `${status} ${stdout}${stderr}`;
 };
-/** Runs a command as the supervisor does. */
+/** Runs a command as the supervisor of the dead man's switches does. */
 const asSwitch = async (name: string, command: readonly [string, ...string[]], signal: AbortSignal) => {
   const { status, stderr } = await Systemd.withoutAgent(fenceOf(name).file).runServiceCommand(command, signal)!;
   return `${status} ${stderr}`;
@@ -40,7 +40,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
   async untilDown(name, signal) {
     while ((await systemd.serviceHealth(name, signal)).state !== "down") await pause(100, signal);
   },
-  /** Runs a command while the service is watched, and answers with whether a crash was reported. */
+  /** Runs a command while the service is watched, and returns whether a crash was reported. */
   async crashes(words, signal) {
     const [name, ...script] = words.split(" ");
     await systemd.prepareFence(name!, signal);
@@ -69,7 +69,7 @@ const VERBS: Record<string, (name: string, signal: AbortSignal) => Promise<unkno
     return Promise.resolve();
   },
   held: async (name, signal) => await until(holds.get(name)!.reason, signal),
-  /** Answers with the reason if the hold had already ended. */
+  /** Resumes a paused service. Returns the reason if its pause had already ended. */
   async resume(name) {
     holds.get(name)!.abort.abort();
     fenceOf(name).thaw();
@@ -88,5 +88,5 @@ for (const call of Deno.args) {
   );
   console.log(String(said ?? "done").trim().replaceAll("\n", " "));
 }
-// A pause that is still held stays, as after the death of an agent.
+// Paused services stay paused, as after the death of an agent.
 Deno.exit();

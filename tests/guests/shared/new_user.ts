@@ -24,7 +24,7 @@ export async function onServers(guests: Guests, work: SetUp): Promise<void> {
     const where = `--servers a=${a.ip},b=${b.ip} --ip ${ADDRESS} --quorum etcd:${etcd.url}`;
     await Promise.all([a, b].map((guest) => guest.run(`mkdir -p ${HOME}`)));
     await a.run(`cd ${HOME} && /host/baton init ${more} ${where}`, SLOW_MS);
-    // On a busy machine, a guest may stand still for seconds.
+    // On a busy machine, a guest may stall for seconds.
     await a.run(`echo 'timing: relaxed' >>${HOME}/cluster.yaml`);
     for (const name of ["cluster.yaml", "baton.key"]) {
       await b.write(`${HOME}/${name}`, await a.run(`cat ${HOME}/${name}`), "600");

@@ -5,10 +5,10 @@ import type { Guest } from "../guest.ts";
 import type { Guests } from "../guests.ts";
 import { addressOf, OUTSIDE } from "../network.ts";
 
-/** Short, because a server without memory waits that long before it votes. */
+/** Short, because a server without stored state waits that long before it votes. */
 const DETECTION = "30s";
 
-/** A monitor that fails once a file exists ends the machine. */
+/** A monitor that fails once a file exists, and whose final action reboots or shuts down the machine. */
 const REST = `quorum: { outside: { type: ping, addresses: [${addressOf(OUTSIDE)}] } }
 groups:
   web: { resources: { app: { type: script, start: [touch, /run/app], stop: [rm, -f, /run/app] } } }
@@ -40,6 +40,6 @@ export async function rebootAndShutDown(guests: Guests, how: string): Promise<vo
   await one.up("[ -e /run/app ]");
   await one.run("touch /run/off");
   await one.off(120_000);
-  // The other one has the group, and could not be switched off now: nobody would be left.
+  // The other server has the group, and could not be shut down now, because no server would be left.
   await two.up("[ -e /run/app ]");
 }

@@ -1,4 +1,4 @@
-/** Asks a guest's systemd about its units. */
+/** Queries a guest's systemd about its units. */
 import type { Guest } from "../guest.ts";
 
 /** Returns a property of a unit. */

@@ -1,6 +1,6 @@
 /**
- * A DRBD resource by hand, `r0` on `/dev/drbd0`, over the mirror link, for tests that need a mirror but not Baton's;
- * and the faults that DRBD injects into its own disks.
+ * Sets up a DRBD resource without Baton (`r0` on `/dev/drbd0`, over the mirror link), and drives DRBD's injection of
+ * disk faults.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import type { Guest } from "../../guests/guest.ts";
 import { addressOf } from "../../guests/network.ts";
 
 /**
- * The configuration of `r0` between the guests, on the first empty disk of each. Baton's own options come from its
- * type.
+ * The configuration of `r0` between the guests, on the first empty disk of each. Baton's own options come from the
+ * `mirror-disk` type.
  */
 export function resourceFile(guests: readonly Guest[]): string {
   const hosts = guests.map(({ name, number }) => `on ${name} { address ${addressOf(number, "mirror")}:7788; }`);
@@ -25,7 +25,7 @@ export function resourceFile(guests: readonly Guest[]): string {
 `;
 }
 
-/** Makes `r0` on blank disks and waits until both copies are equal. Nobody has it open afterwards. */
+/** Creates `r0` on blank disks and waits until both replicas are in sync. It is not open on either afterwards. */
 export async function createResource(guests: readonly Guest[]): Promise<void> {
   const text = resourceFile(guests);
   for (const guest of guests) {
@@ -41,7 +41,7 @@ export async function createResource(guests: readonly Guest[]): Promise<void> {
   for (const guest of guests) await guest.up("drbdadm dstate r0 | grep -qx UpToDate/UpToDate");
 }
 
-/** The requests of a disk that fail: DRBD's own fault injection, by the kinds of its requests. */
+/** The kinds of disk requests that DRBD's fault injection can fail, with their bits. */
 const FAULTS = { write: 16, read: 32, "metadata write": 1 } as const;
 
 /** Lets every request of this kind to the disk of a DRBD minor fail in this guest, from the next one on. */
@@ -52,7 +52,7 @@ export async function failDisk(guest: Guest, what: keyof typeof FAULTS, minor = 
   );
 }
 
-/** The disk is sound again; `drbdadm attach r0` takes it back. */
+/** Stops injecting faults; `drbdadm attach r0` then reattaches the disk. */
 export async function mendDisk(guest: Guest): Promise<void> {
   await guest.run("echo 0 >/sys/module/drbd/parameters/enable_faults");
 }

@@ -1,8 +1,8 @@
 import type { Guest } from "../../guests/guest.ts";
 
 /**
- * Fills the file system under `folder` of a guest to the last block, also what is reserved for root. Deleting
- * `folder/full` makes room again.
+ * Fills the file system under `directory` in a guest to the last block, including those reserved for root. Deleting the
+ * file `full` there frees the space.
  */
 export async function fillDisk(guest: Guest, folder: string): Promise<void> {
   await guest.run(

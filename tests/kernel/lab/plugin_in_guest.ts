@@ -21,7 +21,7 @@ export interface Call<Options> {
   options: Options;
   mirror?: MirrorHome;
   signal?: AbortSignal;
-  /** The memory of the type between calls; default: nothing. */
+  /** The state that the plugin keeps between calls; empty by default. */
   memory?: PluginMemory;
 }
 

@@ -6,7 +6,7 @@
  */
 import type { Kernel } from "../../guests/kernel.ts";
 
-/** The head of the log, from `drivers/md/dm-log-writes.c`: magic, version, number of entries, bytes in a sector. */
+/** The header of the log, from `drivers/md/dm-log-writes.c`: magic, version, number of entries, bytes in a sector. */
 const MAGIC = 0x6a736677736872n;
 const DISCARD = 4n;
 const MARK = 8n;
@@ -24,7 +24,7 @@ export async function recordWrites(guest: Kernel): Promise<Uint8Array> {
   return await Deno.readFile(guest.diskFile(0));
 }
 
-/** Ends the recording and returns the log. Nobody may use the disk any more. */
+/** Ends the recording and returns the log. The disk must no longer be in use. */
 export async function recordedWrites(guest: Kernel): Promise<Logged[]> {
   await guest.run("DM_DISABLE_UDEV=1 dmsetup remove logged && sync && blockdev --flushbufs /dev/ubdc");
   return readLog(await Deno.readFile(guest.diskFile(1)));

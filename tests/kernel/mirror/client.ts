@@ -1,7 +1,7 @@
 /**
- * A client that writes numbered rows, and remembers each one that was confirmed. It writes to both servers, over the
- * network that is never cut. So it is harder than a client of a moving address: a carrier that was replaced gets every
- * chance to confirm one more row.
+ * A PostgreSQL client that writes numbered rows, and remembers each acknowledged one. It writes to both servers, over
+ * the network that is never cut. That is a harder test than a client of a floating address: a replaced active server
+ * gets every chance to acknowledge one more row.
  *
  * @module
  */
@@ -13,14 +13,14 @@ import type { Guest } from "../../guests/guest.ts";
 import { addressOf } from "../../guests/network.ts";
 
 const PORT = 5432;
-/** The pause between two rows, in milliseconds. */
+/** The interval between two rows. */
 const PAUSE_MS = 100;
-/** The pause between two tries to connect, in milliseconds. Each one starts processes in a database that starts. */
+/** The delay between two connection attempts. Each attempt spawns processes in a database that is starting. */
 const AGAIN_MS = 400;
 /** Without probes, a connection to a server that has lost its power would wait for ever. */
 const CONNECTION = "user=postgres connect_timeout=20 keepalives_idle=1 keepalives_interval=1 keepalives_count=120";
 
-/** The confirmation of a row. */
+/** The acknowledgement of a row. */
 interface Confirmed {
   id: number;
   by: Guest;
@@ -34,9 +34,9 @@ type Ask = (statement: string) => Promise<string | undefined>;
 /** The client of both servers. */
 export class Client implements AsyncDisposable {
   readonly confirmed: Confirmed[] = [];
-  /** Confirmed rows that a database did not have. */
+  /** Acknowledged rows that a database did not have. */
   readonly lost = new Set<number>();
-  /** How often a database began to serve without a row that was confirmed before. */
+  /** How often a database began to serve without a row that was acknowledged before. */
   staleFailovers = 0;
   /** How often it has begun to write on a new connection. */
   connections = 0;
@@ -48,13 +48,13 @@ export class Client implements AsyncDisposable {
     this.#running = Promise.all(guests.map((guest) => this.#run(guest)));
   }
 
-  /** Returns the longest time without a confirmation since `fromMs`, in milliseconds. */
+  /** Returns the longest time without an acknowledgement since `fromMs`, in milliseconds. */
   outageSince(fromMs: number): number {
     const times = [fromMs, ...this.confirmed.map(({ atMs }) => atMs).filter((atMs) => atMs > fromMs)];
     return Math.max(...times.map((atMs, index) => (times[index + 1] ?? performance.now()) - atMs));
   }
 
-  /** Looks for all confirmed rows in the database on `guest`. Throws if it can't be read. */
+  /** Checks that the database on `guest` has all acknowledged rows. Throws if it can't be read. */
   async audit(guest: Guest): Promise<void> {
     await this.#connected(guest, async (ask) => {
       if (await this.#findLost(ask) === undefined) throw new Error(`the rows on ${guest.name} can't be read`);
@@ -83,7 +83,7 @@ export class Client implements AsyncDisposable {
     }
   }
 
-  /** Returns how many confirmed rows are missing; undefined if there is no answer. */
+  /** Returns how many acknowledged rows are missing; undefined if there is no answer. */
   async #findLost(ask: Ask): Promise<number | undefined> {
     const expected = this.confirmed.map(({ id }) => id);
     const answer = await ask("select string_agg(id::text, ',') from orders;");
@@ -98,7 +98,7 @@ export class Client implements AsyncDisposable {
     const host = `host=${addressOf(guest.number, "shell")} port=${PORT} ${CONNECTION}`;
     const psql = spawn("psql", ["-XAt", "-v", "ON_ERROR_STOP=1", host], { stdio: ["pipe", "pipe", "ignore"] });
     const closed = once(psql, "close");
-    // The end of its output tells the same.
+    // The end of psql's output signals the same failure.
     psql.stdin.on("error", () => {});
     const watch = setInterval(() => (this.#ended.signal.aborted || !guest.isOn) && psql.kill(), PAUSE_MS);
     const lines = createInterface({ input: psql.stdout })[Symbol.asyncIterator]();

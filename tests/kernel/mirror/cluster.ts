@@ -32,7 +32,7 @@ export const LOG_PARTITION = "/dev/ubdc1";
 /** The longest wait for anything, in milliseconds. */
 const WAIT_MS = 120_000;
 const LOOK_MS = 250;
-/** The last words of a kernel that its agent has ended. */
+/** The last console output of a kernel that its agent has rebooted. */
 const REBOOTED = /reboot: Restarting system|sysrq: Resetting/;
 const SHUT_DOWN = /reboot: (?:Power down|System halted)/;
 
@@ -109,7 +109,7 @@ export class MirrorCluster implements AsyncDisposable {
     await this.#adopt(servers[0]!, servers[1]!);
   }
 
-  /** Makes the mirror of a volume that has a database already, and follows each refusal on the way. */
+  /** Creates the mirror from a volume that already has a database, following the advice of each refusal on the way. */
   async #adopt(first: Kernel, second: Kernel): Promise<void> {
     const refuses = (flags: string, why: RegExp) =>
       assert.rejects(this.baton(first, `mirror create --yes ${flags}`), why);
@@ -134,7 +134,7 @@ export class MirrorCluster implements AsyncDisposable {
     assert.equal(await second.run("cat /data/kept /data/log/kept"), "before\nbefore\n");
   }
 
-  /** Types a command of Baton on a server, and returns what it printed. Throws if it fails. */
+  /** Runs a Baton command on a server, and returns what it printed. Throws if it fails. */
   baton(guest: Guest, command: string): Promise<string> {
     return guest.run(`baton ${command}`, WAIT_MS);
   }
@@ -151,7 +151,7 @@ export class MirrorCluster implements AsyncDisposable {
     }
   }
 
-  /** Asks the agent of a server to recover its copy, and returns its words. Throws if it refuses. */
+  /** Asks a server's agent to recover its replica, and returns the agent's message. Throws if it refuses. */
   async recoverMirror(guest: Guest, dryRun: boolean): Promise<string> {
     const token = (await guest.run("cat /var/lib/baton/operator.token")).trim();
     const response = await fetch(
@@ -201,7 +201,9 @@ export class MirrorCluster implements AsyncDisposable {
     await this.until(`DRBD on ${guest.name} is ${state}`, isSo);
   }
 
-  /** Waits until a server has confirmed some more rows. A guest that reboots itself only ends, so this starts it. */
+  /**
+   * Waits until a server has acknowledged some more rows. A guest that reboots itself only exits, so this restarts it.
+   */
   async serves(guest: Guest): Promise<void> {
     const { confirmed } = this.client;
     const before = confirmed.length;
@@ -263,7 +265,7 @@ export class MirrorCluster implements AsyncDisposable {
     return (await this.log(guest)).split("\n").slice(-25).join("\n");
   }
 
-  /** Returns the last words of the agents and kernels, for a fault that went wrong. */
+  /** Returns the last output of the agents and kernels, for a failed trial. */
   async evidence(): Promise<string> {
     const ofEach = await Promise.all(this.servers.map(async (guest) => {
       const look = "dmesg | grep -v -e EXT4 -e 'I/O error' | tail -n 25; cat /proc/drbd; " +

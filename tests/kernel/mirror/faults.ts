@@ -1,6 +1,6 @@
 /**
- * The faults that are drawn. Each begins with a healthy cluster, and asserts who serves, or waits, while it lasts. The
- * trial then heals the links and switches the servers on.
+ * The faults from which the mirror lab picks at random. Each begins with a healthy cluster, and asserts which server
+ * serves, or waits, while the fault lasts. The trial then heals the links and switches the servers on.
  *
  * @module
  */
@@ -35,14 +35,14 @@ export async function cutOff({ network }: MirrorCluster, { number }: Guest): Pro
   await network.cut("mirror", number);
 }
 
-/** Lets the carrier go on alone, and waits until the other copy is marked as old. */
+/** Cuts the mirror link, and waits until the standby's replica is marked as outdated. */
 export async function cutMirror({ cluster, carrier, standby }: Scene): Promise<void> {
   await cluster.network.cut("mirror", carrier.number);
   await cluster.serves(carrier);
   await cluster.drbd(standby, /ds:Outdated/);
 }
 
-/** Leaves the standby in the middle of getting what it lacks. */
+/** Leaves the standby in the middle of a resync. */
 async function beginCopying(scene: Scene): Promise<void> {
   const { cluster, carrier, standby } = scene;
   await cluster.baton(standby, "mirror pause --yes");
@@ -52,14 +52,16 @@ async function beginCopying(scene: Scene): Promise<void> {
   await cluster.serves(carrier);
 }
 
-/** Starts one server that has all data while the other one is off. Only a witness can tell it so. */
+/**
+ * Starts a server that has all data while the other one is off. Only a witness can confirm that its replica is current.
+ */
 async function returnAlone(cluster: MirrorCluster, guest: Guest): Promise<void> {
   await guest.start();
   if (cluster.vote === "witness") await cluster.serves(guest);
   else await cluster.waits(guest, /^copy-unsure$/);
 }
 
-/** Lets the standby take over and confirm rows of its own. Then both are off. */
+/** Lets the standby take over and acknowledge rows of its own. Then both are off. */
 async function loseOneAfterTheOther({ cluster, carrier, standby }: Scene): Promise<void> {
   await carrier.pullPower();
   await cluster.serves(standby);
@@ -83,7 +85,7 @@ async function loseDisk(cluster: MirrorCluster, failing: Guest, sound: Guest, mi
   await cluster.recoverMirror(failing, false);
 }
 
-/** Replaces the executable of the carrier under a freeze. The database must not notice. */
+/** Replaces the active server's executable while the group is frozen. The database must not notice. */
 async function upgrade({ cluster, carrier }: Scene, meanwhile = () => Promise.resolve()): Promise<void> {
   const database = () => carrier.run("systemctl show --value -p InvocationID db");
   const before = await database();
@@ -99,7 +101,7 @@ async function upgrade({ cluster, carrier }: Scene, meanwhile = () => Promise.re
   assert.equal(await database(), before, "the database was started again");
 }
 
-/** Faults that leave a server with all data. The outage is Baton's alone. */
+/** Faults that leave a server with all data. The length of the outage depends only on Baton. */
 export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   async "carrier-loses-power"({ cluster, carrier, standby }) {
     await carrier.pullPower();
@@ -143,7 +145,7 @@ export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
     observer.excused.delete(carrier);
     const figure = `mounted for ${Math.round(performance.now() - wokeMs)} ms after it woke up`;
     if (cluster.vote === "witness") return figure;
-    // With a weak vote, two carriers that hear each other both stop, and wait for an operator. The heartbeats of
+    // With a weak vote, two active servers that reach each other both stop, and wait for an operator. The heartbeats of
     // the one that has woken up may still be on their way.
     await cluster.until("the other server knows that it has stopped", async () => {
       const seen = (await cluster.group(standby))?.servers.find(({ name }) => name === carrier.name);
@@ -175,7 +177,7 @@ export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   },
 };
 
-/** Faults after which nobody may serve. The outage lasts until the trial brings the right server or agent back. */
+/** Faults after which no server may serve. The outage lasts until the trial brings the right server or agent back. */
 export const DOUBLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   async "both-off-carrier-first"({ cluster, carrier, standby }) {
     await Promise.all([carrier.pullPower(), standby.pullPower()]);

@@ -10,7 +10,7 @@ import type { Vote } from "./cluster.ts";
 import { SINGLE_FAULTS } from "./faults.ts";
 import { draw, FAULTS, play, type Result, type Turn } from "./trial.ts";
 
-/** Far longer than a fault takes that goes wrong, in milliseconds. */
+/** The timeout of one fault, far longer than even a failing one takes. */
 const TURN_MS = 10 * 60_000;
 
 const USAGE = `deno task lab:mirror [--faults N] [--seed S] [--vote VOTE] [--save FILE]

@@ -1,6 +1,6 @@
 /**
- * Looks at the kernels of both servers in turn, and counts the looks at which both were active. That needs no clock: one
- * server is active before and after a look that finds the other one active.
+ * Samples the kernels of both servers in turn, and counts the samples in which both were active. That needs no clock:
+ * there is an overlap if one server is active both before and after a sample that finds the other one active.
  *
  * @module
  */
@@ -9,18 +9,18 @@ import type { Guest } from "../../guests/guest.ts";
 import { addressOf } from "../../guests/network.ts";
 import { LOOK_PORT } from "./units.ts";
 
-/** The pause between two looks, in milliseconds. */
+/** The interval between two samples. */
 const PAUSE_MS = 100;
-/** A server that takes longer is not seen in this turn. In milliseconds. */
+/** The timeout of a sample. A server that takes longer is skipped in this round. */
 const ANSWER_MS = 2_000;
 
 /** A primary volume that reaches a disk, and does not hold its writes. */
 const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* r\S{5}/;
 
-/** One kernel, as it was seen. */
+/** One sample of a kernel. */
 export interface Sight {
   mounted: boolean;
-  /** The database is frozen. */
+  /** The database's processes are paused. */
   paused: boolean;
   /** Its database can run, or DRBD would complete a write. A mount with neither does no harm. */
   active: boolean;
@@ -32,7 +32,7 @@ export interface Sight {
 export class Observer implements AsyncDisposable {
   looks = 0;
   overlaps = 0;
-  /** Machines that stand still, or have only just gone on: no program can unmount anything there in time. */
+  /** Machines that are stalled, or have only just resumed: no program can unmount anything there in time. */
   readonly excused = new Set<Guest>();
   readonly #sights = new Map<Guest, Sight | undefined>();
   readonly #connections = new Map<Guest, Deno.Conn>();
@@ -43,7 +43,7 @@ export class Observer implements AsyncDisposable {
     this.#running = this.#run(guests);
   }
 
-  /** Returns the latest sight of a server; undefined if it did not answer. */
+  /** Returns the latest sample of a server; undefined if it did not answer. */
   of(guest: Guest): Sight | undefined {
     return guest.isOn ? this.#sights.get(guest) : undefined;
   }

@@ -18,7 +18,7 @@ function paused({ cluster, carrier }: Scene): Promise<void> {
   return cluster.until(`${carrier.name} pauses`, () => cluster.observer.of(carrier)?.paused === true);
 }
 
-/** Nobody has quorum for a while. The client's connection must survive that. */
+/** No server has quorum for a while. The client's connection must survive that. */
 function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
   return async (scene) => {
     const { cluster, cluster: { client, observer }, carrier } = scene;
@@ -36,7 +36,7 @@ function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
   };
 }
 
-/** The switch must kill the database without thawing it, and release the mirror. */
+/** The dead man's switch must kill the paused database without resuming it, and release the mirror. */
 function agentDies(cut: Cut): MirrorFault {
   return async (scene) => {
     const { cluster, carrier } = scene;
@@ -51,7 +51,7 @@ function agentDies(cut: Cut): MirrorFault {
   };
 }
 
-/** The faults, by their names. None of them may cost a machine. */
+/** The faults, by their names. None of them may cause a reboot or shutdown. */
 export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   "no-quorum-for-5s": quorumLoss(5_000),
   "no-quorum-for-9s": quorumLoss(9_000),
@@ -71,7 +71,7 @@ export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
     await paused(scene);
     await cluster.serves(standby);
     assert.ok(observer.all(carrier, /ro:Primary/), "the takeover has waited for the end of the pause");
-    // A writer outside the group is not frozen. Meanwhile both agents try to connect their copies again.
+    // A writer outside the group is not paused. Meanwhile both agents try to reconnect their replicas.
     await carrier.run("setsid -f sh -c 'date >/data/late && sync /data/late && : >/run/late' >/dev/null 2>&1");
     const fromMs = performance.now();
     await sleep(2 * DETECTION_MS);

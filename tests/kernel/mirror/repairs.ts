@@ -1,5 +1,5 @@
 /**
- * The rows of the table of failures in docs/mirror.md that are not drawn: most of them need an operator.
+ * The failures from the table in docs/mirror.md that are not picked at random, because most of them need an operator.
  *
  * @module
  */
@@ -74,7 +74,7 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await standby.run(`grep -q "$(cat /var/lib/baton/mirrors/md/created)" /var/lib/baton/state.json`);
   },
   async "old-snapshot-is-restored"({ cluster, carrier, standby }) {
-    // Its generation is in no history of the other copy.
+    // Its DRBD generation is not in the history of the other replica.
     await standby.run(`systemctl stop baton && drbdadm down md && drbdadm apply-al md;
       drbdadm -- --force 1230:0:0:0:1:1 set-gi md/0 && systemctl start baton`);
     await cluster.waits(standby, /^copy/);

@@ -20,7 +20,7 @@ interface Times {
   large: number[];
 }
 
-/** Measures both in turns, and returns the medians as a sentence. */
+/** Measures both alternately, and returns the medians as text. */
 export async function writeSpeed({ cluster, carrier }: Scene): Promise<string> {
   const [baton, bare]: [Times, Times] = [{ small: [], large: [] }, { small: [], large: [] }];
   const agents = (verb: string) => Promise.all(cluster.servers.map((guest) => guest.run(`systemctl ${verb} baton`)));

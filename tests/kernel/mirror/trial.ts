@@ -1,5 +1,5 @@
 /**
- * Plays faults on a cluster, one after the other. After one that went wrong, it goes on with a new cluster.
+ * Injects faults into a mirror cluster, one after the other. After a failure, it continues with a new cluster.
  *
  * @module
  */
@@ -33,7 +33,7 @@ type Counts = ReturnType<typeof countsOf>;
 /** The result of a fault. */
 export interface Result extends Counts {
   fault: string;
-  /** The longest time without a confirmed row, in milliseconds. */
+  /** The longest time without an acknowledged row, in milliseconds. */
   outageMs: number;
   figure?: string | undefined;
   failure?: string;

@@ -1,6 +1,6 @@
 /**
- * The units of a server in the trial of the mirror: its database, and two ways for the lab to look in. Both do without
- * starting a program for each look, which is slow in a guest.
+ * The systemd units of a server in the mirror lab: its database, and two ports through which the lab observes it.
+ * Neither starts a program for each request, which is slow in a guest.
  *
  * @module
  */
@@ -14,7 +14,7 @@ const DATABASE = `exec setpriv --reuid postgres --regid postgres --clear-groups 
   /usr/lib/postgresql/15/bin/postgres -D /data/db -c config_file=/etc/db/postgresql.conf
 `;
 
-/** `fsync` and `synchronous_commit` keep their defaults: a row is confirmed when the disk has it. */
+/** `fsync` and `synchronous_commit` keep their defaults: a row is acknowledged when the disk has it. */
 const SETTINGS = `listen_addresses = '*'
 hba_file = '/etc/db/pg_hba.conf'
 ident_file = '/dev/null'

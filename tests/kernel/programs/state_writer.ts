@@ -1,13 +1,13 @@
 /**
- * Runs in a guest: saves one memory of an agent after the other, and marks in the log of the disk which ones were
- * confirmed.
+ * Runs in a guest: saves one numbered agent state after the other, and marks each completed save in the disk's write
+ * log.
  *
- *     state_writer.js FOLDER FIRST COUNT
+ *     state_writer.js DIRECTORY FIRST COUNT
  */
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { savedState, WRITER } from "../lab/saved_state.ts";
 
-/** After this the second copy has been made. In milliseconds. */
+/** The time after which the second copy of the state file has been written. */
 const EVEN_MS = 150;
 
 const [folder = "", first = "1", count = "1"] = Deno.args;

@@ -1,21 +1,20 @@
 /**
- * When some server could have carried. Of the three votes it needs two: its own, which it has while its agent runs, and
- * that of the other server or of the witness, which it has while that one runs and each hears the other.
+ * Computes when some server was able to run the group, in a cluster of two servers and a witness. A server needs two of
+ * the three votes: its own, which it has while its agent runs, and that of the other server or of the witness, which it
+ * has while that voter runs and the link works in both directions.
  *
  * @module
  */
 import type { Interval } from "../intervals.ts";
 import type { Direction } from "../network.ts";
 
-/**
- * The faults with their times: a host that did not run, or a direction that was cut. `toMs` is Infinity while it lasts.
- */
+/** A fault with its times: a host that did not run, or a direction that was cut. `toMs` is Infinity while it lasts. */
 export interface Broken extends Interval {
   what: { host: string } | { direction: Direction };
 }
 
 /**
- * The longest time within `within` in which one and the same of `candidates` could carry without a break, in
+ * The longest time within `within` in which one and the same of `candidates` could run the group without a break, in
  * milliseconds.
  *
  * @param voters the two servers and the witness

@@ -1,16 +1,16 @@
 /**
- * The faults of a long run, drawn from its seed before anything happens: the same seed and number are the same fault,
- * on whichever network it is carried out. Who is hit is told by the part that the server then plays.
+ * Generates the random faults of a long run of the network lab from its seed, in advance: the same seed and number give
+ * the same fault on any network. A fault names its target by the role that the server has at that time.
  *
  * @module
  */
 import { COVERED_PAUSE_MS } from "../bounds.ts";
 import { randomOf } from "../random.ts";
 
-/** The target: the carrier at the begin of the fault, or the other server. */
+/** The target: the active server at the start of the fault, or the other server. */
 export type Part = "carrier" | "standby";
 
-/** Which way a link is cut, seen from the server that is hit. */
+/** Which direction of a link is cut, seen from the target. */
 export type Way = "both" | "out" | "in";
 
 /** The fault, and its target. */
@@ -19,7 +19,7 @@ export type Blow =
   | { kind: "kill"; part: Part }
   /** SIGSTOP of the agent, and of nothing else. */
   | { kind: "pause"; part: Part }
-  /** SIGSTOP of every process of the server, for no longer than the timing covers. */
+  /** SIGSTOP of every process of the server, for no longer than the timing tolerates. */
   | { kind: "stall"; part: Part }
   /** The link between the two servers. */
   | { kind: "link"; part: Part; way: Way }
@@ -30,20 +30,21 @@ export type Blow =
   /** SIGSTOP of etcd. */
   | { kind: "witness pause" };
 
-/** A blow, when it begins and how long it lasts, in milliseconds. Starting what has ended comes on top. */
+/** A fault with its start and its duration, in milliseconds. Restarting what was killed takes additional time. */
 export type Strike = Blow & { fromMs: number; lastsMs: number };
 
-/** A fault with its repair, between two times at which everything is well. */
+/** A random fault with its repair, between two healthy states of the cluster. */
 export interface Drawn {
   number: number;
-  /** How long all stays well before it, so that nothing is struck always at the same moment of its rounds. */
+  /** The quiet time before it, so that faults don't always hit at the same point of the heartbeat cycle. */
   calmMs: number;
   /** One, or two of which the second begins while the first one lasts. */
   strikes: readonly [Strike] | readonly [Strike, Strike];
 }
 
 /**
- * How long a blow lasts: short ones are as likely as long ones. From the failover's time on it makes little difference.
+ * The range of each fault's duration: short ones are as likely as long ones. Beyond the failover time, the duration
+ * makes little difference.
  */
 const LASTS_MS: Readonly<Record<Blow["kind"], readonly [fromMs: number, toMs: number]>> = {
   kill: [50, 8_000],
@@ -55,7 +56,7 @@ const LASTS_MS: Readonly<Record<Blow["kind"], readonly [fromMs: number, toMs: nu
   "witness pause": [100, 6_000],
 };
 
-/** How often each is drawn, in shares of the sum. */
+/** The relative frequency of each kind. */
 const SHARES: Readonly<Record<Blow["kind"], number>> = {
   kill: 4,
   pause: 4,
@@ -66,7 +67,7 @@ const SHARES: Readonly<Record<Blow["kind"], number>> = {
   "witness pause": 1,
 };
 
-/** One in so many is two faults at once. */
+/** The fraction of cases with two faults at once. */
 const DOUBLE_SHARE = 0.35;
 const CARRIER_SHARE = 0.65;
 const CALM_MS: readonly [number, number] = [100, 900];
@@ -75,7 +76,7 @@ const MAX_APART_MS = 4_000;
 
 /** Fault number `number` (from 0) of a seed. */
 export function draw(seed: number, number: number): Drawn {
-  // Numbers of their own for each, so that a run can be shared out and shortened.
+  // Each fault has its own random stream, so that a run can be split up and shortened.
   const random = randomOf(Math.imul(seed ^ 0x9e3779b9, 0x85ebca6b) + Math.imul(number + 1, 0xc2b2ae35));
   const calmMs = between(random, CALM_MS);
   const first: Strike = { ...blow(random), fromMs: 0, lastsMs: 0 };
@@ -132,7 +133,10 @@ function blow(random: () => number): Blow {
   return kind === "link" || kind === "witness link" ? { kind, part, way } : { kind, part };
 }
 
-/** Two that hit the same processes would end each other; a link that is cut twice is cut once. */
+/**
+ * Returns whether two faults conflict: those on the same processes would end each other, and cutting a link twice is
+ * one cut.
+ */
 function collide(one: Blow, other: Blow): boolean {
   return target(one) === target(other);
 }

@@ -1,6 +1,6 @@
 /**
- * One drawn fault: from all well to all well, and what the client, the observer and the disks say about the time
- * between.
+ * Runs one random fault of the network lab, from a healthy cluster to a healthy cluster, and judges the time between by
+ * the records of the client, the observer and the servers' disks.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import type { Logs } from "./logs.ts";
 import { lengthMs, type Outage, outagesOf } from "./outages.ts";
 import type { Roles, Striker, Struck } from "./strike.ts";
 
-/** The observations of one drawn fault. Times in milliseconds, those of moments since the fault began. */
+/** The observations of one random fault. Times are in milliseconds; instants count from the start of the fault. */
 export interface Episode {
   number: number;
   /** Both names, where there are two faults. */
@@ -27,34 +27,32 @@ export interface Episode {
   carrier: string;
   carried: string;
   struck: Struck[];
-  /** `lastedMs` is all of it, also what the machine was too busy for (`blindMs`); what is judged is without that. */
+  /** `lastedMs` includes the time in which the machine was too busy (`blindMs`). Only the rest is judged. */
   outages: { fromMs: number; lastedMs: number; blindMs: number; ableMs: number }[];
-  /** From the last mending until everything was well again. */
+  /** From the last repair until the cluster was healthy again. */
   wellMs: number;
   twoCarriedMs: number;
   twoAnsweredMs: number;
-  /** The longest time in which the observer did not look. */
+  /** The longest gap between two samples of the observer. */
   longestBlindMs: number;
   /** The longest time in which the service waited for a processor: how busy the machine was. */
   starvedMs: number;
-  /** The longest time in which it waited for its disk, or for a client that said nothing. */
+  /** The longest time in which it waited for its disk, or for a client that sent nothing. */
   slowDiskMs: number;
   problems: string[];
   /** Journals of both servers, when there is a problem. */
   journal: string[];
 }
 
-/** All is well within this after the last mending: recovery, and a server that has just come back. In milliseconds. */
+/** The limit from the last repair until the cluster is healthy: the recovery, and a server that has just come back. */
 const WELL_MS = 2 * RECOVERY_MS;
-/** So many looks in a row must find all well. */
+/** The number of consecutive polls that must find the cluster healthy. */
 const WELL_LOOKS = 5;
-/** The time for one more question before the run is given up. In milliseconds. */
+/** The additional wait before the run is given up. */
 const HOPELESS_MS = 60_000;
-/**
- * A beginning and an end as the lab notes them, and as the client sees them, differ by this at most. In milliseconds.
- */
+/** The greatest difference between a start or an end as the lab records it and as the client sees it. */
 const SLACK_MS = 100;
-/** Lines of it that are shown when a fault is never over. */
+/** How many journal lines are shown when the cluster never recovers. */
 const MAX_LINES = 200;
 /** The journal from so long before a fault is shown, and until so long after it. In milliseconds. */
 const AROUND_MS = 3_000;
@@ -67,7 +65,9 @@ export interface Scene {
   logs: Logs;
 }
 
-/** Waits until a cluster is well; false when it is not within `ms`. Servers that ended are in `ended`. */
+/**
+ * Waits until a cluster is healthy; false if that takes longer than `ms`. Adds servers whose agent exited to `ended`.
+ */
 export async function becomesWell(cluster: LabCluster, ms: number, ended: Set<string>): Promise<boolean> {
   let looks = 0;
   return await until(ms, async () => {
@@ -79,9 +79,9 @@ export async function becomesWell(cluster: LabCluster, ms: number, ended: Set<st
 }
 
 /**
- * Carries out what was drawn on a cluster that is well.
+ * Injects a random fault into a healthy cluster.
  *
- * @param sinceMs the end of the episode before: nothing between the two goes unseen
+ * @param sinceMs the end of the previous episode, so that the time between the two is checked too
  */
 export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Promise<{ seen: Episode; endMs: number }> {
   const { cluster, striker } = scene;
@@ -107,7 +107,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   const endMs = nowMs();
   const wellMs = Math.round(endMs - mendedMs);
   for (const name of ended) problems.push(`the agent of ${name} ended by itself`);
-  // What the client has seen up to now is read by then.
+  // Gives the lab time to read the client's latest records.
   await sleep(SLACK_MS);
   const carried = story(cluster, startMs, endMs);
   const lines = await scene.logs.next();
@@ -147,7 +147,10 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   };
 }
 
-/** Never two: by the observer, by the client's acknowledgements and the disks, by each server's own address. */
+/**
+ * Checks that two servers were never active at once: by the observer, by the client's acknowledgements and the disks,
+ * and by each server's own address.
+ */
 async function judgeCarriers(
   { cluster, ledger }: Scene,
   lines: readonly Counted[],
@@ -161,7 +164,7 @@ async function judgeCarriers(
   const twoCarriedMs = Math.round(cluster.observer.twoMs(0, Infinity).any);
   const longestBlindMs = longestMs(cluster.observer.pauses);
   const starvedMs = longestMs(cluster.observer.starved);
-  // At once, so that nothing is forgotten that was not looked at.
+  // Immediately, so that no sample is dropped unchecked.
   cluster.observer.forget();
   if (twoCarriedMs > 0) problems.push(`two carried for ${twoCarriedMs} ms`);
   const there = cluster.servers.map(({ name }) => cluster.client.answeringThere(name));
@@ -182,7 +185,7 @@ function longestMs(intervals: readonly Interval[]): number {
 
 /** When its disk or one client kept the service waiting, on the clock of the lab. */
 function slowDisks({ cluster, logs }: Scene): Interval[] {
-  // The answer that was read soonest shows how the clocks differ.
+  // The response with the least delay shows the offset between the clocks.
   const aheadMs = Math.min(...cluster.client.acknowledged.map(({ atMs, givenMs }) => atMs - givenMs));
   return logs.slow.map(({ fromMs, toMs }) => ({ fromMs: fromMs + aheadMs, toMs: toMs + aheadMs }));
 }
@@ -198,7 +201,7 @@ function outagesSeen(
   return outagesOf(moments, pauses, sinceMs, endMs, OUTAGE_MS);
 }
 
-/** An outage has a fault as its reason, and ends when somebody could have ended it. */
+/** Checks that an outage was caused by a fault, and ended once some server was able to run the group. */
 function judgeOutage(
   { cluster, striker: { broken } }: Scene,
   outage: Outage,
@@ -219,7 +222,7 @@ function judgeOutage(
   if (ableMs > RECOVERY_MS) {
     problems.push(`${at} went on although a server could have carried for ${ableMs} ms; ${RECOVERY_MS} are the most`);
   }
-  // Of two faults the second may come before the carrier has turned to the other of its voters.
+  // The second of two faults may come before the active server has switched to its other voter.
   const who = cluster.client.acknowledged.findLast(({ atMs }) => atMs <= outage.fromMs)?.who;
   const wholeMs = outage.toMs - startMs;
   const within = { fromMs: startMs, toMs: outage.toMs };

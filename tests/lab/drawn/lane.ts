@@ -1,5 +1,5 @@
 /**
- * Drawn faults on one network, one after the other.
+ * Runs random faults on one network of the lab, one after the other.
  *
  * @module
  */
@@ -11,10 +11,10 @@ import { Ledger } from "./ledger.ts";
 import { Logs } from "./logs.ts";
 import { Striker } from "./strike.ts";
 
-/** A cluster that has just settled is well at once. In milliseconds. */
+/** The timeout for a cluster that has just settled, which is normally healthy at once. */
 const WELL_MS = 30_000;
 
-/** Carries out the faults with these numbers of a seed, on a cluster that has settled. */
+/** Injects the faults with these numbers of a seed into a cluster that has settled. */
 export async function drawnFaults(
   cluster: LabCluster,
   folder: string,

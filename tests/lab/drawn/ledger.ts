@@ -1,9 +1,10 @@
 /**
- * The counter's books: what the client was told, against what lies on the disks of the servers.
+ * Compares the acknowledgements that the lab's client received with the logs on the servers' disks. The lab's service
+ * is a counter: it logs each number that the client sends, and acknowledges it.
  *
- * Each number is sent once, so it can be counted once. An acknowledgement says who gave it, under which epoch and when,
- * by a clock that all servers share. Of two carriers at once the client would see answers of two servers mixed, or an
- * epoch that two servers had, or one that came back.
+ * Each number is sent once, so it may be counted only once. An acknowledgement names its server, the epoch and the
+ * time, on a clock that all servers share. With two active servers, the client would see interleaved responses from
+ * both, an epoch that two servers had, or an epoch that came back.
  *
  * @module
  */
@@ -19,11 +20,11 @@ export interface Counted {
 /** Examples in a message, at most. */
 const MAX_EXAMPLES = 3;
 
-/** Checks acknowledgements of which each is shown once, in any portions. */
+/** Checks acknowledgements in batches of any size. Each acknowledgement is passed in once. */
 export class Ledger {
   /** The latest acknowledgement of all so far, by the servers' clock. */
   #latest: Answer | undefined;
-  /** The lines of the portion before: they may be older than their acknowledgements. */
+  /** The lines of the previous batch: a line may be read before its acknowledgement. */
   #before: readonly Counted[] = [];
   /** Acknowledgements so far. */
   acknowledged = 0;

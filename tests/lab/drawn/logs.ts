@@ -1,5 +1,5 @@
 /**
- * The lines that the service has written on the disks of its servers, read on from where it was read last.
+ * Incrementally reads the logs that the lab's service writes on the disks of its servers.
  *
  * @module
  */
@@ -14,7 +14,7 @@ export class Logs {
 
   constructor(private readonly folder: string, private readonly servers: readonly string[]) {}
 
-  /** The whole lines that came since last time. */
+  /** Returns the complete lines that were added since the last call. */
   async next(): Promise<Counted[]> {
     this.#slow = [];
     return (await Promise.all(this.servers.map((server) => this.#next(server)))).flat();
@@ -37,7 +37,7 @@ export class Logs {
       await file.seek(atBytes, Deno.SeekMode.Start);
       text = await new Response(file.readable).text();
     } catch (error) {
-      // It has never carried.
+      // This server has never run the group.
       if (error instanceof Deno.errors.NotFound) return [];
       throw error;
     }

@@ -13,7 +13,7 @@ export interface Outage extends Interval {
 
 /**
  * The times longer than `leastMs` between two acknowledgements, from the one before `fromMs` up to `toMs`. Times in
- * which the machine was too busy don't count: nobody was there to give an answer or to see one.
+ * which the machine was too busy don't count, because the service could not respond or the client could not notice.
  *
  * @param moments of the acknowledgements, in their order
  * @param pauses of the client, the lab and the service
@@ -40,7 +40,7 @@ export function lengthMs({ fromMs, toMs, blindMs }: Outage): number {
   return toMs - fromMs - blindMs;
 }
 
-/** Intervals that overlap become one, so that no time counts twice. */
+/** Merges overlapping intervals, so that no time counts twice. */
 export function united(intervals: readonly Interval[]): Interval[] {
   const all: Interval[] = [];
   for (const { fromMs, toMs } of intervals.toSorted((a, b) => a.fromMs - b.fromMs)) {

@@ -42,7 +42,7 @@ export function distributionTable(all: readonly Distribution[]): string {
   ]);
 }
 
-/** How busy the machine was, so that nobody takes its pauses for Baton's. */
+/** Describes how busy the machine was, so that its stalls are not mistaken for Baton's. */
 export function busy(episodes: readonly Episode[]): string {
   const most = (of: (episode: Episode) => number) => Math.max(0, ...episodes.map(of));
   return `the service waited for a processor for up to ${most(({ starvedMs }) => starvedMs)} ms and for its disk for ` +
@@ -50,7 +50,7 @@ export function busy(episodes: readonly Episode[]): string {
     `${most(({ longestBlindMs }) => longestBlindMs)} ms`;
 }
 
-/** The failure of one fault, with all that is known of it. */
+/** Describes a failed episode, with everything that is known about it. */
 export function complaint(episode: Episode, seed: number): string {
   const { number, fault, drawn, carrier, carried, struck, outages, problems, journal } = episode;
   return [

@@ -1,6 +1,6 @@
 /**
- * Carries out what was drawn, and notes what was broken when. What is noted begins before the blow and ends after the
- * mending, so that nothing counts as whole that was not.
+ * Injects random faults into a lab cluster, and records what was broken when. Each recorded interval starts before the
+ * injection and ends after the repair, so that nothing broken counts as working.
  *
  * @module
  */
@@ -12,20 +12,20 @@ import type { LabServer } from "../server.ts";
 import type { Broken } from "./ability.ts";
 import { from, nameOf, type Part, type Strike, to, type Way } from "./draw.ts";
 
-/** An agent that was started says so within this. In milliseconds. */
+/** The time within which a started agent responds. */
 const STARTED_MS = 20_000;
 
 /** The servers in their roles. */
 export type Roles = Readonly<Record<Part, LabServer>>;
 
-/** The real effect of one strike. Times in milliseconds, as Unix time. */
+/** The actual times of one injected fault, as Unix time in milliseconds. */
 export interface Struck {
   name: string;
   fromMs: number;
   toMs: number;
 }
 
-/** Strikes one cluster. */
+/** Injects faults into one cluster. */
 export class Striker {
   /** All that was broken since {@linkcode forget}. */
   readonly broken: Broken[] = [];
@@ -38,7 +38,7 @@ export class Striker {
     this.broken.length = 0;
   }
 
-  /** Waits for its time, strikes, and mends. */
+  /** Waits for the fault's start time, injects it, and repairs it. */
   async strike(strike: Strike, roles: Roles, startMs: number): Promise<Struck> {
     await sleep(startMs + strike.fromMs - nowMs());
     const fromMs = nowMs();
@@ -87,7 +87,7 @@ export class Striker {
     }
   }
 
-  /** Everything on a server stands still, as when its hypervisor does not run it. */
+  /** Stalls all processes of a server, as when its hypervisor does not run it. */
   async #stall(server: LabServer, ms: number): Promise<void> {
     const pids = await this.cluster.network.processes(server.name);
     const fromMs = nowMs();
@@ -96,7 +96,7 @@ export class Striker {
     for (const pid of pids) signalTo(pid, "SIGCONT");
   }
 
-  /** Cuts of several strikes add up. */
+  /** The cuts of overlapping faults add up. */
   async #cut(cut: Direction[], last: () => Promise<void>): Promise<void> {
     this.#cuts.push(cut);
     await this.#applyCuts();
@@ -105,7 +105,7 @@ export class Striker {
     await this.#applyCuts();
   }
 
-  /** One change after the other; each brings about what is wanted by then. */
+  /** Changes are serialized; each applies the cuts that are wanted by then. */
   #applyCuts(): Promise<void> {
     return this.#cutting = this.#cutting.then(() => this.cluster.network.cut(this.#cuts.flat()));
   }

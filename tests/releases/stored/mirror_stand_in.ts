@@ -1,6 +1,6 @@
 /**
- * Takes the place of the type `mirror-disk` in the source of a release, where no DRBD runs. Its copies are always
- * connected and the same. The engine and the agent of the release make the data record of that.
+ * A stub that replaces the type `mirror-disk` in the source of a release, where no DRBD runs. Its replicas are always
+ * connected and in sync. From that, the release's engine and agent write the data record, the list of current replicas.
  *
  * @module
  */

@@ -3,11 +3,11 @@
  *
  *     deno run -A tests/releases/stored/record.ts RELEASE [EXECUTABLE]
  *
- * Two agents of the release run on loopback, on machines that are folders. The archive `RELEASE.tar.gz` gets the folder
- * of server1 in the midst of its work, and the records of the witness in `witness/`. An archive keeps every byte and
- * mode as it was. `RELEASE-mirror.tar.gz` comes from the source of the release with `mirror_stand_in.ts`, and
- * `RELEASE-transient.tar.gz` from its source with `transient_files.ts`. `RELEASE-power.tar.gz` has the reasons that
- * the agent and a dead man's switch leave before a power action.
+ * Two agents of the release run on loopback, on mock machines. The archive `RELEASE.tar.gz` gets the directory of
+ * server1 while it is running, and the records of the witness in `witness/`. An archive keeps every byte and mode as it
+ * was. `RELEASE-mirror.tar.gz` comes from the source of the release with `mirror_stand_in.ts`, and
+ * `RELEASE-transient.tar.gz` from its source with `transient_files.ts`. `RELEASE-power.tar.gz` has the reasons that the
+ * agent and a dead man's switch leave before a power action.
  *
  * Never record a release again to make a test pass: the users' files don't change either.
  *
@@ -56,7 +56,7 @@ const DROP_IN = `export default {
 };
 `;
 
-/** One server with its folder. */
+/** One server with its directory. */
 class Server {
   #agent: Deno.ChildProcess | undefined;
 
@@ -93,7 +93,7 @@ class Server {
     return new Deno.Command(program!, { args, cwd: this.home, env: this.#env, stderr: "inherit" }).output();
   }
 
-  /** Waits until a file of the state folder has this content. */
+  /** Waits until a file of the state directory has this content. */
   stores(name: string, pattern: RegExp): Promise<void> {
     const text = () => Deno.readTextFile(join(this.home, "state", name)).catch(() => "");
     return eventually(`${name} has ${pattern}`, async () => pattern.test(await text()), WAIT_MS);
@@ -103,7 +103,7 @@ class Server {
     try {
       this.#agent?.kill(signal);
     } catch {
-      // It has ended by itself.
+      // It has already exited.
     }
   }
 
@@ -126,7 +126,9 @@ async function reboot(server: Server): Promise<void> {
   server.start();
 }
 
-/** Causes a power action of the agent, and then one of its switch before the reason for the first is removed. */
+/**
+ * Causes a power action of the agent, and then one of its dead man's switch before the reason for the first is removed.
+ */
 async function losePower(one: Server): Promise<void> {
   await one.stores("state.json", carried("stuck"));
   await reboot(one);
@@ -137,7 +139,7 @@ async function losePower(one: Server): Promise<void> {
   await one.stores("power.reason", /reboot/);
 }
 
-/** Does with a cluster all that leaves something in a file. */
+/** Performs every operation on a cluster that leaves something in a file. */
 async function operate(release: Release, one: Server, two: Server): Promise<void> {
   await one.stores("state.json", carried("running"));
   // An agent writes its first records only some seconds after its start.
@@ -202,7 +204,7 @@ ${groups}`;
       for (const server of servers) await server.prepare(file, key);
       for (const server of servers) server.start();
       await scene(one, two);
-      // It stands still as at a crash, with its promises open.
+      // Stop it as at a crash, while its votes are still outstanding.
       one.signal("SIGSTOP");
       const copy = join(dir, "copy");
       await run(["cp", "-a", one.home, copy]);
@@ -212,7 +214,7 @@ ${groups}`;
       for (const { key, value } of kvs as { key: string; value: string }[]) {
         await Deno.writeTextFile(join(copy, "witness", atob(key).split("/").at(-1)!), atob(value));
       }
-      // The agent keeps its executable under a second name, and makes that anew at each start.
+      // The agent keeps its executable under a second name, and recreates that at each start.
       await run(["find", copy, "-type", "f", "-size", "+10M", "-delete"]);
       await pack(name, copy);
     } finally {

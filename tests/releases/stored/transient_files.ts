@@ -12,7 +12,7 @@ import { digestOf } from "../../../core/base/synced_files.ts";
 import { ConfigStore } from "../../../core/features/apply/config_store.ts";
 import { Trial } from "../../../core/features/apply/trial.ts";
 
-/** No machine that runs the tests has been up for this long, so the switch still waits. In milliseconds. */
+/** No machine that runs the tests has been up for this long, so the dead man's switch has not fired yet. */
 const FIRES_MS = 1e12;
 
 const [home] = Deno.args;

@@ -1,6 +1,7 @@
 /**
- * Adds types of TypeScript to a surface, as `deno doc` reads them. It follows names, and knows the few operators that
- * the public types use; a computed type is an object without fields.
+ * Adds TypeScript types to a surface (a description of Baton's public interface, see `lines.ts`), as `deno doc` reads
+ * them. It follows names, and knows the few operators that the public types use; a computed type is an object without
+ * fields.
  *
  * @module
  */

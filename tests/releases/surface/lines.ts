@@ -1,5 +1,5 @@
 /**
- * The public surface as sorted lines `path: type | type`, and what a later surface has broken of an earlier one.
+ * The public surface as sorted lines `path: type | type`, and the breaking changes between two releases' surfaces.
  *
  * A type is a word (`string`, `object`, `null`, `absent`, ...) or a value in JSON. In a path, `[]` is an element of a
  * list, `*` a name that the user chooses, `<type>` the options of a type, `(1)` an argument and `()` a result.
@@ -28,13 +28,13 @@ export class Surface extends Map<string, Set<string>> {
   }
 }
 
-/** The type of something whose form its table does not say. */
+/** The type of a value whose form is not declared. */
 export const ANY = "any";
 
 /** The end of the path of the value that a key has when it is left out. */
 export const DEFAULT = " (default)";
 
-/** Paths of values that users give to Baton, which may come to take more. */
+/** Paths of values that users give to Baton. A later release may accept more types for them. */
 const GIVEN = /^(?:file|command|request) |^plugin (?:\w*Plugin|OptionSpec)\b/;
 
 /** Returns a line for each promise of `earlier` that `later` does not keep. */

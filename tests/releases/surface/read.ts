@@ -1,6 +1,6 @@
 /**
  * Prints the public surface of a source tree, from the tables of that tree. It must run with the `deno.json` of the
- * tree, and in a process of its own, because it listens to what commands print.
+ * tree, and in a process of its own, because it captures what commands print.
  *
  * @module
  */
@@ -24,7 +24,7 @@ const UNDECLARED = !has("core/cli/commands.ts");
 
 const CONTRACT = "core/plugin/contract.ts";
 
-/** Types of the contract that many others use, and their files. They get their lines once. */
+/** Types of the plugin contract that many others use, and their files. They are listed only once. */
 const SHARED = { OptionSpec: "core/plugin/options.ts", Finding: "core/plugin/finding.ts", Ec2: "core/aws/ec2.ts" };
 
 /** Documents whose form is a type: path, file, type. A tree has some of the files. */
@@ -64,7 +64,7 @@ const TYPED: readonly (readonly [string, string, string])[] = [
     : [],
 ];
 
-/** The file of the samples. It is the same for all releases, so the same fields are filled. */
+/** The configuration for the samples. It is the same for all releases, so the same fields are filled. */
 const FILE = `cluster: c
 state: state
 servers: { server1: { interconnect: ["10.0.1.1:7710"] }, server2: { interconnect: ["10.0.2.1:7710"] } }
@@ -264,7 +264,7 @@ function addTypes(types: DeclaredTypes): void {
     types.add(surface, `plugin ${name}`, at(file), name, named);
   }
   for (const name of names) types.add(surface, `plugin ${name}`, contract, name, named);
-  // The other contexts extend this one, so its fields stand there once.
+  // The other contexts extend this one, so its fields are listed only once.
   for (const path of surface.keys()) {
     const [, field] = /^plugin (?!Plugin)\w+Context(\.\w+)/.exec(path) ?? [];
     if (field !== undefined && surface.has(`plugin PluginContext${field}`)) surface.delete(path);
@@ -301,7 +301,7 @@ try {
     addSample(surface, `json ${name}`, await printed(`${command} --json`), /\.(?:reasons|options)$/);
   }
   addTypes(await declared);
-  // The commands keep these two to themselves.
+  // The commands don't print these two fields.
   for (const path of surface.keys()) if (/^json (?:health\.exit|drill\.told)\b/.test(path)) surface.delete(path);
   await addPrintedFields();
 } finally {

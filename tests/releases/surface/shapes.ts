@@ -1,5 +1,5 @@
 /**
- * Adds JSON Schemas and samples of JSON to a surface.
+ * Adds JSON Schemas and samples of JSON to a surface (a description of Baton's public interface, see `lines.ts`).
  *
  * @module
  */

@@ -27,7 +27,7 @@ export async function snapshotOf(name: string): Promise<Surface> {
 export async function surfaceOf(root = ROOT): Promise<Surface> {
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "--no-check", "--config", join(root, "deno.json"), READER, root],
-    // The machine is a folder, below the temporary one in which the reader works.
+    // The mock machine is a directory below the temporary one in which the reader works.
     env: { AWS_EC2_METADATA_DISABLED: "true", BATON_SANDBOX: "machine" },
     signal: AbortSignal.timeout(READ_MS),
   }).output();

@@ -90,7 +90,10 @@ async function installShapes(guest: Guest, groups: readonly Group[]): Promise<vo
   );
 }
 
-/** Reads a prediction from the output of `baton check`, on one line. A warning about `stopTime` withdraws a pause. */
+/**
+ * Reads a prediction from the output of `baton check`, on one line. A warning about `stopTime` means that the group is
+ * not paused.
+ */
 function predictionOf(group: string, check: string, agents: readonly Brief[]): Prediction {
   const heading = `Groups? (?:[\\w-]+, )*${group}, `;
   const [, tolerated, then] = new RegExp(`${heading}.*? runs for ([\\d.]+) s without quorum, then (is paused)?`)

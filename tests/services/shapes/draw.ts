@@ -1,6 +1,6 @@
 /**
- * Draws the plan of a campaign episode from its seed. A change to this file or to the catalogue changes the plans, and
- * so outdates the seeds in `known_failures.txt`.
+ * Generates the random plan of a campaign episode from its seed. A change to this file or to the catalogue changes the
+ * plans, and so outdates the seeds in `known_failures.txt`.
  *
  * @module
  */
@@ -27,7 +27,9 @@ export function applies(verb: Verb, name: string): boolean {
   return verb !== "manual-start" || unitOf(group) === name && "NAME.service" in files;
 }
 
-/** Returns two to four steps. Most concern one group and its first server, and follow closely, so that they meet. */
+/**
+ * Returns two to four steps. Most concern one group and its first server, and follow closely, so that they interact.
+ */
 export function drawPlan(seed: number): Plan {
   const random = randomOf(seed);
   const pick = <Item>(items: readonly Item[]): Item => items[Math.floor(random() * items.length)]!;

@@ -1,6 +1,6 @@
 /**
- * Plays one plan on a new cluster: takes its steps, heals its faults, does what the manual asks of an operator, and
- * records all that the oracle needs.
+ * Runs one plan (see `plan.ts`) on a new cluster: executes its steps, heals its faults, does what the manual asks of an
+ * operator, and records all that the oracle needs.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const CLEANUP_MS = 15_000;
 const POLL_MS = 250;
 const RETRY_MS = 3_000;
 
-/** Plays a plan. `sabotage` runs before the first step. Throws if the cluster does not start. */
+/** Runs a plan. `sabotage` runs before the first step. Throws if the cluster does not start. */
 export async function playEpisode(
   cluster: Cluster,
   plan: Plan,

@@ -1,11 +1,11 @@
-/** The list of known failures, and what it makes of an episode's outcome. */
+/** The list of known failures, and the verdict on an episode's outcome in the light of that list. */
 import { type Rule, RULES, type Violation } from "./oracle.ts";
 
 const LIST = new URL("known_failures.txt", import.meta.url);
 
 export interface Outcome {
   violations: Violation[];
-  /** Why the episode could not be played. */
+  /** Why the episode could not be run. */
   error?: string;
 }
 
@@ -25,7 +25,10 @@ export async function knownFailures(): Promise<Map<string, Rule[]>> {
   return known;
 }
 
-/** `FAILED` and `FIXED` fail the lab. A listed episode may violate only its listed rules, and a control must its own. */
+/**
+ * `FAILED` and `FIXED` fail the lab. A listed episode may violate only its listed rules, and a control must violate its
+ * own.
+ */
 export function verdictOf(
   { violations, error }: Outcome,
   listed: readonly Rule[] | undefined,

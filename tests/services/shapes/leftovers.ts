@@ -1,4 +1,4 @@
-/** Looks into the servers of a healthy cluster for anything that does not belong there, or is missing. */
+/** Checks the servers of a healthy cluster for anything that does not belong there, or is missing. */
 import type { Cluster } from "./cluster.ts";
 import { filled } from "./groups.ts";
 import type { Sample } from "./record.ts";
@@ -12,7 +12,7 @@ find /sys/fs/cgroup -name cgroup.freeze -exec grep -ls 1 {} + | sed 's/^/the fro
 find -L /run/baton-fencing/barred /run/*.lock -maxdepth 1 ! -name barred ! -type l -printf 'the file %p\\n' 2>/dev/null
 systemctl list-jobs --no-legend | sed -E 's/^ *[0-9]+/the job/'`;
 
-/** Returns a sentence for each. The sample says where each group belongs. */
+/** Returns a message for each finding. The sample says where each group belongs. */
 export async function leftoversOf({ guests, groups }: Cluster, { served }: Sample): Promise<string[]> {
   const files = new Set<string>();
   const found = await Promise.all(guests.all.map(async (guest) => {

@@ -1,6 +1,6 @@
 /**
- * The operator after the last step of a plan. They end their own requests and fix their own mistakes, as the manual
- * says. Everything else is up to Baton.
+ * Simulates the operator after the last step of a plan: ends the operator's own requests and fixes their mistakes, as
+ * the manual says. Everything else is up to Baton.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import type { Cluster } from "./cluster.ts";
 import { type Plan, type Step, UNDO, type Verb } from "./plan.ts";
 import { commandOf, CONFIGURATION, type Steps } from "./steps.ts";
 
-/** The time that a command gets to take effect before it is typed again. */
+/** The time that a command gets to take effect before it is run again. */
 const REPEAT_MS = 6_000;
 
 /** The problem that shows a request in the status. */
@@ -20,7 +20,7 @@ const SHOWN_AS: Readonly<Partial<Record<Verb, string>>> = {
   stop: "group-stopped",
 };
 
-/** A command, and the problems that call for it. Without any, it is typed until it has succeeded once. */
+/** A command, and the problems that call for it. Without any, it is repeated until it has succeeded once. */
 interface Chore {
   on: string;
   line: string;
@@ -52,7 +52,7 @@ export class Operator {
       if (undo === undefined) return [];
       return [{ on, line: commandOf({ ...step, verb: undo }), problems: [SHOWN_AS[verb] ?? SHOWN_AS.suspend!] }];
     };
-    // A failed start counts against its server until somebody has looked into it.
+    // A failed start counts against its server until an operator resets it.
     const resets = cluster.groups.filter(({ shape }) => shape.failsOnce)
       .map(({ name }) => ({ on: "n1", line: `baton reset ${name}`, problems: ["no-reserve", "server-not-ready"] }));
     // So does a crash or hang during a start, which Baton can't tell from a start that fails by itself.
@@ -64,7 +64,7 @@ export class Operator {
     this.#chores = new Set([...plan.steps.flatMap(choresOf), ...resets, ...crashes]);
   }
 
-  /** Types the commands that are due. Returns whether there were any. */
+  /** Runs the commands that are due. Returns whether there were any. */
   async cleanUp(): Promise<boolean> {
     const shown = Object.values(this.cluster.watch.samples.at(-1)!.agents).flatMap(({ problems }) => problems);
     const due = [...this.#chores].filter(({ problems, typedMs = 0 }) =>

@@ -37,11 +37,11 @@ export interface Episode {
 
 /** The argument of the worker, as JSON. */
 export interface Job extends Episode {
-  /** The folder for its logs and its outcome. */
+  /** The directory for its logs and its outcome. */
   folder: string;
 }
 
-/** Plays episodes. */
+/** Runs episodes. */
 export class Runner implements AsyncDisposable {
   private constructor(
     private readonly executable: string,
@@ -65,7 +65,7 @@ export class Runner implements AsyncDisposable {
     return new Runner(executable, logs, jobs, options.logs !== undefined, parts.move());
   }
 
-  /** Plays one episode, and leaves its logs in {@linkcode folderOf}. */
+  /** Runs one episode, and leaves its logs in {@linkcode folderOf}. */
   async play(episode: Episode): Promise<Outcome> {
     const job: Job = { ...episode, folder: this.folderOf(episode) };
     await Deno.remove(job.folder, { recursive: true }).catch(() => {});
@@ -79,7 +79,7 @@ export class Runner implements AsyncDisposable {
     return join(this.logs, name.replace("/", "_"));
   }
 
-  /** Plays and judges all episodes, prints each and the count, and returns the exit status. */
+  /** Runs and judges all episodes, prints each and the count, and returns the exit status. */
   async playAll(episodes: readonly Episode[]): Promise<number> {
     const known = await knownFailures();
     const counts = { ok: 0, known: 0, FAILED: 0, FIXED: 0 };

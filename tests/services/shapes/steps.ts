@@ -1,5 +1,5 @@
 /**
- * Carries out the steps of a plan, and heals their faults.
+ * Executes the steps of a plan (see `plan.ts`), and heals their faults.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export const CONFIGURATION = "/etc/baton/cluster.yaml";
 /** `sed -i` replaces the file, and would lose what a simultaneous step writes to it. The reloads still overlap. */
 const EXCLUSIVELY = "flock /etc";
 const WAIT = "--wait 40";
-/** Far longer than the commands are told to wait. */
+/** Far longer than the `--wait` of the commands. */
 const COMMAND_MS = 120_000;
 const TIMED_OUT = 124;
 

@@ -1,5 +1,5 @@
 /**
- * Observes a cluster from outside: what its agents say, who answers its clients, and when its processes act.
+ * Observes a cluster from outside: what its agents report, which server serves its clients, and when its processes act.
  *
  * @module
  */
@@ -95,7 +95,7 @@ export class Watch implements AsyncDisposable {
   }
 }
 
-/** Asks all at once, and returns the answers that came, by name. */
+/** Queries all at once, and returns the responses that came, by name. */
 async function answers<Asked extends { name: string }, Answer>(
   all: readonly Asked[],
   question: (asked: Asked) => Promise<Answer | undefined>,

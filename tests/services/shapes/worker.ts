@@ -1,4 +1,4 @@
-/** The program that plays one episode in its network namespace, and stores the outcome and the logs. */
+/** The program that runs one episode in its network namespace, and stores the outcome and the logs. */
 import { logsOf, saveLogs } from "../journal.ts";
 import { Cluster } from "./cluster.ts";
 import { CONTROLS } from "./controls.ts";

@@ -42,7 +42,7 @@ wineTest("a key that others can read is refused, and one from PowerShell is the 
   assert.deepEqual(await readKeys(file), [new TextEncoder().encode(key)]);
 });
 
-test("rights are read and set, also at a path of over 260 characters", async (folder) => {
+test("permissions are read and set, also at a path of over 260 characters", async (folder) => {
   const deep = folder + `\\${"d".repeat(100)}`.repeat(3);
   await makePrivateFolder(deep);
   assert.deepEqual([await exposed(deep), await hidingCommand(deep)], [undefined, undefined]);

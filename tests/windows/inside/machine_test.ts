@@ -23,7 +23,7 @@ wineTest("the adapters are those that the lab has made", async () => {
   await os.removeAddress("10.9.0.1", signal);
 });
 
-wineTest("a ping is answered or not, and the loop goes on meanwhile", async () => {
+wineTest("a ping succeeds or times out without blocking the event loop", async () => {
   const times: number[] = [];
   while (times.length < 21) {
     const startedMs = performance.now();
@@ -35,14 +35,14 @@ wineTest("a ping is answered or not, and the loop goes on meanwhile", async () =
   const waiting = os.ping("10.9.0.2", 100, late.signal);
   late.abort(new Error("too late"));
   await assert.rejects(waiting, /too late/);
-  // As many as Deno has threads. They outlast the call that was given up, whose library ends with this file.
+  // As many as Deno has threads. They outlast the aborted call, whose library is unloaded at the end of this file.
   const dead = Array.from({ length: 4 * navigator.hardwareConcurrency }, () => os.ping("10.9.0.2", 2_000, signal));
   const disk = pause(300, signal).then(() => Deno.stat("."));
   assert.notEqual(await Promise.race([...dead, disk]), null, "a file has waited for a ping");
   assert.deepEqual(new Set(await Promise.all(dead)), new Set([null]));
 });
 
-test("a service starts and stops, each as often as it is asked to", async () => {
+test("starting and stopping a service are idempotent", async () => {
   for (const wanted of ["running", "running", "stopped", "stopped"]) {
     await (wanted === "running" ? os.startService : os.stopService)("service", signal);
     assert.equal(await os.serviceState("service", signal), wanted);
@@ -61,7 +61,7 @@ async function setRecovery(service: string, action: 0 | 1 | 3): Promise<void> {
   await os.exec(["reg", "add", key, "/f", "/v", "FailureActions", "/t", "REG_BINARY", "/d", value], { signal });
 }
 
-wineTest("a service that starts by itself is known", async () => {
+wineTest("a service that Windows starts by itself is detected", async () => {
   assert.deepEqual(await os.selfStarts("service", signal), { atBoot: false, afterFailure: false, by: [] });
   await os.exec(["sc", "create", "eager", "binpath=", "nowhere.exe", "start=", "auto"], { signal });
   for (const action of [0, 1, 3] as const) {
@@ -78,7 +78,7 @@ test("a service that does not stop is killed", async () => {
   await eventually(async () => await os.serviceState("deaf-service", signal) === "stopping");
   late.abort(new Error("too late"));
   await assert.rejects(stopping, /too late/);
-  // Wine does not notice the end of a service. So `source_test.ts` looks for its process.
+  // Wine does not notice that a service has exited. So `source_test.ts` checks for its process.
   assert.equal((await os.exec(os.killServiceCommand("deaf-service"), { signal })).status, 0);
 });
 
@@ -90,7 +90,7 @@ async function startWrapper(): Promise<number[]> {
 }
 const isTool = (pid: number) => programOf(pid) === "tool.exe";
 
-test("a stop of a service waits for all its processes and ends them, unless they may stay", async () => {
+test("a stop of a service waits for all its processes and kills them, unless they may stay", async () => {
   const pids = await startWrapper();
   await os.stopService("wrapper-service", signal, { keepsLeftovers: true });
   await eventually(() => pids.filter(isTool).length === 2);
@@ -98,7 +98,7 @@ test("a stop of a service waits for all its processes and ends them, unless they
   assert.deepEqual(pids.filter(isTool), []);
 });
 
-test("another process kills what a service has left, and no stranger with the number of a member", async () => {
+test("another process kills what a service has left, but no unrelated process that has reused a PID", async () => {
   const pids = await startWrapper();
   await os.stopService("wrapper-service", signal, { keepsLeftovers: true });
   const services = new URL("../../../core/os/windows/services.ts", import.meta.url);
@@ -119,7 +119,7 @@ wineTest("the agent is first in the order of a shutdown while it is installed", 
   assert.deepEqual(await readTexts(key, name), ["wuauserv", "gpsvc"]);
 });
 
-test("the machine and its boot have ids that stay", async (folder) => {
+test("the machine and its boot have stable IDs", async (folder) => {
   const ids = async () => ({ boot: os.boot(), ...await os.facts(folder) });
   const first = await ids();
   assert.ok(first.boot && first.installation, JSON.stringify(first));
@@ -137,7 +137,7 @@ test("a client that has connected by name is found in the table of connections",
   assert.equal(ports.filter(([high, low]) => (high! << 8 | low!) === listener.addr.port).length, 1);
 });
 
-test("PATH gets a folder once, and loses only that", async () => {
+test("a directory is added to PATH once, and only that one is removed", async () => {
   const before = await readUnexpanded(ENVIRONMENT_KEY, "Path");
   assert.match(before!, /system32/i);
   for (let round = 0; round < 2; round++) await setInPath("C:\\a b", true);

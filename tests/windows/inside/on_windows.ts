@@ -1,5 +1,5 @@
 /**
- * The tests in this folder run on Windows itself, beside `tool.exe`.
+ * Helpers for the tests in this directory, which run on Windows itself, beside `tool.exe`.
  *
  * @module
  */
@@ -12,7 +12,10 @@ export const os = new WindowsOs();
 /** A signal that never aborts. */
 export const signal = new AbortController().signal;
 
-/** Registers a test that gets an empty folder. Libraries and the jobs of marks stay open on purpose. */
+/**
+ * Registers a test that gets an empty directory. Libraries and the job objects that track processes stay open on
+ * purpose.
+ */
 export function test(name: string, body: (folder: string) => Promise<void>): void {
   Deno.test(name, { sanitizeResources: false, sanitizeOps: false }, async () => await body(await Deno.makeTempDir()));
 }

@@ -14,7 +14,7 @@ import { eventually, os, signal, test } from "./on_windows.ts";
 
 const said = async (...command: [string, ...string[]]) => (await os.exec(command, { signal })).stdout;
 
-test("a program gets its words and its input as they are", async () => {
+test("a program gets its arguments and its input unchanged", async () => {
   const words = ["a b", "", 'say "x"', "C:\\a b\\", '\\"', "a&b|c^%PATH%", "größe 日本"];
   assert.deepEqual((await said("tool", "print", "65001", ...words)).split("\n").slice(0, -1), words);
   assert.equal((await os.exec(["tool", "copy"], { stdin: "one\ntwo", signal })).stdout, "one\ntwo");
@@ -25,7 +25,7 @@ test("output in the code page of the console is understood", async () => {
   assert.equal(await said("tool", "print", "1", "Größe über"), "Größe über\n");
 });
 
-test("a batch file gets its words and variables, and no word becomes a command", async (folder) => {
+test("a batch file gets its arguments and variables, and no argument becomes a command", async (folder) => {
   const file = `${folder}\\gen w.bat`;
   await Deno.writeTextFile(file, "@tool print 65001 %1 %2 %CLP_EVENT%\r\n@exit /b 7\r\n");
   const { status, stdout } = await os.exec(["env", "CLP_EVENT=A=B", file, "start", "a & echo b"], { signal });
@@ -57,7 +57,7 @@ test("a later agent finds the daemon of an earlier one", async () => {
   assert.deepEqual(await os.killMarked(mark, signal), []);
 });
 
-test("a program that is given up ends with its children, and the daemons of its group stay", async () => {
+test("an aborted program is killed with its children, and the daemons of its group stay", async () => {
   const [env, late] = [{ BATON_MARK: crypto.randomUUID() }, new AbortController()];
   const left = () => os.marked(env.BATON_MARK, signal);
   await os.exec(["tool", "daemon", "x"], { env, signal });
@@ -70,7 +70,7 @@ test("a program that is given up ends with its children, and the daemons of its 
   await os.killMarked(env.BATON_MARK, signal);
 });
 
-test("a program can be killed although somebody has taken the name of its job", async () => {
+test("a program can be killed although the name of its job object is already in use", async () => {
   const { pid, status } = new Deno.Command("tool", { args: ["sleep"] }).spawn();
   const api = library("kernel32", { CreateMutexW: { parameters: ["buffer", "i32", "buffer"], result: "usize" } });
   api().CreateMutexW(null, 0, wide(`Global\\baton-${pid}`));
@@ -80,7 +80,7 @@ test("a program can be killed although somebody has taken the name of its job", 
   assert.equal((await status).code, 137);
 });
 
-test("hosts that are silent leave the threads for files free", async () => {
+test("unresponsive hosts don't occupy the threads for file I/O", async () => {
   const [length, pids] = [3 * navigator.hardwareConcurrency, [] as number[]];
   const start = (program: string) => startHost([program, "sleep"], Deno.env.toObject(), (pid) => pids.push(pid));
   const hosts = [...Array.from({ length }, () => start("tool")), start("nowhere")];
@@ -94,7 +94,7 @@ test("hosts that are silent leave the threads for files free", async () => {
   assert.equal((await texts).join(""), "nowhere");
 });
 
-test("a switch carries out a plan of any length when no line comes, and none when it is disarmed", async (folder) => {
+test("a dead man's switch executes a plan of any length when no keepalive comes, and none when it is disarmed", async (folder) => {
   const [mark, log] = [crypto.randomUUID(), `${folder}\\log`];
   const note = (word: string) => ["cmd", "/c", "echo", word, ">>", log] as const;
   const stop = [note("stop"), [...note("fails"), "&", "exit", "1"]] as const;
@@ -121,7 +121,7 @@ test("a switch carries out a plan of any length when no line comes, and none whe
   assert.deepEqual([(await running).status, await os.marked(mark, signal), armed.tied], [137, [], undefined]);
 });
 
-test("a switch on a machine too slow for its shares is late, but leaves nothing", async (folder) => {
+test("a dead man's switch on a machine too slow for its time limits is late, but leaves nothing", async (folder) => {
   const log = `${folder}\\log`;
   const off = [["cmd", "/c", "echo", "address", ">", log]] as const;
   const stop = [["cmd", "/c", "echo", "stop", ">", `${log}2`]] as const;
@@ -132,7 +132,7 @@ test("a switch on a machine too slow for its shares is late, but leaves nothing"
   assert.match(await Deno.readTextFile(log) + await Deno.readTextFile(`${log}2`), /address\s+stop/);
 });
 
-test("a switch takes the last resort at its deadline, unless that has moved or its group is down", async (folder) => {
+test("a dead man's switch takes the last resort at its deadline, unless that has moved or its group is down", async (folder) => {
   const [power, later, pidFile] = ["power", "later", "pid"].map((name) => `${folder}\\${name}`);
   const reasonFile = `${folder}\\reason`;
   const lastResort = { action: "shutdown", ways: [writeCommand(power, "off")], withinMs: 1_000, later, reasonFile };

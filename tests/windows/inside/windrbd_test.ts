@@ -1,4 +1,4 @@
-/** The programs of a mirror as `cmd` starts them. Wine has no WinDRBD, so the test plays its part. */
+/** The helper programs of a mirror disk, as `cmd` starts them. Wine has no WinDRBD, so the test simulates it. */
 import assert from "node:assert/strict";
 import { Questions } from "../../../core/features/mirror/questions.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
@@ -7,7 +7,7 @@ import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
 
 const env = IS_WINE ? { DENO_DIR: Deno.env.get("DENO_DIR")! } : {};
 
-test("the handler lets writes go on only if the agent says so", async (folder) => {
+test("the handler resumes writes only if the agent allows it", async (folder) => {
   const line = `${handlerIn(folder).replaceAll("\\\\", "\\")} fence-peer 60`;
   const ask = async () => (await os.exec(["cmd", "/c", line], { env, signal })).status;
   // "Access denied" is 5, which DRBD would take for a yes.
@@ -24,7 +24,7 @@ test("the handler lets writes go on only if the agent says so", async (folder) =
   assert.equal(await ask(), 1);
 });
 
-test("the removal removes itself only when it has succeeded", async (folder) => {
+test("the removal script deletes itself only when it has succeeded", async (folder) => {
   const file = `${folder}\\remove.cmd`;
   for (const [command, status] of [[["tool", "suspend", "nobody"], 1], [["tool", "nothing"], 0]] as const) {
     await Deno.writeTextFile(file, removalBatch(command));

@@ -1,6 +1,6 @@
 /**
  * The built executable as the service of this Windows, beside a second agent on a simulated machine. It changes the
- * machine, so it is only for one that is thrown away. Wine runs all of it but the address and the restart after a kill.
+ * machine, so it is only for a disposable one. Wine runs all of it but the address and the restart after a kill.
  */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";

@@ -1,19 +1,19 @@
 /**
- * The tie-breaker of a pair. Where agents are killed it must not be `ping`: if a process ends just as one of its pings
- * does, the drivers of Wine deadlock, and from then on every program hangs that asks about a file.
+ * The tie-breaker of a pair. Where agents are killed it must not be `ping`: if a process exits just as one of its pings
+ * completes, the drivers of Wine deadlock, and from then on every program hangs that queries a file.
  *
  * @module
  */
 import { freePort } from "../../../sandbox/demo/ports.ts";
 
-/** A tie-breaker that a test can silence. */
+/** A tie-breaker that a test can make unreachable. */
 export interface Gateway {
   /** Its entry in `cluster.yaml`. */
   yaml: string;
   answer(yes: boolean): Promise<void>;
 }
 
-/** The kernel of this network namespace. */
+/** A ping tie-breaker, answered by the kernel of this network namespace. */
 export const PING_GATEWAY: Gateway = {
   yaml: "{ type: ping, addresses: [127.0.0.1] }",
   answer: (yes) => Deno.writeTextFile("/proc/sys/net/ipv4/icmp_echo_ignore_all", yes ? "0" : "1"),

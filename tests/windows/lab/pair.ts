@@ -1,6 +1,6 @@
 /**
- * A cluster of `baton.exe` on the Windows of Wine, and a simulated Linux machine. Its group is a service and a daemon
- * that a batch file starts. In an emergency the script does not end the daemon, so only its job object can.
+ * A cluster of `baton.exe` under Wine and a simulated Linux machine. Its group is a service and a daemon that a batch
+ * file starts. During self-fencing the script does not stop the daemon, so only its job object can.
  *
  * @module
  */
@@ -13,11 +13,11 @@ import { type Gateway, tcpGateway } from "./gateway.ts";
 import { WORK } from "./root.ts";
 import { built, DRIVE, launch, processes, reboot, SLOW_MS, succeed } from "./windows.ts";
 
-/** The folder of Baton on Windows, and the same as Linux sees it. */
+/** The directory of Baton on Windows, and the same as Linux sees it. */
 export const [HOME, HOME_HERE] = ["C:\\Program Files\\Baton", `${DRIVE}/Program Files/Baton`];
 /** The executable. */
 export const EXE = `${HOME}\\baton.exe`;
-/** The state folder as Linux sees it. */
+/** The state directory as Linux sees it. */
 export const STATE_HERE = `${DRIVE}/ProgramData/baton`;
 
 const [GROUP, OF_BATON] = [/tool\.exe service|daemon\.exe sleep/, /baton\.exe run|__deadmans|__plugin-host/];
@@ -39,7 +39,7 @@ function isBound(port: number): boolean {
 
 /** The two servers. */
 export class Pair implements AsyncDisposable {
-  /** The looks at which both had a part of the group. */
+  /** The number of samples in which both servers had a part of the group. */
   overlaps = 0;
   /** The exit status and the output of the latest agent on Windows, once it has ended. */
   #lastWords = "";
@@ -54,7 +54,9 @@ export class Pair implements AsyncDisposable {
     private readonly gateway: Gateway,
   ) {}
 
-  /** Installs both, and starts the agent on Linux. `more` is added to `cluster.yaml`, `files` lie beside it. */
+  /**
+   * Installs both, and starts the agent on Linux. `more` is added to `cluster.yaml`, and `files` are written beside it.
+   */
   static async make(
     timing: string,
     more = "",
@@ -134,12 +136,12 @@ ${more}`.replaceAll("\n", "\r\n");
     >;
   }
 
-  /** Types a command on Linux. */
+  /** Runs a command on Linux. */
   onLinux(...args: string[]): ReturnType<Machine["baton"]> {
     return this.linux.baton(...args, "--url", this.linux.statusUrl);
   }
 
-  /** Waits until one server has the group online, and both agents say that both could. */
+  /** Waits until one server has the group online, and both agents report that both servers are eligible. */
   async ready(): Promise<void> {
     await this.until("both are ready", async () =>
       [await this.status(), await this.linux.status()].every((seen) => {
@@ -157,7 +159,7 @@ ${more}`.replaceAll("\n", "\r\n");
     await this.until("the group runs on Windows", () => this.group.length === 2);
   }
 
-  /** Cuts Windows off until its emergency stop has succeeded. Returns how long that stop took, in milliseconds. */
+  /** Isolates Windows until it has self-fenced. Returns how long the self-fencing took, in milliseconds. */
   async cutOffWindows(): Promise<number> {
     const cutMs = Date.now();
     const timeOf = (words: string) => {
@@ -202,7 +204,7 @@ ${more}`.replaceAll("\n", "\r\n");
     }
   }
 
-  /** Returns what explains a failure, the most telling first. */
+  /** Returns details for a failure, the most useful first. */
   async #description(): Promise<string> {
     const running = processes(/^C:.*(baton|switch|daemon|cmd|tool\.exe service)/i).map(({ pid, line }) =>
       `${pid} ${line}`

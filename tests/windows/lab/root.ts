@@ -1,5 +1,6 @@
 /**
- * A Debian with Wine 10, and the way into it. Debian 12 has Wine 8, which lacks calls for memory that V8 needs.
+ * Builds a Debian root directory with Wine 10, and runs commands in it. Debian 12 has Wine 8, which lacks memory calls
+ * that V8 needs.
  *
  * @module
  */
@@ -12,16 +13,16 @@ import { run } from "../../lab/commands.ts";
 const SUITE = "trixie";
 const PACKAGES = ["wine64", "wine", "iproute2", "procps", "tini", "gcc-mingw-w64-x86-64-win32"];
 
-/** A Windows as it is after its installation. Each test has a copy. */
+/** The Wine prefix of a freshly installed Windows. Each test has a copy. */
 export const PREFIX = "/opt/prefix";
-/** An empty folder that only root can change. Windows knows it by the same path, on the drive `Z:`. */
+/** An empty directory that only root can change. Windows knows it by the same path, on the drive `Z:`. */
 export const WORK = "/srv";
 /** The last line of a test file whose Wine has crashed. */
 export const WINE_CRASHED = "the server of Wine has crashed";
 /** Keeps Wine from printing notes, and from looking for .NET, a browser and a desktop. */
 export const QUIET = { WINEDEBUG: "-all", WINEDLLOVERRIDES: "mscoree,mshtml,winemenubuilder.exe=", LANG: "C.UTF-8" };
 
-/** Its arguments: the root, folders that appear there under the same path, `--`, and a command. */
+/** Its arguments: the root, directories that appear there under the same path, `--`, and a command. */
 const ENTER = `set -e
 root=$1
 shift

@@ -1,5 +1,5 @@
 /**
- * The Windows of a test file: Wine, in the root that `main.ts` has entered for this file alone.
+ * The Windows of a test file: Wine, in the root directory (`root.ts`) that `main.ts` has entered for this file alone.
  *
  * @module
  */
@@ -22,9 +22,9 @@ export function built(name: "baton-windows-x64.exe" | "baton-linux-x64" | "deno.
   return `${Deno.env.get("BATON_PROGRAMS")}/${name}`;
 }
 
-/** Boots it, with `tool.exe` in its system folder. It ends with the test file. */
+/** Boots Windows, with `tool.exe` in its system directory. It is killed when the test file ends. */
 export async function boot({ privateFiles = false } = {}): Promise<void> {
-  // On Windows new files inherit the rights of their folder. Wine takes them from this mask.
+  // On Windows new files inherit the permissions of their directory. Wine takes them from this mask.
   if (privateFiles) Deno.umask(0o077);
   // Programs and libraries never change, so links will do.
   const copy = `cp -as "$0" "$1" && cd "$0" && cp -a --remove-destination *.reg .update-timestamp dosdevices "$1"`;
@@ -32,12 +32,12 @@ export async function boot({ privateFiles = false } = {}): Promise<void> {
   const source = fileURLToPath(new URL("./tool.c", import.meta.url));
   await run([CC, "-municode", "-o", `${DRIVE}/windows/system32/tool.exe`, source], undefined, SLOW_MS);
   await startWine();
-  // Its programs would wait for ever. The root ends with this process.
+  // After a crash of Wine's server its programs would wait for ever. Killing this process ends everything in the root.
   const watch = `until grep -q 'wineserver crashed' ${WORK}/services.log; do sleep 2; done; echo "$0"; kill -9 $PPID`;
   new Deno.Command("sh", { args: ["-c", watch, WINE_CRASHED], stdin: "null" }).spawn().unref();
 }
 
-/** Ends all programs of Windows and the server of Wine, and starts it again. Files and services stay. */
+/** Kills all Windows programs and Wine's server, and boots again. Files and services stay. */
 export async function reboot(): Promise<void> {
   const variables = Object.entries(WINE_ENV).map((pair) => pair.join("="));
   await run(["env", ...variables, "sh", "-c", "wineserver --kill && wineserver --wait"], undefined, SLOW_MS);
@@ -61,7 +61,7 @@ export function launch(command: readonly string[], { cwd = WORK, env = {} } = {}
 }
 
 /**
- * Starts `deno.exe` in the repository, with the packages that Linux has downloaded. Tests that type `baton` get the
+ * Starts `deno.exe` in the repository, with the packages that Linux has downloaded. Tests that run `baton` get the
  * executable.
  */
 export function launchDeno(...args: string[]): ReturnType<typeof launch> {
