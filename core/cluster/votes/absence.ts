@@ -1,5 +1,5 @@
 /**
- * Says why another server does not count.
+ * Explains why another server is absent from the cluster, for use in log entries and in the status.
  *
  * @module
  */
@@ -7,11 +7,11 @@ import type { Peers } from "../protocol/peers.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 
-/** The servers that do not count at the moment. */
+/** The reasons why servers are absent. */
 export class Absence {
   constructor(private readonly peers: Peers, private readonly fencing: Fencing) {}
 
-  /** Returns why `server` does not count. */
+  /** Returns why `server` is absent. */
   of(server: string): Condition {
     if (this.peers.left(server)) return { kind: "left" };
     if (this.fencing.stopped(server)) return { kind: "off" };

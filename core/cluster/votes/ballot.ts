@@ -1,6 +1,7 @@
 /**
- * A claim of this server before the voters. The server first writes it down here, then asks for votes in its
- * heartbeats, gets answers, and wins or loses. `groups/claims.ts` decides when.
+ * The voting on this server's *claim*, its request for the votes to run a group under a new epoch. The server first
+ * persists its vote for itself, then requests votes in its heartbeats, collects the responses, and wins or loses.
+ * `groups/claims.ts` decides when to claim.
  *
  * @module
  */
@@ -18,7 +19,7 @@ import { isPromisedTo, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 import type { Witness } from "./witness.ts";
 
-/** The claims of one server before the voters. */
+/** The voting on one server's claims. */
 export class Ballot {
   constructor(
     private readonly local: Local,
@@ -39,7 +40,7 @@ export class Ballot {
     return epoch;
   }
 
-  /** Writes a claim down. Returns its epoch, and the vote record that it replaces. */
+  /** Records this server's vote for its own claim. Returns the new epoch, and the vote record that it replaces. */
   claim(group: string): { epoch: number; before: VoteRecord } {
     const before = this.voter.voteRecord(group);
     const epoch = this.#nextEpoch(group);
@@ -49,13 +50,13 @@ export class Ballot {
     return { epoch, before };
   }
 
-  /** Returns whether the claim is on the disk, and so in the heartbeats. */
+  /** Returns whether the claim is persisted, and so is sent in heartbeats. */
   isAsked(run: GroupRun): boolean {
     const claims = run.phase === "claiming" || (run.frozen && run.lease !== null && !isWon(run.lease));
     return claims && isPromisedTo(this.disk.voteRecord(run.name), this.local.me, run.epoch);
   }
 
-  /** Returns why the claim waits too long for the disk, so that nobody has been asked; undefined if it does not. */
+  /** Returns why the claim is stuck on a slow disk, before any vote was requested; undefined if it is not. */
   hangs(run: GroupRun): Disk["slow"] {
     const { slow } = this.disk;
     return slow === undefined || this.isAsked(run) ? undefined : slow;
@@ -72,8 +73,8 @@ export class Ballot {
   }
 
   /**
-   * Returns whether answers that are on their way may still win the claim. If a majority has confirmed it, but too late
-   * for a lease, its next confirmations will be as late. A server that is answered in time has to claim the group.
+   * Returns whether outstanding responses may still win the claim. If a majority has confirmed it, but too late for a
+   * lease, its next confirmations will be just as late. A server that gets timely responses should claim instead.
    */
   isInFlight(lease: Lease): boolean {
     if (this.leases.majority(lease).confirmedMs !== -Infinity && !this.isAgreed(lease)) return false;
@@ -95,14 +96,15 @@ export class Ballot {
   }
 
   /**
-   * Raises the epoch of a carrier if the other server of two remembers an epoch of its own that is no earlier. That can
-   * happen with a weak vote, or after a lost disk, because these remember no epoch. The other server would then confirm
-   * nothing. While the lease lasts it can't have won a later epoch. So the carrier goes on under an epoch that is later
-   * than both, and the other one learns it. Returns the other server; undefined if there is no need.
+   * Raises the active server's epoch if, in a cluster of two, the other server has recorded an epoch of its own that is
+   * at least as high. That can happen with a tie-breaker or after a lost disk, because neither retains epochs. The
+   * other server would then confirm nothing. While the lease is valid, that server can't have won a later epoch. So the
+   * active server continues under an epoch higher than both, which the other one then adopts. Returns the other server;
+   * undefined if no raise is needed.
    *
-   * This is not done with more servers. There a third one could meanwhile win an epoch in between. A server that hears
-   * of the raised epoch, for which no majority has voted, would then take it for won and believe that all earlier ones
-   * are over.
+   * This is not done with more servers, where a third one could meanwhile win an epoch in between. A server that
+   * receives the raised epoch, for which no majority has voted, would then treat it as won and all earlier epochs as
+   * over.
    *
    * The other server may still win the raised epoch. So resources start under it only once a majority has confirmed it.
    */
@@ -125,10 +127,10 @@ export class Ballot {
   }
 
   /**
-   * Lets the holder of a frozen group claim it anew while it runs. Voters that remember a later claim of another server
-   * confirm no earlier epoch, and without them the group may never get the lease for its thaw. This is an ordinary
-   * claim, won only by a majority. Meanwhile the pin keeps others away, whatever the epoch (`freeze/pins.ts`).
-   * Returns the server that remembers such a claim, if a claim begins.
+   * Lets the holder of a frozen group claim it again while it runs. Voters that have recorded a later claim of another
+   * server confirm no earlier epoch, and without them the group may never get the lease that its thaw needs. This is an
+   * ordinary claim, won only by a majority. Meanwhile the freeze excludes other servers, whatever the epoch
+   * (`freeze/pins.ts`). If a claim begins, returns the server that has recorded the competing claim.
    */
   reclaim(run: GroupRun): string | undefined {
     const { name, lease } = run;
@@ -153,16 +155,15 @@ export class Ballot {
   }
 }
 
-// Decides whether answers that are on their way may still win a claim. A server that has answered without a yes has
-// said no.
+// A server that has responded without granting its vote has refused it.
 //
-// A claim waits for a yes that waits for its disk, however long that takes, because no other claim could have that vote
-// sooner. But it does not wait if another server would agree to a new claim. That server remembers a claim of the same
-// epoch that is over, so it can't say yes to this one.
+// A claim waits for a vote that is being persisted, however long that takes, because no other claim could get that vote
+// sooner. But it does not wait if another server would agree to a new claim. That server has recorded a finished claim
+// with the same epoch, so it can't grant this one.
 
 /**
- * Returns whether an answer to the claim of `group` is in flight: a yes that waits for a disk, or the answer of a
- * server that has yet to hear the claim.
+ * Returns whether a response to the claim is outstanding: a vote that is being persisted, or the response of a server
+ * that has not received the claim yet.
  */
 function isInFlight(
   group: string,

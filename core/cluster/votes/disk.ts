@@ -1,39 +1,38 @@
 /**
- * The part of this server's memory that is on its disk, and how long the disk takes.
+ * Tracks which part of this server's durable state has reached the disk, and how long writes take.
  *
- * ## A vote is on disk before anybody hears of it, and heartbeats do not wait for the disk
+ * ## A vote is persisted before it counts, and heartbeats do not wait for the disk
  *
- * The driver writes one state at a time. All changes during a write go into the next one. So there are two memories.
- * This server decides by the first (`Local.durable`). The second (`written`) would survive a power loss, and lags
- * behind during a write. A heartbeat promises only what both contain:
+ * The agent writes one snapshot of the state at a time. Changes during a write go into the next one. So there are two
+ * versions of the state. This server decides by the in-memory state (`Local.durable`). The persisted state (`written`)
+ * would survive a power loss, and lags behind during a write. A heartbeat promises only what both contain:
  *
- * - **Vote records** are sent as they are on the disk. If the memory is ahead, the heartbeat also contains its present
- *   record (`promise`), and confirms nobody: not the holder on the disk, because a decision has already replaced it,
- *   and not the one in the memory, because a power loss would forget it. Epochs never go back. So if both memories name
- *   the same holder and epoch, every state in between does too, and whatever a power loss leaves on the disk keeps the
- *   promise.
- * - **Votes** count if both memories have them. Vote transfers are sent as they are on the disk.
- * - **Everything else** is sent at once, because it is no promise to remember something: what is up here (`idle`,
- *   `status`), what was heard (`acks`), what operators want, and who is ready. If a group is down, this stays true for
- *   its epoch after a power loss, because nothing starts again without a later epoch.
+ * - **Vote records** are sent as persisted. If the in-memory record is ahead, the heartbeat also contains that one
+ *   (`promise`), and confirms no lease: not that of the persisted holder, because a decision has already replaced it,
+ *   and not that of the in-memory holder, because a power loss would erase it. Epochs never decrease. So if both
+ *   versions name the same holder and epoch, so does every state in between, and whatever a power loss leaves on disk
+ *   keeps the promise.
+ * - **Votes** count if both versions have them. Vote transfers are sent as persisted.
+ * - **Everything else** is sent at once, because it is not a promise to remember anything: what runs here (`idle`,
+ *   `status`), what was received (`acks`), operators' requests, and eligibility. A group that is down stays down for
+ *   its epoch even after a power loss, because nothing starts again without a later epoch.
  *
- * The state that a start has read counts as being on the disk, because the reader first makes sure that it is
+ * The state that an agent reads at its start counts as persisted, because the reader first makes sure that it is
  * (`core/agent/state/state_file.ts`).
  *
- * A server asks for votes only when its claim is on the disk, and wins nothing before. So after a restart it remembers
- * every epoch under which it may have had a group. The end in order waits for the disk too, for at most the time of a
- * lease.
+ * A server requests votes only once its claim is persisted, and wins nothing before that. So after a restart it knows
+ * every epoch under which it may have run a group. A graceful exit also waits for the disk, for at most one lease time.
  *
  * ## A slow disk is a property of its server, not of its votes
  *
- * A slow disk delays a yes and nothing else. A carrier keeps its lease by what is already on the disks. A claim waits
- * for a yes that is in flight (`claims.ts`). If this yes is the one that is missing, a tie-breaker stands in for it
- * (`tie_breaker.ts`).
+ * A slow disk delays the granting of a vote and nothing else. An active server keeps its lease on the basis of what is
+ * already persisted. A claim waits for a vote that is being persisted (`claims.ts`). If that is the one missing vote, a
+ * tie-breaker replaces it (`tie_breaker.ts`).
  *
- * A server whose disk takes longer than {@linkcode slowMs} reports this. Placement then names it only if no other
- * server could carry the group as well. If its disk takes longer than a lease lasts, placement names it only if no
- * other server could carry the group at all (`placement.ts`). The server goes on testing its disk, so it is well again
- * when the disk is.
+ * A server reports a disk that takes longer than {@linkcode slowWriteMs}. Placement then chooses that server only if no
+ * other one is equally suitable. If the disk takes longer than a lease, placement chooses it only if no other server
+ * could run the group at all (`placement.ts`). The server keeps testing its disk, so the report ends when the disk
+ * recovers.
  *
  * @module
  */
@@ -49,8 +48,8 @@ import { emptyVoteRecord, type VoteRecord } from "./vote_record.ts";
 import type { Timing } from "../timing.ts";
 
 /**
- * A healthy disk has answered after this time, in milliseconds, and then one heartbeat says everything. Longer:
- * heartbeats are late if a disk is slow. Shorter: more heartbeats.
+ * How long a heartbeat is held back for a write, in milliseconds. A healthy disk is done by then, so one heartbeat can
+ * report everything. A longer time delays heartbeats when the disk is slow; a shorter one causes more heartbeats.
  */
 const HOLD_MS = 20;
 
@@ -58,9 +57,9 @@ const HOLD_MS = 20;
 const PROBE_DETECTION_TIMES = 10;
 
 /**
- * Returns the time above which a disk is slow, in milliseconds. Then another server is named for a group. A claim takes
- * two writes, one here and one at the voter that says yes. Shorter: ordinary hiccups of a disk move groups. Longer: a
- * failover by this server takes longer.
+ * Returns the write time above which a disk counts as slow, so that placement prefers another server, in milliseconds.
+ * A claim takes two writes, one here and one at the voter. With a lower limit, ordinary hiccups of a disk would move
+ * groups. With a higher one, a failover to this server could take longer.
  */
 export function slowMs({ leaseMs }: Pick<Timing, "leaseMs">): number {
   return leaseMs / 4;
@@ -68,7 +67,7 @@ export function slowMs({ leaseMs }: Pick<Timing, "leaseMs">): number {
 
 /** The content of the disk, and how long the writes took. */
 export interface DiskState {
-  /** The memory that would survive a power loss. */
+  /** The state that would survive a power loss. */
   written: DurableState;
   /** The write that is in flight. */
   writing: (Write & { sinceMs: number }) | null;
@@ -78,15 +77,15 @@ export interface DiskState {
   tookMs: number | null;
   /** When the latest write ended. */
   endedMs: number;
-  /** True if the journal knows that the disk is slow. */
+  /** True if it has been logged that the disk is slow. */
   toldSlow: boolean;
   /** True if a write took as long as a lease lasts, and none has been prompt since. */
   hung: boolean;
 }
 
 /**
- * Returns the state at a start. What was read counts as it was read, so this must run before the start changes anything
- * in it.
+ * Returns the state at the agent's start. It copies the durable state as it was read, so it must run before anything
+ * changes that state.
  */
 export function newDisk({ remembers, durable, nowMs }: Local): DiskState {
   return {
@@ -104,7 +103,7 @@ export function newDisk({ remembers, durable, nowMs }: Local): DiskState {
 export class Disk {
   constructor(private readonly state: DiskState, private readonly local: Local) {}
 
-  /** The memory that would survive a power loss. */
+  /** The state that would survive a power loss. */
   get written(): DurableState {
     return this.state.written;
   }
@@ -119,12 +118,12 @@ export class Disk {
     return this.state.written.pins[group] ?? NO_PINS;
   }
 
-  /** Returns the data record of a group that would survive a power loss; undefined if there is none. */
+  /** Returns the group's persisted list of current replicas; undefined if there is none. */
   data(group: string): DataRecord | undefined {
     return this.state.written.data[group];
   }
 
-  /** Returns the votes that both memories have; `mine` are those of the memory that decides. */
+  /** Returns those of the in-memory votes `mine` that the persisted state has too. */
   votes(mine: readonly string[]): string[] {
     const { given, held } = this.state.written.voteTransfer;
     return mine.filter((vote) => vote === this.local.me ? given === null : held[vote] !== undefined);
@@ -150,14 +149,12 @@ export class Disk {
     return this.state.writing === null ? null : this.local.nowMs - this.state.writing.sinceMs;
   }
 
-  /**
-   * True if a write has just begun. A heartbeat then waits a moment, because it can say more when the write has ended.
-   */
+  /** True if a write has just begun. The heartbeat is then held back briefly, so that it can report the result. */
   get brief(): boolean {
     return this.state.writing !== null && this.local.nowMs < this.state.writing.sinceMs + HOLD_MS;
   }
 
-  /** Why another server should be named; undefined if this disk is not slow. */
+  /** Why placement should prefer another server; undefined if this disk is not slow. */
   get slow(): Condition | undefined {
     const waitingMs = this.waitingMs ?? 0;
     const takesMs = this.#takesMs;
@@ -168,9 +165,9 @@ export class Disk {
   }
 
   /**
-   * True if the disk is so slow that a server with recorded errors is better: a write took as long as a lease lasts,
-   * and none has been prompt since. Without this memory, a server whose disk is about that slow would claim and step
-   * back by turns.
+   * True if the disk is so slow that even a server with recorded errors is better: a write took as long as a lease, and
+   * none has been prompt since. Without this hysteresis, a server whose disk is about that slow would alternately claim
+   * and withdraw.
    */
   get hangs(): true | undefined {
     return this.state.hung || this.#takesMs >= this.local.spec.timing.leaseMs ? true : undefined;
@@ -182,7 +179,7 @@ export class Disk {
 
   /**
    * Returns the next write, or undefined if there is nothing to write or a write is in flight. A server that has `left`
-   * tests its disk no more, because its last heartbeat would wait for that.
+   * (is about to exit) makes no more test writes, because they would delay its last heartbeat.
    */
   next(left: boolean): Write | undefined {
     const isProbeDue = !left && this.local.nowMs >= this.#probeMs;
@@ -201,11 +198,11 @@ export class Disk {
     else if (this.state.tookMs <= slowMs(this.local.spec.timing)) this.state.hung = false;
     this.state.writing = null;
     this.state.endedMs = this.local.nowMs;
-    // The next heartbeat can say what had to wait for the disk.
+    // The next heartbeat can report what was waiting for the disk.
     this.local.urgent = true;
   }
 
-  /** Tells the journal when the disk has become slow, or well again. */
+  /** Logs when the disk has become slow, or healthy again. */
   watch(): void {
     const { slow } = this;
     if ((slow !== undefined) === this.state.toldSlow) return;
@@ -218,7 +215,7 @@ export class Disk {
     }
   }
 
-  /** When to look at the disk again if nothing is written before. */
+  /** When the engine must check the disk again, if nothing is written before then. */
   get wakeMs(): number {
     if (this.state.writing === null) return this.#probeMs;
     const { sinceMs } = this.state.writing;

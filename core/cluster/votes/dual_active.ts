@@ -1,10 +1,10 @@
 /**
- * Handles two carriers that find each other.
+ * Handles a split brain: two servers find that both run the same group.
  *
- * With sound votes only the later epoch can have a lease, so the earlier carrier stops. (It overslept the end of its
- * own lease.) With a weak vote, both may have been told that they are not cut off. Then both stop until an operator has
- * looked, because a machine can't know which of the two histories should live on. But if the file names a survivor, the
- * group starts again there once both are down.
+ * With strong votes, only the later epoch can have a lease, so the server with the earlier epoch stops. (It stalled
+ * past the end of its own lease.) With a tie-breaker's weak vote, both may hold a lease. Then both stop until an
+ * operator intervenes, because Baton can't know which server's data should survive. But if the configuration names a
+ * `survivor`, the group starts again there once both are down.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import { isPromisedTo } from "./vote_record.ts";
 import { mayBeActive } from "../groups/status.ts";
 import type { Voter } from "./voter.ts";
 
-/** Finds others that carry what this server carries. */
+/** Detects other servers that run a group that this server runs. */
 export class DualActive {
   constructor(
     private readonly local: Local,
@@ -31,13 +31,14 @@ export class DualActive {
       const news = heartbeat.groups[run.name];
       if (!run.active || run.fenced || !news) continue;
       const settled = this.#settled(run, heartbeat.from);
-      // A group in an emergency stop stops anyway, but it must not start again by itself if the other one does not.
+      // A group that is self-fencing stops anyway, but it must not restart automatically if the other server's does
+      // not.
       if (!this.#clash(run, heartbeat.from, news) || (run.phase === "emergency-stop" && settled)) continue;
       this.#stop(run, heartbeat.from, decided(news).epoch, settled);
     }
   }
 
-  /** Returns whether the sender carries the group too, or this server's own vote has gone to another. */
+  /** Returns whether the sender also runs the group, or this server's own vote has gone to another server. */
   #clash(run: GroupRun, from: string, news: GroupNews): boolean {
     const { status } = news;
     const voteRecord = decided(news);
@@ -48,7 +49,7 @@ export class DualActive {
   }
 
   /**
-   * Returns whether nothing is left to decide: votes are sound, or an operator or the file has decided about the group.
+   * Returns whether nothing is left to decide: the votes are strong, or an operator or `survivor` has decided already.
    */
   #settled(run: GroupRun, from: string): boolean {
     const { survivor, tieBreaker } = this.local.spec;
@@ -56,7 +57,7 @@ export class DualActive {
     return this.#survives(from) && this.intents.wanted(run.name) === survivor;
   }
 
-  /** Returns whether one of the two is the named survivor. */
+  /** Returns whether this server or `from` is the configured survivor. */
   #survives(from: string): boolean {
     const { survivor } = this.local.spec;
     return survivor === this.local.me || survivor === from;
@@ -67,7 +68,7 @@ export class DualActive {
     const carriers = [{ server: from, epoch }, { server: me, epoch: run.epoch }];
     const stops = tieBreaker ? null : me;
     this.local.say(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers, stops }));
-    // An intent reaches every server, including those that were away, and outlives a restart.
+    // Record the outcome as an intent, which reaches every server, even one that is down now, and survives a restart.
     if (!settled) {
       const wish = this.#survives(from) && survivor !== undefined ? { run: true, to: survivor } : { run: false };
       this.intents.want(run.name, wish, { kind: "dual-active", carriers });

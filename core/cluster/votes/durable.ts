@@ -1,6 +1,6 @@
 /**
- * The memory that must survive a restart and a power loss. The server promises nothing of it before it is on the disk
- * (`disk.ts`).
+ * The engine's durable state, which must survive a restart and a power loss. A server makes no promise based on it
+ * before it is on disk (`disk.ts`).
  *
  * @module
  */
@@ -12,89 +12,91 @@ import type { Intent } from "../protocol/message.ts";
 import type { Standing } from "../protocol/standing.ts";
 import type { VoteRecord } from "./vote_record.ts";
 
-/** The cluster version of agents that say nothing about versions (`protocol/cluster_version.ts`). */
+/** The cluster version of agents that report no version (`protocol/cluster_version.ts`). */
 export const FIRST_VERSION = 1;
-/** The newest cluster version that this code speaks. */
+/** The newest cluster version that this code supports. */
 export const NEWEST_VERSION = 2;
 /** The cluster version from which voters wait for the `stopTime` of a group. */
 export const STOP_TIME_VERSION = 2;
 
-/** The cluster version from which servers remember editions of the file, and each other's machines (`files`). */
+/** The cluster version from which servers persist configuration revisions and each other's machine IDs. */
 export const EDITIONS_VERSION = 2;
 
-/** A write for the driver, which answers with `written` and the same number. */
+/** A write for the agent to execute. The agent responds with a `written` event that has the same number. */
 export interface Write {
   number: number;
   state: DurableState;
 }
 
-/** The durable memory of one server. */
+/** The durable state of one server. */
 export interface DurableState {
-  /** The cluster version in use. Left out: the first. */
+  /** The cluster version in use. Default: the first. */
   version?: number;
   voteRecords: Record<string, VoteRecord>;
-  /** Group -> its pins (`freeze/pins.ts`). */
+  /** Group -> its pins, which reserve it for a server (`freeze/pins.ts`). */
   pins: Record<string, GroupPins>;
-  /** Group -> the latest record of its data (`copies/copies.ts`). A group without an entry has none. */
+  /** Group -> its latest data record, which lists the current replicas (`copies/copies.ts`). It may have none. */
   data: Record<string, DataRecord>;
   /**
-   * Group whose copy here has failed, and may lack something -> the volumes of the copies that were connected then. The
-   * copy counts again when a record counts this failure.
+   * Group whose local replica has failed and may lack writes -> the volumes of the replicas that were connected then.
+   * The replica counts again once a data record includes this failure.
    */
   lacking: Record<string, Readonly<Record<string, string>>>;
-  /** Group -> the volume of each server, as the latest record that named one. */
+  /** Group -> each server's volume, according to the latest data record that named one. */
   volumes: Record<string, Readonly<Record<string, string>>>;
-  /** Group -> how often its copy here has failed. */
+  /** Group -> how often its local replica has failed. */
   failures: Record<string, number>;
-  /** Groups of whose data this server may have forgotten a record (`copies/copy_fitness.ts`). */
+  /** Groups for which this server may have lost a data record (`copies/copy_fitness.ts`). */
   forgot: Record<string, true>;
   intents: Record<string, Intent>;
-  /** Group -> the latest version of its intent whose move has been dealt with, so that no move happens twice. */
+  /** Group -> the latest version of its intent whose move has been executed, so that no move happens twice. */
   served: Record<string, number>;
-  /** Drained servers, suspended monitors and reset groups. Left out: nobody has asked for any. */
+  /** Drained servers, suspended monitors and group resets. Absent if there has been no such request. */
   standing?: Standing;
   voteTransfer: DurableVoteTransfer;
   /** The longest time for which this server has promised to wait for a silent holder, in milliseconds. */
   detectionMs: number;
-  /** Group -> the longer wait that this server has promised for it (`protocol/group_waits.ts`). Left out: none. */
+  /** Group -> the longer wait that this server has promised for it (`protocol/group_waits.ts`). Absent if none. */
   waitsMs?: Record<string, number>;
   /**
-   * How long other servers said that they wait, in milliseconds. After a restart, a server with other times may be out
-   * of sight.
+   * Server -> the wait that it last announced, in milliseconds. It is persisted because a server with a different
+   * timing may be unreachable after this one restarts.
    */
   theirDetectionMs: Record<string, number>;
   /**
-   * Servers that were certainly off since this server lost its memory, by the word of an operator. It need not hear
-   * them before it votes (`forgetful.ts`). Left out: there are none.
+   * Servers that an operator has confirmed to be off since this server lost its state. It need not wait for their
+   * heartbeats before it votes (`forgetful.ts`). Absent if there are none.
    */
   vouched?: string[];
-  /** The edition of the file (`files/editions.ts`). Left out: there has been none. */
+  /** The configuration revision (`files/editions.ts`). Absent if there has been none. */
   editions?: EditionRecord;
-  /** Server -> its machine. Left out: none is known. */
+  /** Server -> its machine. Absent if none is known. */
   machines?: Record<string, KnownMachine>;
 }
 
-/** Votes given away and held for others (`vote_transfer.ts`). */
+/** Votes transferred to others and held for others (`vote_transfer.ts`). */
 export interface DurableVoteTransfer {
-  /** The server's own vote, if it gave it away; null while it holds it. */
+  /** The transfer of this server's own vote; null while it holds that vote. */
   given: { to: string; serial: number; votes: Record<string, number> } | null;
-  /** The serial number of the latest transfer of the own vote. */
+  /** The serial number of the latest transfer of this server's own vote. */
   serial: number;
   held: Record<string, number>;
-  /** Vote transfers that are over. The own entry exists once the own serial number is known for certain. */
+  /**
+   * Server -> its latest closed transfer. This server's own entry exists once its serial number is known for certain.
+   */
   closed: Record<string, number>;
   /** Votes of others that this server passed on: server -> serial number. */
   moved: Record<string, number>;
-  /** Servers whose vote may have passed through here before this server lost its memory. */
+  /** Servers whose vote may have passed through this server before it lost its state. */
   unsure: string[];
 }
 
-/** Returns the cluster version of a memory. */
+/** Returns the cluster version of a durable state. */
 export function versionOf({ version = FIRST_VERSION }: DurableState): number {
   return version;
 }
 
-/** Returns the memory of a server that has heard all the others, and has never voted. */
+/** Returns the state of a server that has been in contact with all the others, and has never voted. */
 export function acquainted(me: string, version = NEWEST_VERSION): DurableState {
   const state = emptyDurableState();
   if (version > FIRST_VERSION) state.version = version;
@@ -102,7 +104,7 @@ export function acquainted(me: string, version = NEWEST_VERSION): DurableState {
   return state;
 }
 
-/** Returns the memory of a server that starts for the first time. */
+/** Returns the state of a server that starts for the first time. */
 export function emptyDurableState(): DurableState {
   return {
     voteRecords: {},

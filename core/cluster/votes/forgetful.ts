@@ -1,48 +1,49 @@
 /**
- * A voter without memory: at its first start, or after a lost disk. It says nothing until it can't have forgotten
- * anything that still matters.
+ * The rule for a voter without stored state: at its first start, or after the loss of its disk. It abstains until it
+ * can no longer be missing anything that still matters.
  *
  * ## The rule
  *
- * Such a voter B first hears every other server, and takes over the latest vote records and all pins that it hears of.
- * With a tie-breaker, the word of an operator that a server is off will do instead (`baton confirm-stopped`).
+ * Such a voter B first waits for a heartbeat from every other server, and adopts the latest vote records and all *pins*
+ * (records that reserve a group for one server, `freeze/pins.ts`) in them. With a tie-breaker, an operator's
+ * confirmation that a server is off (`baton confirm-stopped`) replaces that server's heartbeat.
  *
  * ## Why nothing is missing then
  *
- * - **A yes that helped a server to win a majority.** Another voter of that majority knows the winner, and B has heard
- *   it. Without this, B could help to win the same epoch twice, and the others would believe the first holder of that
- *   epoch when it returns.
- *   A later claim that never won does not hide that winner (`recalled` in `vote_record.ts`).
- * - **A tie-breaker** remembers no yes. So with one, only the holder itself may know of the group: B has heard it, or
- *   it was off at a moment after B's loss. Then its groups went down with it.
- * - **A pin** (`freeze/pins.ts`). Its holder A is silent for as long as its agent is away, so silence proves nothing,
- *   however long it lasts. Of two servers with a tie-breaker only A remembers the pin after B's loss. B gets the group
- *   only when it has heard A, and so has the pin, or when A was off. If A was off, its boot is over, and after the next
- *   one A removes what is left of the group instead of going on with it.
+ * - **A vote that helped a server to win a majority.** Another voter of that majority knows the winner, and B has its
+ *   heartbeat. Otherwise B could help two servers to win the same epoch, and the others would trust the first holder of
+ *   that epoch when it returns. A later claim that never won does not hide that winner (`recoverRecord` in
+ *   `vote_record.ts`).
+ * - **A tie-breaker** records no votes. So with one, the holder may be the only server that knows that it runs the
+ *   group. Either B has its heartbeat, or it was off at some time after B's loss, and its groups went down with it.
+ * - **A pin.** Its holder A is silent for as long as its agent is down, so silence proves nothing, however long it
+ *   lasts. With two servers and a tie-breaker, only A still has the pin after B's loss. B gets the group only when it
+ *   has A's heartbeat, and so the pin, or when A was off. If A was off, it must boot again, and then stops what is left
+ *   of the group instead of adopting it.
  *
- * A **fence** can't take the place of the operator. It would have to stop a machine of which B knows nothing, and so a
- * frozen group that runs there. B does not even order it, because only a server that would win fences others.
+ * A **fence** can't replace the operator. It would have to power off a machine about which B knows nothing, and with it
+ * any frozen group that runs there. B does not even try, because only a server that would win fences others.
  *
- * Without a tie-breaker the word of an operator is not enough. There, epochs are unique only because two majorities
- * share a vote that remembers, and a server that is off may know of a later epoch.
+ * Without a tie-breaker, an operator's confirmation is not enough. Epochs are then unique only because any two
+ * majorities share a vote that has kept its state, and a server that is off may know of a later epoch.
  *
- * ## The price
+ * ## The cost
  *
- * One server of a new cluster does not serve alone before somebody has said that the others are off. The same holds if
- * one server is lost and the other one has lost its disk. This takes two losses, or a new cluster, and somebody is
- * there in both cases. The other way out would be to refuse freezes where one lost disk forgets them. That would take
- * maintenance without an interruption from every cluster of two servers with a tie-breaker, on every day.
+ * One server of a new cluster does not run groups alone until an operator has confirmed that the others are off. The
+ * same holds if one server is lost and the other has lost its disk. This takes two failures or a new cluster, and an
+ * operator is at hand in both cases. The alternative would be to refuse a freeze wherever one lost disk could erase it.
+ * That would deny maintenance without downtime to every cluster of two servers with a tie-breaker, at all times.
  *
  * @module
  */
 import type { Local } from "../local.ts";
 
-/** Returns the servers that a voter without memory still has to hear, apart from those that it has `listened` to. */
+/** Returns the servers whose heartbeat a voter without stored state still needs. It has those of `received`. */
 export function unheardBy({ others, durable }: Local, listened: ReadonlySet<string>): string[] {
   return others.filter((server) => !listened.has(server) && durable.vouched?.includes(server) !== true);
 }
 
-/** Notes that `server` is off by the word of an operator. Returns false if that is no help here. */
+/** Records an operator's confirmation that `server` is off. Returns false if that does not help here. */
 export function vouchFor(server: string, local: Local, listened: ReadonlySet<string>): boolean {
   if (!local.spec.tieBreaker || !unheardBy(local, listened).includes(server)) return false;
   local.durable.vouched = [...local.durable.vouched ?? [], server];

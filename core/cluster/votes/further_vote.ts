@@ -1,5 +1,6 @@
 /**
- * The vote that belongs to no server: that of the tie-breaker or of the witness. A cluster has at most one of them.
+ * A common interface to the vote that belongs to no server: that of the tie-breaker or of the witness. A cluster has at
+ * most one of the two.
  *
  * @module
  */
@@ -12,7 +13,7 @@ import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "./vote_names.ts";
 import type { VoteRecord } from "./vote_record.ts";
 import type { Witness } from "./witness.ts";
 
-/** The further vote as one server sees it. */
+/** The external vote as one server sees it. */
 export class FurtherVote {
   constructor(
     private readonly local: Local,
@@ -21,13 +22,15 @@ export class FurtherVote {
     private readonly witness: Witness,
   ) {}
 
-  /** Returns the vote if it is in reach, whatever it thinks of `group`; without `group`, of any group. */
+  /**
+   * Returns the vote's name if it is reachable for `group` (default: any group), whether or not it would be granted.
+   */
   visible(group?: string): string | undefined {
     if (this.tieBreaker.fresh) return TIE_BREAKER_VOTE;
     return this.witness.fresh(group) ? WITNESS_VOTE : undefined;
   }
 
-  /** True if it would support a claim of this server if all the others had left. */
+  /** True if the vote would support a claim of this server if all other servers had left. */
   get supports(): boolean {
     const { groups, witness } = this.local.spec;
     if (!witness) return groups.every(({ name }) => this.tieBreaker.isSettled(this.waits.waitMs(name)));
@@ -37,8 +40,8 @@ export class FurtherVote {
   }
 
   /**
-   * Returns the vote if it would agree to a claim of this server, or why it would not; undefined if the cluster has no
-   * such vote. `agreeing`: the servers that would agree.
+   * Returns the vote if it would be granted to this server, or why it would not; undefined if the cluster has no
+   * external vote. `agreeing` are the servers that would grant theirs.
    */
   agreement(group: string, agreeing: ReadonlySet<string>): { vote: string } | { refusal: Why } | undefined {
     const { tieBreaker, witness } = this.local.spec;
@@ -49,7 +52,7 @@ export class FurtherVote {
     return refusal === undefined ? { vote: tieBreaker ? TIE_BREAKER_VOTE : WITNESS_VOTE } : { refusal };
   }
 
-  /** Returns what it remembers of a group, if it is one of `votes`. */
+  /** Returns the witness's record of the group, if the witness is among `votes`. */
   records(group: string, votes: readonly string[]): VoteRecord[] {
     const record = votes.includes(WITNESS_VOTE) ? this.witness.voteRecord(group) : undefined;
     return record ? [record] : [];

@@ -1,16 +1,17 @@
 /**
- * The lease: how long this server may serve a group, counted in votes.
+ * Computes how long this server may run a group, from the votes that have confirmed its heartbeats.
  *
- * - A vote confirms the *send* time of the heartbeat that it answers, never the arrival of the answer. So a late answer
- *   gives no more right than a prompt one.
- * - The lease ends `leaseMs` after the send time that a majority of votes has confirmed.
- * - Nothing that comes after its end extends it. A server that has lost its lease starts again with a claim.
+ * - A vote confirms the *send* time of the heartbeat that it acknowledges, never the arrival time of the
+ *   acknowledgement. So a late acknowledgement gives no longer a lease than a prompt one.
+ * - The lease expires `leaseMs` after the send time that a majority of votes has confirmed.
+ * - Nothing that arrives after the expiry extends the lease. A server that has lost its lease must claim again.
  *
- * A yes that is not yet on the voter's disk confirms nothing. But the voter says it, hears this server, and gives the
- * group to nobody else. So the tie-breaker may speak for this voter if its disk takes too long (`tie_breaker.ts`).
+ * A granted vote that the voter has not persisted yet confirms nothing. But the voter announces it, receives this
+ * server's heartbeats, and grants the group to no other server. So the tie-breaker may stand in for this voter if its
+ * disk takes too long (`tie_breaker.ts`).
  *
  * Leases are from Gray and Cheriton, "Leases: An Efficient Fault-Tolerant Mechanism for Distributed File Cache
- * Consistency" (1989). That heartbeats renew them, counted from their sending, is from Ongaro's thesis on Raft,
+ * Consistency" (1989). Their renewal by heartbeats, counted from the send time, is from Ongaro's thesis on Raft,
  * "Consensus: Bridging Theory and Practice" (2014), section 6.4.
  *
  * @module
@@ -37,7 +38,7 @@ export interface Majority {
   votes: string[];
 }
 
-/** Returns the `needed`-latest time among `votes` (vote -> time that it confirms). */
+/** Returns the latest time that at least `needed` of `votes` (vote -> confirmed time) have confirmed. */
 export function majorityOf(votes: ReadonlyMap<string, number>, needed: number): Majority {
   const sorted = [...votes].sort((a, b) => b[1] - a[1]);
   const last = sorted[needed - 1];
@@ -45,7 +46,7 @@ export function majorityOf(votes: ReadonlyMap<string, number>, needed: number): 
   return { confirmedMs: last[1], votes: sorted.filter(([, ms]) => ms >= last[1]).map(([vote]) => vote) };
 }
 
-/** Inserts a time into `times`, which begins with the latest. */
+/** Inserts a time into `times`, which is sorted with the latest first. */
 function putInOrder(times: number[], ms: number): void {
   let at = times.length;
   for (; at > 0 && times[at - 1]! < ms; at--) times[at] = times[at - 1]!;
@@ -67,7 +68,7 @@ export class Leases {
     private readonly fencing: Fencing,
   ) {}
 
-  /** Counts what a heartbeat confirms. */
+  /** Records the confirmations in a heartbeat. */
   receive(lease: Lease, heartbeat: AdmittedHeartbeat): void {
     if (lease.next) this.receive(lease.next, heartbeat);
     const { me, incarnation } = this.local;
@@ -83,26 +84,26 @@ export class Leases {
   }
 
   /**
-   * Remembers the votes that confirm without a message, because a vote that is given back has confirmed until that
-   * moment. Returns when the right to serve ends, as `untilMs` does.
+   * Records the votes that confirm without a message, because a vote that is later returned to its owner has confirmed
+   * up to that moment. Returns when the lease expires, as `untilMs` does.
    */
   count(lease: Lease): number {
     for (const vote of this.#present(lease)) lease.confirmedMs.set(vote, this.local.nowMs);
     return this.#untilMs(lease, NOBODY);
   }
 
-  /** Returns the time that a majority confirms now. It can leave out the vote `without`. */
+  /** Returns the time that a majority has confirmed, optionally ignoring the vote `without`. */
   majority(lease: Lease, without?: string): Majority {
     return majorityOf(this.#votes(lease, without), this.local.majority);
   }
 
-  /** Returns the votes whose confirmations have not run out. */
+  /** Returns the votes whose confirmations have not expired. */
   confirming(lease: Lease): string[] {
     const lasts = (ms: number) => ms + lease.timing.leaseMs - this.resumeCheck.suspendedSince(ms) > this.local.nowMs;
     return [...this.#votes(lease)].filter(([, ms]) => lasts(ms)).map(([vote]) => vote);
   }
 
-  /** Lets a lease keep what the present votes have confirmed, before only those of `voters` count. */
+  /** Preserves the time that the current votes have confirmed, before the voter set changes to `voters`. */
   carryOver(lease: Lease, voters: readonly string[]): void {
     if (isWon(lease)) lease.heldMs = Math.max(lease.heldMs ?? -Infinity, this.majority(lease).confirmedMs);
     for (const vote of lease.confirmedMs.keys()) if (!voters.includes(vote)) lease.confirmedMs.delete(vote);
@@ -117,21 +118,24 @@ export class Leases {
     return votes;
   }
 
-  /** Returns when the right to serve ends, on this server's clock; -Infinity if there is none. */
+  /** Returns when the lease expires, on this server's clock; -Infinity if there is none. */
   untilMs(lease: Lease | null): number {
     return lease === null ? -Infinity : this.#untilMs(lease, this.#present(lease));
   }
 
-  /** Returns the same for a lease that has ended, by what was sent since; -Infinity if no majority has confirmed that. */
+  /**
+   * Like `untilMs` for a lease that has ended, counting only heartbeats sent since; -Infinity if no majority has
+   * confirmed one.
+   */
   renewedUntilMs(lease: Lease | null): number {
     return lease !== null && this.majority(lease).confirmedMs > (lease.endedMs ?? Infinity)
       ? this.untilMs(lease)
       : -Infinity;
   }
 
-  /** The votes in `present` confirm at this moment, whatever the lease remembers of them. */
+  /** The votes in `present` confirm the current time, whatever the lease has recorded for them. */
   #untilMs(lease: Lease, present: readonly string[]): number {
-    // This is `majority` without the names, because each step asks it several times.
+    // This is `majority` without the names of the votes, because each step calls it several times.
     const times: number[] = [];
     for (const [vote, ms] of lease.confirmedMs) putInOrder(times, present.includes(vote) ? this.local.nowMs : ms);
     for (const vote of present) if (!lease.confirmedMs.has(vote)) putInOrder(times, this.local.nowMs);
@@ -173,16 +177,16 @@ export class Leases {
   }
 
   /**
-   * Returns the servers that the tie-breaker need not wait for. A yes that is in flight gets a moment to arrive as a
-   * vote.
+   * Returns the servers that the tie-breaker need not wait for. A vote that is being persisted first gets a moment to
+   * arrive.
    */
   #settled({ askedMs, promisingMs, agreeingMs }: Lease): ReadonlyMap<string, number> {
     return this.local.nowMs - askedMs >= slowMs(this.local.spec.timing) ? promisingMs : agreeingMs;
   }
 
   /**
-   * Returns the latest time that `vote` has confirmed, on this server's clock. For a server this is its own word, not
-   * that of a server that holds its vote.
+   * Returns the latest time that `vote` has confirmed, on this server's clock. For a server, only its own confirmations
+   * count here, not those of a server that holds its vote.
    */
   confirmedMs(lease: Lease, vote: string): number {
     const isServer = this.local.spec.servers.includes(vote);

@@ -1,56 +1,62 @@
 /**
- * A lease as data: the epoch that was claimed, and the confirmations so far. `lease.ts` says how long it lasts.
+ * The data of a lease: the claimed epoch, and the confirmations so far. A vote *confirms* a lease by acknowledging a
+ * heartbeat while it is granted to this server. `lease.ts` computes how long the lease lasts.
+ *
+ * When the configured timing changes, a lease passes through a *bridge*: a transitional lease that is safe under both
+ * the old and the new timing (`files/retiming.ts`).
  *
  * @module
  */
 import type { GroupTiming } from "../timing.ts";
 
-/** The right to serve one group under one epoch, and its confirmations. */
+/** The right to run one group under one epoch, and its confirmations. */
 export interface Lease {
   readonly group: string;
-  /** Its times. Only {@linkcode shorten} and the end of a bridge change them. */
+  /** Only {@linkcode shorten} and the end of a bridge change the timing. */
   timing: GroupTiming;
-  /** The times with a shorter lease and a stop that is longer by as much, to which it changes as soon as it can. */
+  /** A timing with a shorter lease and a correspondingly longer stop time, which takes effect as soon as possible. */
   shorter?: GroupTiming;
-  /** True if the group has turned out to need its stop time. */
+  /** True if the group has turned out to need the full stop time, because it can't be killed at once. */
   isUnseen?: true;
-  /** True if the file has other times for it by now (`files/retiming.ts`). */
+  /** True if the configuration now gives the group a different timing. */
   isStale?: true;
-  /** The bridge to those times, while it collects its confirmations. */
+  /** The bridge to that timing, while it collects its confirmations. */
   next?: Lease;
-  /** If it is such a bridge: the times that follow, and the order to the agent for which they wait. */
+  /** If this lease is a bridge: the timing that follows, and the command to the agent that must complete first. */
   bridge?: { to: GroupTiming; request: number; askedMs: number };
-  /** How many bridges it has crossed. */
+  /** How many timing changes it has gone through. */
   retimings?: number;
-  /** The time that a majority had confirmed when other votes began to count. */
+  /** The time that a majority had confirmed when the voter set changed. */
   heldMs?: number;
-  /** The further time for a restart of the agent (`freeze/restarts.ts`). */
+  /** The extra time for a restart of the agent (`freeze/restarts.ts`). */
   extension?: LeaseExtension;
   /**
-   * Grows if the holder goes on under a later epoch. Earlier confirmations stay valid, because the right is the same.
+   * Grows if the holder continues under a later epoch. Earlier confirmations stay valid, because it is the same lease.
    */
   epoch: number;
-  /** Until a majority has confirmed a raised epoch: the one that it has granted, and the time of the raise. */
+  /** Until a majority has confirmed a raised epoch: the epoch that the majority granted, and the time of the raise. */
   raised?: { from: number; atMs: number };
   /** Vote -> the latest send time it has confirmed for this epoch. */
   readonly confirmedMs: Map<string, number>;
-  /** Servers that confirm by themselves -> the latest send time. The tie-breaker never speaks for them. */
+  /** Server that has itself confirmed the lease -> the latest send time. The tie-breaker never stands in for these. */
   readonly agreeingMs: Map<string, number>;
   /**
-   * Servers that say yes, on their disk or not yet -> the time up to which the tie-breaker may confirm beside them: the
-   * latest send time, and by how much longer than the detection time they wait.
+   * Server that has granted its vote, persisted or not -> the time up to which the tie-breaker may confirm despite it:
+   * the latest send time, plus however much longer than the detection time that server waits.
    */
   readonly promisingMs: Map<string, number>;
-  /** When others were asked for the group; Infinity before that. */
+  /** When votes were first requested; Infinity before that. */
   askedMs: number;
   /**
    * When the claim was won; null before that. From then on the tie-breaker may stand in for a voter that has just
    * become unreachable.
    */
   wonMs: number | null;
-  /** When the lease ended, on this server's clock. Later confirmations only say that nobody else has the group. */
+  /**
+   * When the lease ended, on this server's clock. Later confirmations only prove that no other server has the group.
+   */
   endedMs: number | null;
-  /** Nothing that was sent up to this time confirms it (`waivers.ts`). */
+  /** The lease was waived at this time: no heartbeat sent until then can confirm it (`waivers.ts`). */
   waivedMs?: number;
 }
 
@@ -60,12 +66,12 @@ export interface LeaseExtension {
   fencedMs: number;
 }
 
-/** Returns when an extended lease with these times ends. */
+/** Returns when an extended lease with this timing expires. */
 export function extendedUntilMs({ fencedMs }: LeaseExtension, { pauseMs, stopMs }: GroupTiming): number {
   return fencedMs - pauseMs - stopMs;
 }
 
-/** Returns the lease of a claim before anybody was asked. */
+/** Returns the lease for a new claim, before any vote is requested. */
 export function newLease(group: string, epoch: number, timing: GroupTiming): Lease {
   return {
     group,
@@ -81,9 +87,9 @@ export function newLease(group: string, epoch: number, timing: GroupTiming): Lea
 }
 
 /**
- * Changes to the shorter times of a lease that lasts for `leftMs`, if it would not be over under them. The stop time
- * counts from the end of the lease, so one that had ended in the past would get time that belongs to the next carrier.
- * The sum of lease and stop stays, so every deadline that a switch or a watchdog already has stays safe.
+ * Switches a lease that has `leftMs` left to its shorter timing, unless it would then have expired already. The stop
+ * time counts from the expiry, so an expiry in the past would take time that belongs to the next active server. The sum
+ * of lease and stop time is unchanged, so every deadline that a dead man's switch or a watchdog already has stays safe.
  */
 export function shorten(lease: Lease, leftMs: number): void {
   const { timing, shorter } = lease;
@@ -92,7 +98,7 @@ export function shorten(lease: Lease, leftMs: number): void {
   delete lease.shorter;
 }
 
-/** Notes that a lease has to change to other times than it was about to. */
+/** Marks the lease's timing as outdated, and cancels any change of timing that was in progress. */
 export function outdate(lease: Lease): void {
   lease.isStale = true;
   delete lease.next;
@@ -109,7 +115,7 @@ export function confirm({ confirmedMs, waivedMs = -Infinity }: Lease, vote: stri
   if (sentMs > waivedMs) put(confirmedMs, vote, sentMs);
 }
 
-/** Gives up all confirmations of what was sent up to `nowMs`, including those that are still to come. */
+/** Discards all confirmations of heartbeats sent up to `nowMs`, including those that have yet to arrive. */
 export function waive(lease: Lease, nowMs: number): void {
   lease.waivedMs = lease.endedMs = nowMs;
   lease.confirmedMs.clear();
@@ -117,7 +123,7 @@ export function waive(lease: Lease, nowMs: number): void {
   delete lease.extension;
 }
 
-/** Notes a time, unless a later one is there. */
+/** Records a time, unless a later one is recorded already. */
 export function put(times: Map<string, number>, who: string, sentMs: number): void {
   times.set(who, Math.max(sentMs, times.get(who) ?? -Infinity));
 }

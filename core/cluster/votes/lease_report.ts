@@ -1,5 +1,5 @@
 /**
- * Says why the lease of a group is as it is: the votes that have confirmed nothing lately, and why.
+ * Explains why a lease has not been renewed: which votes have confirmed nothing recently, and why.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export class LeaseReport {
     private readonly absence: Absence,
   ) {}
 
-  /** Returns why the lease is as it is. */
+  /** Returns when a majority last confirmed the lease, and why the other votes are missing. */
   explain(lease: Lease | null): Why {
     const { totalVotes: total, majority: needed } = this.local;
     const confirmedMs = lease === null ? -Infinity : this.leases.majority(lease).confirmedMs;
@@ -36,7 +36,7 @@ export class LeaseReport {
     return { kind: "last-confirmed", needed, total, agoMs, limitMs: lease.timing.leaseMs, absent };
   }
 
-  /** Returns why `server` confirmed nothing later. */
+  /** Returns why `server` has not confirmed a later heartbeat. */
   #wanting(server: string, lease: Lease): Condition {
     const deaf = this.peers.deaf(server, this.leases.confirmedMs(lease, server));
     if (deaf && !this.peers.listens(server)) return { kind: "deaf", whom: this.local.me };

@@ -1,29 +1,29 @@
 /**
- * The release of a dead man's switch. When an agent dies, its switch stops the group within a moment, and then says so.
- * The other servers need not wait for the detection time.
+ * Handles the *release* that a dead man's switch sends. When an agent dies, its switch (a separate process) stops the
+ * group at once, and then reports that to the other servers. They need not wait for the detection time.
  *
- * ## Why there is still one carrier
+ * ## Why there is still at most one active server
  *
- * `voter.ts` lets a voter give a group away when its holder has released it: nothing of the group is active there, and
- * nothing will be under this epoch. A switch sends a release only if that is true:
+ * `voter.ts` lets a voter grant a group to another server once its holder has released it: nothing of the group is
+ * active there, and nothing will be under this epoch. A switch sends a release only if that is true:
  *
- * 1. *Nothing is active.* The switch has a command for each resource, and all have succeeded. Afterwards it has found
- *    no address and no process of the group (`core/os/send_release.ts`).
- * 2. *Nothing is on its way.* The agent had no order in flight, and no change in EC2 without an answer
- *    (`core/agent/groups/group_orders.ts`). Such a change could undo that of the next carrier.
- * 3. *This incarnation starts nothing.* The switch has read to the end of its pipe, which only the death of the agent
- *    closes. A switch that fires beside a living agent sends nothing.
- * 4. *The next incarnation starts nothing under this epoch.* It claims a later one. It only goes on under the same
- *    epoch with a frozen group, and a release of a pinned group is ignored.
+ * 1. *Nothing is active.* The switch has a stop command for each resource, and all have succeeded. Afterwards it has
+ *    found no address and no process of the group (`core/os/send_release.ts`).
+ * 2. *Nothing is in flight.* The agent had no command in progress, and no unanswered change in EC2
+ *    (`core/agent/groups/group_orders.ts`). Such a change could undo one by the next active server.
+ * 3. *This incarnation (run) of the agent starts nothing.* The switch has read to the end of its pipe, which only the
+ *    agent's death closes. A switch that fires while the agent is alive sends nothing.
+ * 4. *The next incarnation starts nothing under this epoch.* It claims a later one. It continues under the same epoch
+ *    only with a frozen group, and the release of a pinned group (`freeze/pins.ts`) is ignored.
  *
- * The agent seals the release, with its incarnation and the epoch, when it arms the switch. Until the switch sends it,
- * only the switch has it. From then on it is true for ever, so a late or recorded one does no harm. It only has to be
- * kept apart from what later incarnations were promised: it counts only for the incarnation that was heard last, and
- * only for the epoch of its last heartbeat.
+ * The agent seals the release, with its incarnation and the epoch, when it arms the switch. Until it is sent, only the
+ * switch has it. From then on it stays true forever, so a delayed or replayed release is harmless. It only must not be
+ * applied to votes granted to later incarnations. So it counts only for the incarnation that sent the latest heartbeat,
+ * and only for the epoch in that heartbeat.
  *
- * A release that is lost, or never sent, costs only time: then the silence of the holder ends the promise.
+ * A release that is lost, or never sent, only causes a delay: the voters then wait for the holder's silence.
  *
- * With a tie-breaker, and where failovers wait for the fence, releases are ignored. Their rules rest on silence.
+ * With a tie-breaker, and where failovers wait for fencing, releases are ignored, because those rules rest on silence.
  *
  * @module
  */
@@ -36,7 +36,7 @@ import type { ClusterSpec, GroupSpec } from "../spec.ts";
 import type { Voter } from "./voter.ts";
 
 /**
- * Returns whether a switch may release this group. A mirror learns from a silence that its other side is lost
+ * Returns whether a switch may release this group. A mirror detects the loss of its peer by silence
  * (`copies/copies.ts`), so mirrored groups wait for that.
  */
 export function isReleasedBySwitch(
@@ -55,13 +55,13 @@ export class SwitchReleases {
     private readonly voter: Voter,
   ) {}
 
-  /** Takes a release as the last word of its incarnation, or ignores it. */
+  /** Applies a release as the final message of its incarnation, or ignores it. */
   receive(release: SwitchRelease): void {
     const { from, incarnation, group, epoch } = release;
     const peer = this.state.get(from);
     const last = peer?.heartbeat;
     if (!last || !this.#counts(release, last)) return;
-    // Heartbeats of this incarnation that are still on their way say nothing newer.
+    // Heartbeats of this incarnation that are still in transit are older than the release.
     if (!this.peers.died(from)) peer.former = [...peer.former, incarnation];
     peer.heartbeat = afterRelease(last, group);
     this.local.say(warning({ kind: "peer-died", peer: from, group, epoch }));

@@ -1,61 +1,60 @@
 /**
- * The tie-breaker of network partition resolution: a **weak** vote. It says "you are not cut off", and may say so to
- * both sides of a partition at once. It promises one carrier as long as at most one side of a partition reaches it at
- * any moment.
+ * The tie-breaker: an endpoint that the servers probe, and whose response is a **weak** vote. A response only shows
+ * that a server is not isolated, and both sides of a partition may get one at once. The tie-breaker guarantees a single
+ * active server as long as at most one side of a partition reaches it at any moment.
  *
  * Therefore:
  *
- * - It only stands in for servers that are silent, or that say yes themselves and wait for their disk. It never decides
- *   against a server that can be heard.
+ * - It stands in only for servers that are silent, or that have granted their vote and are still persisting it. It
+ *   never overrides a reachable server.
  * - It supports a claim only after it has been reached without a gap for the whole detection time. A server that was
- *   cut off may reach the tie-breaker again a moment before it hears its peers. In the detection time it hears them, or
- *   the former carrier has stopped.
- * - A server that has restarted behind a link that lets nothing through to it can't be believed (`peers.ts`), but it is
- *   there. The tie-breaker does not stand in for it, and does not confirm a carrier that this server is about to
- *   replace.
- * - It does not stand in for a server that is there but not understood (`presence.ts`).
+ *   isolated may reach the tie-breaker again a moment before it reaches its peers. Within the detection time, either
+ *   their heartbeats arrive or the previous active server has stopped.
+ * - A server that has restarted and receives nothing from this one can't be verified (`peers.ts`), but it is alive. The
+ *   tie-breaker does not stand in for it, and does not confirm an active server that it is about to replace.
+ * - It does not stand in for a server whose packets arrive but can't be used (`presence.ts`).
  *
- * ## A yes that waits for its disk
+ * ## A vote that is being persisted
  *
- * X claims, and Y is heard with a yes to that claim, which is not yet on Y's disk (`disk.ts`). Y's vote does not count,
- * because a power loss would forget it. Until then Y hears X, and says no to every other claim of an earlier epoch. So
- * Y challenges X no more than a server that has said yes for good. That is why the tie-breaker stands in for Y after Y
- * has waited for longer than a disk may take.
+ * X claims, and Y's heartbeat shows that Y has granted its vote but not yet persisted it (`disk.ts`). Y's vote does not
+ * count, because a power loss would erase it. Short of a power loss, Y receives X's heartbeats and refuses every other
+ * claim with an earlier epoch. So Y is no more of a threat to X than a server that has persisted its vote. The
+ * tie-breaker therefore stands in for Y once Y has taken longer than a healthy disk may.
  *
- * After a power loss Y is a server that has restarted. It counts X's silence from its own start, and takes over with
- * the tie-breaker only after X has been silent to it for the detection time. The rules for restarted servers apply to
- * it as they do where X took over from a silent Y.
+ * After a power loss, Y is a restarted server. It counts X's silence from its own start, and takes over with the
+ * tie-breaker only after X has been silent to it for the detection time. The rules for restarted servers apply to it
+ * just as if X had taken over from a silent Y.
  *
- * Two majorities still share a vote that is on a disk. Of n servers and the tie-breaker, a majority with the
- * tie-breaker has the votes of at least half of the servers for good, and one without it has more than half.
+ * Two majorities still share a persisted vote. With n servers and the tie-breaker, a majority that includes the
+ * tie-breaker has the persisted votes of at least half of the servers, and one without it has more than half.
  *
- * ## After the end of a lease
+ * ## After a lease has expired
  *
- * A machine that could not stop in time may stay on while a majority confirms that nobody else has the group
- * (`last_resort.ts`). The tie-breaker does not count there. It remembers nobody, so its earlier answer does not keep
- * the other side from claiming. And a network that is whole for a moment, too short for a heartbeat, lets both sides
- * reach it.
+ * A machine that could not stop its group in time may stay on while a majority confirms that no other server has the
+ * group (`last_resort.ts`). The tie-breaker does not count towards that majority. It keeps no state, so its earlier
+ * response does not keep the other side from claiming. And a partition that heals for a moment, too short for a
+ * heartbeat, lets both sides reach it.
  *
- * ## How long an answer confirms a carrier
+ * ## How far a response confirms an active server
  *
- * If every other server was silent when the carrier asked, the answer confirms the latest heartbeat that the carrier
- * had *sent* by then. A silent server is off, or cut off in both directions. So it did not reach the tie-breaker when
- * the carrier asked, and must reach it for the detection time before it claims. The inequality of `timing.ts` holds
- * here unchanged.
+ * If every other server was silent when the active server sent its probe, the response confirms the latest heartbeat
+ * that the active server had *sent* by then. A silent server is off, or cut off in both directions. So it did not reach
+ * the tie-breaker at the time of the probe, and must reach it for the detection time before it claims. The inequality
+ * in `timing.ts` holds unchanged.
  *
- * If another server was still heard, the answer confirms no more than that server has confirmed. That server may no
- * longer hear the carrier, and may reach the tie-breaker too. It counts the silence from the latest heartbeat that it
- * received, which is the one that it confirmed. The carrier may count up to there and no further, whatever it has sent
- * since, and whichever server falls silent afterwards.
+ * If another server was still reachable, the response confirms no more than that server has confirmed. That server may
+ * no longer receive the active server's heartbeats, and may reach the tie-breaker too. It counts the silence from the
+ * latest heartbeat that it received, which is the one that it confirmed. The active server may count up to that
+ * heartbeat and no further, whatever it has sent since, and whichever server falls silent afterwards.
  *
- * A server whose answers take longer than a lease would so end every lease, although it never takes over. Such a server
- * promises to wait longer for a silent one, and the carrier may count as much further
- * (`protocol/detection_promise.ts`). This holds for the tie-breaker only: a vote confirms what it has received, and no
- * more.
+ * A server whose acknowledgements take longer than a lease would thus end every lease, although it never takes over.
+ * Such a server promises to wait longer for a silent one, and the active server may count that much further
+ * (`protocol/detection_promise.ts`). This applies only to the tie-breaker: a server's vote confirms what it has
+ * received, and no more.
  *
- * For a claim, the detection time counts from the first answer, not from the question. While that question was under
- * way, the tie-breaker may have answered the other side once more. So the answer is the latest moment at which the
- * tie-breaker can have changed sides.
+ * For a claim, the detection time counts from the first response, not from the sending of that probe. While the probe
+ * was in transit, the tie-breaker may have responded to the other side once more. So the response marks the latest
+ * moment at which the tie-breaker can have changed sides.
  *
  * @module
  */
@@ -67,24 +66,26 @@ import type { Why } from "../reasons/why.ts";
 import type { VoterSet } from "./voter_set.ts";
 import { LOST_HEARTBEATS } from "../timing.ts";
 
-/** The results of the questions to the tie-breaker. */
+/** The results of the probes of the tie-breaker. */
 export interface TieBreakerState {
-  /** When this server sent the latest question that was answered. */
+  /** When this server sent the latest successful probe. */
   reachedMs: number;
-  /** When this server sent its latest heartbeat before that question. The tie-breaker confirms a carrier up to then. */
+  /**
+   * The send time of the last heartbeat before that probe. The tie-breaker confirms this server's leases up to then.
+   */
   confirmedMs: number;
-  /** When this server sent the heartbeats of the last lease time. */
+  /** The send times of this server's heartbeats within the last lease time. */
   sentMs: number[];
-  /** When the first answer of the current unbroken run came. */
+  /** When the first response in the current unbroken series of successful probes arrived. */
   sinceMs: number;
-  /** When the first answer came of the present run without a gap of a lease's time. */
+  /** Like `sinceMs`, except that only a gap of one lease time breaks the series. */
   steadyMs: number;
-  /** True if the latest question was answered; null before the first. */
+  /** True if the latest probe succeeded; null before the first. */
   reached: boolean | null;
   message: string;
 }
 
-/** Returns the state before the first question. */
+/** Returns the state before the first probe. */
 export function newTieBreaker(): TieBreakerState {
   return {
     reachedMs: -Infinity,
@@ -107,12 +108,12 @@ export class TieBreaker {
     private readonly presence: Presence,
   ) {}
 
-  /** When this server sent the latest question that was answered. */
+  /** When this server sent the latest successful probe. */
   get reachedMs(): number {
     return this.state.reachedMs;
   }
 
-  /** The time up to which the tie-breaker confirms a carrier. */
+  /** The time up to which the tie-breaker confirms this server's leases. */
   get confirmedMs(): number {
     return this.state.confirmedMs;
   }
@@ -131,7 +132,7 @@ export class TieBreaker {
   }
 
   /**
-   * From now on another tie-breaker is asked. It supports a claim only by its own answers. Groups that are carried stay
+   * Handles a change to a different tie-breaker. Only its own responses support a claim, but running groups stay
    * confirmed.
    */
   anew(): void {
@@ -142,7 +143,7 @@ export class TieBreaker {
     if (!reached) this.state.sinceMs = Infinity;
     else {
       if (startedMs - this.state.reachedMs > this.local.spec.timing.leaseMs) this.state.steadyMs = this.local.nowMs;
-      // A long time without a question (a pause of this server) is a gap too.
+      // A long time without a probe, such as a stall of this server, is a gap too.
       if (this.state.sinceMs === Infinity || startedMs - this.state.reachedMs > this.local.spec.timing.leaseMs) {
         this.state.sinceMs = this.local.nowMs;
       }
@@ -160,7 +161,7 @@ export class TieBreaker {
     else this.local.say(warning({ kind: "tie-breaker-lost", failure: { message } }));
   }
 
-  /** True if the tie-breaker confirms the groups that this server already carries. */
+  /** True if the tie-breaker confirms the groups that this server already runs. */
   get fresh(): boolean {
     return this.isReachedWithin(this.local.spec.timing.leaseMs);
   }
@@ -172,21 +173,21 @@ export class TieBreaker {
   }
 
   /**
-   * Returns whether the tie-breaker has been reached since `ms`, a time on this server's clock, without a gap of a
-   * lease's time.
+   * Returns whether the tie-breaker has been reached since `ms`, a time on this server's clock, without a gap of one
+   * lease time.
    */
   isReachedSince(ms: number): boolean {
     return this.fresh && this.state.steadyMs <= ms;
   }
 
-  /** Returns whether the tie-breaker has been reached for `waitMs`, as a claim needs it. */
+  /** Returns whether the tie-breaker has been reached without a gap for `waitMs`, as a claim requires. */
   isSettled(waitMs: number): boolean {
     return this.fresh && this.local.nowMs - this.state.sinceMs >= waitMs;
   }
 
   /**
    * Returns why the tie-breaker does not support a claim of this server now, or undefined if it does. The servers in
-   * `agreeing` have said yes themselves. `detectionMs`: the wait of the group.
+   * `agreeing` have granted their own votes. `detectionMs` is the wait that applies to the group.
    */
   refusal(
     agreeing: { has(server: string): boolean },
@@ -209,15 +210,15 @@ export class TieBreaker {
     }
     const obscure = this.#obscure(agreeing, detectionMs);
     if (obscure !== undefined) return obscure;
-    // It has not answered yet since it was last missed, or since another one was set.
+    // This is 0 if there has been no response since the last failed probe, or since the tie-breaker was changed.
     const reachedMs = Math.max(0, this.local.nowMs - this.state.sinceMs);
     if (reachedMs >= detectionMs) return undefined;
     return { kind: "tie-breaker-new", forMs: Math.floor(reachedMs), ofMs: detectionMs };
   }
 
   /**
-   * Finds a server that is there but not understood. If there is a fence, the fence waits for such a server
-   * (`fencing.ts`).
+   * Returns a refusal if a server's packets arrive but can't be used. If a fence is configured, the fence waits for
+   * such a server instead (`fencing.ts`).
    */
   #obscure(agreeing: { has(server: string): boolean }, waitMs: number): Why | undefined {
     if (this.local.spec.fence) return undefined;
@@ -229,15 +230,15 @@ export class TieBreaker {
   }
 
   /**
-   * Returns the time up to which the tie-breaker may confirm. It does not stand in for a server that was still heard
-   * when it was asked, so it confirms no more than that server did. A server that has just come back gets a lease's
-   * time to confirm, counted from the first heartbeat that may have been lost.
+   * Returns the time up to which the tie-breaker may confirm. It does not stand in for a server that was still
+   * reachable at the time of the probe, so it confirms no more than that server did. A server that has just come back
+   * gets one lease time to confirm, counted from the first heartbeat that may have been lost.
    */
   speaksUntilMs(confirmed: ReadonlyMap<string, number>, leaseMs: number): number {
     const lostMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs;
     let untilMs = Infinity;
     for (const server of this.local.others) {
-      // A server that knows that this one is there waits as long before it takes over as a server that confirms it.
+      // A server that reports unusable packets from this one waits as long before a takeover as one that confirms it.
       const confirmedMs = Math.max(confirmed.get(server) ?? -Infinity, this.peers.noticedMs(server));
       if (this.peers.left(server) || this.peers.overdue(server, this.state.reachedMs)) continue;
       untilMs = Math.min(untilMs, Math.max(confirmedMs, this.peers.heardSinceMs(server) - lostMs));
@@ -246,7 +247,7 @@ export class TieBreaker {
   }
 
   /**
-   * Returns the same limit for servers that have restarted and are not believed yet, because they hear nothing of this
+   * Returns the same limit for restarted servers that are still unverified, because they receive nothing from this
    * server. Such a server counts the silence from its start, and its first heartbeats may have been lost.
    */
   #knockedAtMs(withinMs: number): number {
@@ -261,7 +262,10 @@ export class TieBreaker {
     return untilMs;
   }
 
-  /** Finds a server that would take over with the same tie-breaker before this server has stopped. */
+  /**
+   * Finds a server whose detection time is so short that it would take over with the same tie-breaker before this
+   * server has stopped.
+   */
   #impatient(): string | undefined {
     return this.local.others.find((server) => this.voterSet.impatient(server) && !this.peers.left(server));
   }

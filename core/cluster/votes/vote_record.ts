@@ -1,8 +1,9 @@
 /**
- * The memory of a voter for a group: the server that got its yes, the epoch, and what became of it.
+ * A voter's record for one group: the server that it granted its vote to (the holder), the epoch, and the outcome. A
+ * vote that is not released is a *promise* to grant the group to no other server while the holder may be active.
  *
- * Vote records are the whole durable memory of ownership. A voter writes one before it says yes, and its epoch never
- * decreases. So a restart can't make it forget a yes or give it twice.
+ * Vote records are the only durable state about group ownership. A voter persists the record before it grants its vote,
+ * and the epoch never decreases. So a restart can't make it forget a vote or grant it twice.
  *
  * @module
  */
@@ -40,16 +41,16 @@ export function isPromisedTo(voteRecord: VoteRecord, server: string, epoch: numb
 }
 
 /**
- * Returns what `mine` becomes after `theirs` was heard from `sender`, or `mine` itself if nothing is learnt.
+ * Returns `mine` updated with the record `theirs` from `sender`, or `mine` itself if nothing changes.
  *
- * A voter believes only two things without a vote:
+ * A voter accepts only two facts without voting:
  *
- * - A holder released the group. This can't be taken back, even if another server reports it.
- * - A sender that has won a majority holds a later epoch. The holder before it was passive when the majority said yes.
+ * - A holder has released the group. A release is final, even if another server reports it.
+ * - The sender has won a majority for a later epoch. The previous holder was inactive when that majority voted.
  *
- * It does not believe a later epoch that was never won, because the holder before it may still be active. If two
- * servers claimed the same epoch and one has given it up, the voter believes the one that won it. Otherwise its vote
- * would never count for the winner.
+ * It does not adopt a later epoch that was never won, because the previous holder may still be active. If two servers
+ * claimed the same epoch and one has withdrawn, the voter adopts the record of the winner. Otherwise its vote would
+ * never count for the winner.
  */
 export function learn(mine: VoteRecord, theirs: VoteRecord, sender: string): VoteRecord {
   if (samePromise(mine, theirs)) {
@@ -63,12 +64,12 @@ export function learn(mine: VoteRecord, theirs: VoteRecord, sender: string): Vot
   return mine;
 }
 
-/** Returns whether both say the same. */
+/** Returns whether the two records are equal. */
 export function alike(mine: VoteRecord, theirs: VoteRecord): boolean {
   return samePromise(mine, theirs) && mine.won === theirs.won && mine.released === theirs.released;
 }
 
-/** Returns whether `promise` was given to another server than `other`, and may still count. */
+/** Returns whether `promise` names a different holder than `other`, and may still be binding. */
 function contradicts(promise: VoteRecord, other: VoteRecord): boolean {
   return promise.holder !== null && !promise.released && promise.holder !== other.holder;
 }
@@ -79,15 +80,16 @@ function samePromise(mine: VoteRecord, theirs: VoteRecord): boolean {
 }
 
 /**
- * Returns what `mine` becomes when a vote with the memory `theirs` is added, or null if one vote record can't say that.
+ * Merges `mine` with the record `theirs` of a vote that is transferred to this server. Returns null if no single record
+ * can represent both.
  *
- * From now on the promises of both votes must hold for both:
+ * From now on the promises of each vote bind both votes:
  *
- * - A later epoch that was won ends every earlier promise. This is not so if votes are `weak` (a tie-breaker): there
- *   the later epoch can have been over before the earlier promise was given.
- * - Otherwise a promise to a server that may be active goes before a mere epoch.
- * - Of two promises to one server the later one stays, as it does when that server claims again at a single voter.
- * - One voter can't keep two promises to different servers.
+ * - A later epoch that was won ends every earlier promise. This does not hold with a tie-breaker (`weak`), where the
+ *   later epoch may have ended before the earlier promise was made.
+ * - Otherwise a promise to a server that may be active takes precedence over a record that merely has a later epoch.
+ * - Of two promises to the same server the later one stays, as when that server claims again at a single voter.
+ * - One voter can't keep promises to two different servers.
  *
  * `bound` is false if this server had no vote, and so no promise, of its own.
  */
@@ -98,7 +100,7 @@ export function inherit(mine: VoteRecord, theirs: VoteRecord, bound: boolean, we
   if (theirs.released || theirs.holder === null) {
     if (theirs.epoch <= mine.epoch) return mine;
     if (!bound || mine.released) return { ...theirs };
-    // The later epoch may have been won just before a loss of power, and nobody may win it again.
+    // The later epoch may have been won just before a power loss, and must not be won a second time.
     return weak ? mine : raised(mine, theirs.epoch);
   }
   if (bound && !mine.released) return mine.holder === theirs.holder ? laterPromise(mine, theirs) : null;
@@ -113,8 +115,9 @@ function laterPromise(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
 }
 
 /**
- * Returns what a voter without memory makes of `mine` when it first hears `theirs`: the later one. But an epoch that
- * was never won ends no earlier promise, and the voter may have given that. Then it keeps others away from that holder.
+ * Returns the record that a voter without stored state keeps when it first receives `theirs`: the later of the two. But
+ * an epoch that was never won ends no earlier promise, and this voter may have made that promise before it lost its
+ * state. The result then keeps protecting the earlier holder.
  */
 export function recalled(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
   const isLater = theirs.epoch > mine.epoch || (theirs.epoch === mine.epoch && theirs.won && contradicts(theirs, mine));
@@ -125,8 +128,8 @@ export function recalled(mine: VoteRecord, theirs: VoteRecord): VoteRecord {
 }
 
 /**
- * Returns a record that has gone on to a later `epoch`. It confirms nothing any more, but keeps others away until the
- * holder is silent or says that it is through.
+ * Returns the record advanced to a later `epoch`. It no longer confirms any lease, but still excludes other servers
+ * until the holder is silent or reports that it has finished.
  */
 export function raised({ holder, epoch: before, under }: VoteRecord, epoch: number): VoteRecord {
   return { epoch, holder, won: false, released: false, under: under ?? before };

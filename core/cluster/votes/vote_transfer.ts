@@ -1,30 +1,33 @@
 /**
- * Moves votes between servers.
+ * Transfers votes between servers.
  *
- * A server that leaves in order gives its vote to one of the others if they would have no majority without it. So the
- * last server of a cluster can carry on alone. But no vote is ever held by two servers: the total never changes, so
- * majorities still share a vote.
+ * A server that shuts down gracefully (the *giver*) transfers its vote to another server (the *taker*) if the remaining
+ * servers would have no majority without it. So the last server of a cluster can continue alone. No vote is ever held
+ * by two servers: the total never changes, so any two majorities still share a vote.
  *
- * A vote transfer has a serial number. The giver writes it down before it says it, and from then on has no vote. The
- * taker writes it down before it votes with it. When the giver returns, it asks for its vote. The server that holds the
- * vote, or should have got it and never did, first closes that serial number for good and then says so. A message that
- * arrives late finds it closed.
+ * Each transfer has a serial number. The giver persists it before announcing it, and has no vote from then on. The
+ * taker persists it before voting with it. When the giver returns, it asks for its vote. The server that holds the
+ * vote, or should have received it and never did, first *closes* that serial number permanently and then announces
+ * this. A delayed offer finds the number closed.
  *
- * A server that has lost its disk no longer knows which votes it gave, held and passed on. It asks for its vote at a
- * server that says that it holds it. It can't know by itself that a vote never came. It only knows that the vote is
- * nowhere if it has heard all servers without a break for the detection time, and none of them holds the vote, gives
- * it, or asks for it with its own. A request that names an earlier serial number does not count, because the owner has
- * had its vote back since; two such requests would wait for each other. If a vote was given to this server together
- * with others, the giver does not take it back, because its owner may already have it. A giver repeats its offer until
- * it ends, so such a server may be offered votes that it has already passed on to a third server. It therefore takes
- * votes only from a giver whose own vote it has seen at home since the loss.
+ * A server that has lost its disk no longer knows which votes it gave, held or passed on:
  *
- * A server also takes its vote back if a new configuration has removed the holder. So a server must not take a vote from
- * a giver that may already have removed it. An edition would say so. Without one, the taker waits until its own
- * configuration is as new as the giver's.
+ * - It requests its own vote from a server that reports holding it.
+ * - It can't know by itself that a vote never arrived. It concludes that no server has the vote only if all servers
+ *   have been continuously reachable for the detection time, and none of them holds the vote, offers it, or requests it
+ *   together with its own. A request with an earlier serial number does not count, because the owner has had its vote
+ *   back since; two such requests would wait for each other.
+ * - If a vote was given to it together with others, the giver does not take that vote back, because its owner may
+ *   already have it.
+ * - A giver repeats its offer until it exits, so this server may be offered votes that it has already passed on to a
+ *   third server. It therefore takes votes only from a giver that it has seen holding its own vote since the loss.
  *
- * The promises of a vote move with it: the vote record with the higher epoch, and "everybody was heard just now". So
- * does the doubt of a vote that may have forgotten a data record.
+ * A server also takes its vote back if a new configuration has removed the taker. So a server must not take a vote from
+ * a giver whose configuration may already have removed it. A configuration revision (`files/editions.ts`) would show
+ * that. Without one, the taker waits until its own configuration is as new as the giver's.
+ *
+ * A vote's promises move with it: the vote record with the higher epoch, and a full new wait for every silent server.
+ * So does the mark that the vote may have lost a data record (a list of current replicas).
  *
  * @module
  */
@@ -40,7 +43,7 @@ import type { Why } from "../reasons/why.ts";
 import { inherit, type VoteRecord } from "./vote_record.ts";
 import type { Voter } from "./voter.ts";
 
-/** The vote transfers of one life. The durable memory has everything that must outlast it. */
+/** The volatile state. Everything that must survive a restart is in the durable state. */
 export interface VoteTransferState {
   /** A vote transfer that this process has begun. */
   giving: { to: string; votes: Record<string, number> } | null;
@@ -48,7 +51,7 @@ export interface VoteTransferState {
   given: boolean;
 }
 
-/** Returns the state of a server that starts now. A server without memory may have passed on anybody's vote. */
+/** Returns the state at the agent's start. A server without stored state may have passed on any server's vote. */
 export function newVoteTransfer(local: Local): VoteTransferState {
   if (!local.remembers) {
     local.durable.voteTransfer.unsure = [...local.others];
@@ -82,31 +85,32 @@ export class VoteTransfer {
 
   /** Servers whose votes this server holds. */
   get votes(): string[] {
-    // A vote that is held for a server that is no longer in the file does not count any more.
+    // A vote that is held for a server that is no longer configured does not count.
     const { given, held } = this.#memory;
     const mine = given === null && this.#mayVote ? [this.local.me] : [];
-    // This uses `for in` because each step asks several times, and mostly nothing is held.
+    // This uses `for in` because each step calls it several times, and usually nothing is held.
     for (const server in held) if (this.local.spec.servers.includes(server)) mine.push(server);
     return mine;
   }
 
   /**
-   * True if this server's own vote counts. Without memory, another server may hold it, so it counts for nobody before
-   * everybody was heard. With a tie-breaker, an operator may answer for a server that is off (`forgetful.ts`).
+   * True if this server's own vote counts. After a loss of state, another server may hold that vote, so it does not
+   * count until every server's heartbeat has arrived. With a tie-breaker, an operator may instead confirm that a server
+   * is off (`forgetful.ts`).
    */
   get #mayVote(): boolean {
     return this.knowsSerial || (this.local.spec.tieBreaker && this.voter.unheard().length === 0) ||
       this.local.others.length === 0;
   }
 
-  /** True if there may be promises of this server's own vote, or of a vote that it has given back. */
+  /** True if this server may be bound by promises of its own vote, or of a vote that it has returned. */
   get #bound(): boolean {
     return this.#memory.given === null || this.votes.length > 0 || this.#returning;
   }
 
   /**
-   * True if a vote was given back whose server does not have it yet, as far as this life knows. Its promises go with
-   * the next heartbeat, so they must still be there.
+   * True if a vote was returned but its owner does not have it yet, as far as this agent knows. Its promises travel in
+   * the next heartbeat, so they must be kept.
    */
   get #returning(): boolean {
     const { closed } = this.#memory;
@@ -132,7 +136,7 @@ export class VoteTransfer {
     this.local.say(info({ kind: "vote-given", me: this.local.me, to }));
   }
 
-  /** Returns what a heartbeat says of votes on the move, as it is on the disk. */
+  /** Returns the persisted vote transfers, for the heartbeat. */
   news(): VoteTransferNews {
     const { held, closed, unsure, given } = this.disk.voteTransfer;
     const news: VoteTransferNews = {
@@ -147,8 +151,8 @@ export class VoteTransfer {
   }
 
   /**
-   * False while this server does not know the earlier serial numbers of its own vote: after a first start, or a lost
-   * disk, until everybody was heard. If a number came twice, two servers could hold the vote.
+   * False while this server does not know the earlier serial numbers of its own vote: after a first start or a lost
+   * disk, until every server's heartbeat has arrived. If a number were reused, two servers could hold the vote.
    */
   get knowsSerial(): boolean {
     return this.#memory.closed[this.local.me] !== undefined;
@@ -170,8 +174,8 @@ export class VoteTransfer {
   }
 
   /**
-   * Takes over the waiting time of another server. A lost memory may have promised something to a server that may go on
-   * serving by its own times.
+   * After a loss of state, adopts another server's longer detection time. The lost state may have contained a promise
+   * to a server that may keep running a group under its own timing.
    */
   #inheritTimes({ detectionMs }: AdmittedHeartbeat): void {
     if (this.knowsSerial || detectionMs <= this.local.durable.detectionMs) return;
@@ -179,16 +183,16 @@ export class VoteTransfer {
     this.peers.startAnew();
   }
 
-  /** Learns from others the serial numbers of this server's vote. */
+  /** Recovers the serial numbers of this server's vote from another server's heartbeat. */
   #recall({ from, voteTransfer: { closed, held, give, ask } }: AdmittedHeartbeat): void {
     const { me, others } = this.local;
     const state = this.#memory;
-    // A server that asks for its own vote gets this one back with it, if both never arrived.
+    // A server that requests its own vote gets this one back with it, if neither arrived at the taker.
     const away = Math.max(held[me] ?? 0, give?.votes[me] ?? 0, ask?.votes[me] ?? 0);
-    // A number is written down here before it is said anywhere. So this memory is new, or older, and the vote is not
-    // here.
+    // A number is persisted here before it is announced. So a higher one means that the local state is new or outdated,
+    // and that the vote is elsewhere.
     if (away > state.serial && !this.state.giving) {
-      // A vote that is on its way to its own server is asked for at its giver, as with a memory.
+      // A vote that is being offered to its own server is requested from the giver, as it would be with stored state.
       const to = held[me] === away || give === undefined || give.to === me ? from : give.to;
       state.serial = away;
       state.given = { to, serial: away, votes: { [me]: away } };
@@ -207,9 +211,10 @@ export class VoteTransfer {
   }
 
   /**
-   * Notes a server whose vote is at home when it is heard. It did not pass the vote on through this server. But this
-   * server may have won a group without it, with a vote that it has returned or with the witness. The doubt then stays
-   * until the cleanup has ended, and withholds this server's vote (`voter.ts`).
+   * Removes the sender from `unsure` if it holds its own vote, which shows that it did not pass the vote on through
+   * this server. But this server may have won a group without the sender, using a vote that it has since returned, or
+   * the witness. The entry then stays until the startup cleanup has ended, and withholds this server's vote
+   * (`voter.ts`).
    */
   #makeSure({ from, voteTransfer: { give, ask } }: AdmittedHeartbeat): void {
     const state = this.#memory;
@@ -220,7 +225,7 @@ export class VoteTransfer {
     this.local.remember();
   }
 
-  /** Returns whether nobody has the vote that `owner` gave under `serial`, or could still get it. */
+  /** Returns whether no server has, or could still get, the vote that `owner` gave under `serial`. */
   #isNowhere(owner: string, serial: number): boolean {
     const { given, held } = this.#memory;
     if (given?.votes[owner] !== undefined || held[owner] !== undefined) return false;
@@ -245,7 +250,7 @@ export class VoteTransfer {
     if ((give.votes[heartbeat.from] ?? 0) <= (state.closed[heartbeat.from] ?? 0)) return;
     const taken = Object.entries(give.votes).filter(([server, serial]) =>
       server !== this.local.me && serial > (state.closed[server] ?? 0) && serial > (state.held[server] ?? 0) &&
-      // The giver repeats this in every heartbeat until it ends. By then this server may have passed the vote on.
+      // The giver repeats its offer until it exits. By then this server may have passed the vote on.
       serial > (state.moved[server] ?? 0)
     );
     if (taken.length === 0) return;
@@ -265,8 +270,8 @@ export class VoteTransfer {
     const known = (state.moved[heartbeat.from] ?? 0) < ask.serial && !state.unsure.includes(heartbeat.from);
     const neverCame = ask.to === this.local.me && state.held[heartbeat.from] === undefined &&
       (known || this.#isNowhere(heartbeat.from, ask.serial));
-    // The taker of the vote is no longer in the file. Nobody can say that the vote never came, but each server can say
-    // that it does not have it.
+    // The taker is no longer configured. No server can state that the vote never arrived, but each can state that it
+    // does not have it.
     const elsewhere = !this.local.spec.servers.includes(ask.to) && state.held[heartbeat.from] === undefined;
     if (!holds && !neverCame && !elsewhere) return;
     if (holds && !this.waits.isKeptBy(heartbeat.from)) return;
@@ -276,18 +281,18 @@ export class VoteTransfer {
     this.local.say(info({ kind: "vote-returned", to: heartbeat.from, peer: true }));
   }
 
-  /** Takes this server's own vote back after its return, when another server says that it may. */
+  /** Takes this server's own vote back after a restart, once another server has closed the transfer. */
   #getBack(heartbeat: AdmittedHeartbeat): void {
     const state = this.#memory;
     if (state.given === null || this.state.giving) return;
     const { serial: mine, to } = state.given;
     const closed = (server: string) => (this.peers.heartbeat(server)?.voteTransfer.closed[this.local.me] ?? 0) >= mine;
     if (!closed(heartbeat.from)) return;
-    // A taker that was removed from the file may have passed the vote on. So all the others must say that they don't
-    // have it.
+    // A taker that was removed from the configuration may have passed the vote on. So every other server must report
+    // that it does not have the vote.
     if (!this.local.spec.servers.includes(to)) return this.#getBackFromAll(closed);
-    // Votes that went with the own vote and never came are back as well, unless their server has them by now.
-    // A taker that has lost its memory can't tell.
+    // Votes that were given together with this server's own, and never arrived, come back too, unless their owners have
+    // them by now. A taker that has lost its state can't tell whether they arrived.
     const back = heartbeat.from === state.given.to && !heartbeat.voteTransfer.unsure.includes(this.local.me)
       ? Object.entries(state.given.votes).filter(([server, serial]) => {
         if (server === this.local.me || state.moved[server] !== serial) return false;
@@ -302,14 +307,12 @@ export class VoteTransfer {
       delete state.moved[server];
     }
     state.given = null;
-    // Its holder has lost its memory, and with it what this vote had to remember.
+    // The taker has lost its state, and with it the data records that this vote had to keep.
     if (heartbeat.voteTransfer.unsure.includes(this.local.me)) this.local.data.doubt();
     this.local.say(info({ kind: "vote-returned", to: this.local.me, peer: false }));
   }
 
-  /**
-   * Takes the own vote back from a server that is no longer in the file. The vote is back if no other server has it.
-   */
+  /** Takes this server's vote back from a taker that is no longer configured, if no other server has it. */
   #getBackFromAll(closed: (server: string) => boolean): void {
     if (!this.local.others.every(closed)) return;
     for (const server of this.local.others) {
@@ -324,7 +327,7 @@ export class VoteTransfer {
   /** Takes over the promises of a vote. Returns false, and does nothing, if they contradict those made here. */
   #inherit(heartbeat: AdmittedHeartbeat, bound: boolean): boolean {
     const inherited = new Map<string, VoteRecord>();
-    // Also of groups that the file here does not have yet: the vote may have been used for them.
+    // Include groups that the local configuration does not have yet: the vote may have been used for them.
     for (const [name, { voteRecord: theirs }] of Object.entries(heartbeat.groups)) {
       const voteRecord = inherit(this.voter.voteRecord(name), theirs, bound, this.local.spec.tieBreaker);
       if (voteRecord === null) {
@@ -341,7 +344,7 @@ export class VoteTransfer {
     return true;
   }
 
-  /** Returns once why nobody can reach a vote. */
+  /** Returns why this server does not have its own vote; undefined if it has it, or is just giving it away. */
   explain(): Why | undefined {
     const given = this.#memory.given;
     if (given === null && !this.#mayVote) {
@@ -351,14 +354,14 @@ export class VoteTransfer {
     return { kind: "vote-given", to: given.to };
   }
 
-  /** Takes the own vote back if the file has no other server any more. Nobody could say that it may. */
+  /** Takes this server's vote back if no other server is configured any more, so that none could close the transfer. */
   watch(): void {
     if (this.#memory.given !== null && this.local.others.length === 0 && !this.state.giving) {
       this.#getBackFromAll(() => true);
     }
   }
 
-  /** Ends an unfinished vote transfer. */
+  /** Logs a transfer that the taker has not confirmed by the time this agent exits. */
   giveUp(): void {
     if (this.state.giving && !this.state.given) {
       this.local.say(warning({ kind: "vote-given-unconfirmed", me: this.local.me, to: this.state.giving.to }));

@@ -1,43 +1,45 @@
 /**
- * The voter in every server. It decides which server may have which group.
+ * The voter in every server. It grants or refuses other servers' *claims*, their requests to run a group under a new
+ * epoch. Its *vote record* names the server that it last voted for, the *holder* (`vote_record.ts`).
  *
- * ## Why there is one carrier
+ * ## Why there is at most one active server
  *
- * A holder A serves group G under epoch e only while a *majority of votes* has confirmed heartbeats that A **sent**
- * less than `leaseMs` ago. Each confirmation comes from a voter whose vote record named A and e at that moment. A
- * challenger C serves only after a majority has written C into its vote records.
+ * Holder A runs group G under epoch e only while a *majority of votes* has confirmed heartbeats that A **sent** less
+ * than `leaseMs` ago. Each confirmation comes from a voter whose vote record named A and e at that moment. A challenger
+ * C runs G only after a majority has written C into its vote records.
  *
  * 1. These two majorities share a vote v.
- * 2. When v wrote C, its vote record named A. So by `refusal` either A had released G, or v had not heard A for
- *    `detectionMs` on its own clock.
- * 3. In the second case the latest heartbeat of A that v can have confirmed is older than `detectionMs`. By the
- *    inequality in `timing.ts`, A has noticed by now that its lease ended, and has stopped everything.
- * 4. Nothing can extend that lease. The earlier confirmations of v count from the time at which A sent its heartbeats.
- *    After writing C, the vote record of v no longer names A.
+ * 2. When v wrote C, its vote record named A. So by `refusal`, either A had released G, or v had received no heartbeat
+ *    from A for `detectionMs` on its own clock.
+ * 3. In the second case, the latest heartbeat of A that v can have confirmed is older than `detectionMs`. By the
+ *    inequality in `timing.ts`, A has by now noticed that its lease expired, and has stopped everything.
+ * 4. Nothing can extend that lease. The earlier confirmations by v count from the times at which A sent its heartbeats,
+ *    and after writing C, v's vote record no longer names A.
  *
- * A restart forgets nothing that matters: the voter writes the vote record first, and counts silence from its own
- * start. After a lost disk a voter says nothing until it has heard every server (`forgetful.ts`).
+ * A restart loses nothing that matters: the voter persists its vote record first, and counts silence from its own
+ * start. After a lost disk, a voter abstains until it has received a heartbeat from every server (`forgetful.ts`).
  *
  * ## Other votes
  *
- * The shared vote v may be a witness; `witness.ts` explains why its clock is as good. A tie-breaker is no such vote;
- * `tie_breaker.ts` says what it promises. Two majorities that include it need not share a vote v, so an epoch can be
- * lower than one that is over. Then a later epoch does not end a promise; only the word of the holder or its silence
- * does (`learn` here, `inherit` in `vote_record.ts`). Where fencing decides, no shared vote is needed; `fencing.ts`
- * explains why.
+ * The shared vote v may be a witness; `witness.ts` explains why the timing argument holds for it too. A tie-breaker is
+ * not such a vote; `tie_breaker.ts` states what it guarantees. Two majorities that include it need not share a vote v,
+ * so a current epoch can be lower than one that has ended. A later epoch then does not end a promise to a holder; only
+ * the holder's own report or its silence does (`learn` here, `mergeTransferredRecord` in `vote_record.ts`). Where
+ * fencing decides, no shared vote is needed; `fencing.ts` explains why.
  *
  * ## Groups with a stop time
  *
- * For these, `detectionMs` above is a longer wait of the group (`protocol/group_waits.ts`).
+ * For these, `detectionMs` above is the group's own, longer wait (`protocol/group_waits.ts`).
  *
  * ## Paused groups
  *
- * "Stopped" above means fenced: unable to act (`stopping/pauses.ts`). A fenced holder may spare the voters their wait
- * (`waivers.ts`).
+ * "Stopped" above means fenced: unable to act (`stopping/pauses.ts`). A fenced holder may waive its lease, so that the
+ * voters need not wait (`waivers.ts`).
  *
  * ## Frozen groups
  *
- * The silence of a server to which a group is pinned means nothing (`freeze/pins.ts`).
+ * A frozen group is *pinned* to its server, and is not granted to another however long that server is silent
+ * (`freeze/pins.ts`).
  *
  * @module
  */
@@ -56,19 +58,19 @@ import { emptyVoteRecord, isPromisedTo, learn, raised, recalled, type VoteRecord
 import type { Phase } from "../groups/phase.ts";
 import { mayBeActive } from "../groups/status.ts";
 
-/** The knowledge of a voter besides its vote records, in one life. */
+/** The volatile state of a voter. Its vote records are in the durable state. */
 export interface VoterState {
-  /** Servers whose vote records a voter without memory has taken over. */
+  /** Servers whose vote records a voter without stored state has adopted. */
   listened: Set<string>;
-  /** Group -> when the memory of it last changed. A group without an entry has not changed since the start. */
+  /** Group -> when its vote record last changed. A group without an entry has not changed since the start. */
   sinceMs: Map<string, number>;
-  /** Group -> whether it was open at the latest look. */
+  /** Group -> whether this voter would have granted it to any server, as of the previous step. */
   opened: Map<string, boolean>;
   /** Groups whose first startup cleanup has not ended. */
   unswept: Set<string>;
 }
 
-/** Returns the state of a voter that has heard nobody yet. */
+/** Returns the state of a voter that has received no heartbeat yet. */
 export function newVoter(unswept: readonly string[]): VoterState {
   return { listened: new Set(), sinceMs: new Map(), opened: new Map(), unswept: new Set(unswept) };
 }
@@ -106,9 +108,9 @@ export class Voter {
   }
 
   /**
-   * Notes that this server is through with the group, under every epoch so far. Returns the epoch that it gives back,
-   * or undefined if it held none. This does not use `write`, because it is no news about other servers: what they said
-   * before is still valid.
+   * Records that this server has finished with the group, under every epoch so far. Returns the released epoch, or
+   * undefined if it held none. This bypasses `write`, because it changes nothing about other servers: their earlier
+   * reports stay valid.
    */
   release(group: string): number | undefined {
     const { voteRecords } = this.local.durable;
@@ -119,10 +121,10 @@ export class Voter {
     return voteRecord.epoch;
   }
 
-  /** Takes from a heartbeat what a voter may believe without a vote. */
+  /** Updates the vote records with the facts in a heartbeat that need no vote. */
   learn(heartbeat: AdmittedHeartbeat): void {
     const isBlank = !this.#knows && !this.state.listened.has(heartbeat.from);
-    // The lost memory may also have been of groups that the file here does not have yet.
+    // The lost state may also have covered groups that the local configuration does not have yet.
     for (const group of isBlank ? Object.keys(heartbeat.groups).map((name) => ({ name })) : this.local.spec.groups) {
       const news = heartbeat.groups[group.name];
       if (!news) continue;
@@ -134,9 +136,9 @@ export class Voter {
         : news.voteRecord.holder === this.local.me
         ? mine
         : learn(mine, news.voteRecord, heartbeat.from);
-      // The holder itself says that it is through, whatever its own vote record names by now. A heartbeat from before
-      // its claim says nothing about the claim: the vote record may have come from a witness, ahead of a late
-      // heartbeat.
+      // The holder itself reports that it has finished, whatever its own vote record names by now. But a heartbeat from
+      // before its claim shows nothing about that claim: the vote record may have come from the witness, ahead of a
+      // delayed heartbeat.
       const knowing = news.voteRecord.epoch >= (learnt.under ?? learnt.epoch) || this.#answers(heartbeat, group.name);
       if (learnt.holder === heartbeat.from && news.idle && knowing && !learnt.released) {
         learnt = { ...learnt, released: true };
@@ -146,7 +148,7 @@ export class Voter {
     this.state.listened.add(heartbeat.from);
   }
 
-  /** Takes over a record. An open claim gets no yes in this way while the group may still run here. */
+  /** Adopts a record after a loss of state. This grants no pending claim while the group may still run here. */
   #recall(group: string, mine: VoteRecord, theirs: VoteRecord): VoteRecord {
     const record = recalled(mine, theirs), { holder, won, released, epoch } = record;
     const isOpen = record !== mine && holder !== this.local.me && !won && !released;
@@ -154,9 +156,9 @@ export class Voter {
   }
 
   /**
-   * Returns whether the heartbeat was made after this server learnt what it remembers of the group. If so, a claim that
-   * the sender has lost with its memory is over, although the sender can't say so. That claim never was on its disk, so
-   * it never won.
+   * Returns whether the heartbeat was created after this server's vote record for the group last changed. If so, a
+   * claim that the sender has lost with its state is over, although the sender can't report that. That claim was never
+   * persisted there, so it never won.
    */
   #answers({ acks }: AdmittedHeartbeat, group: string): boolean {
     const { me, incarnation, startedMs } = this.local;
@@ -165,10 +167,10 @@ export class Voter {
   }
 
   /**
-   * Returns whether `mine` is a promise that the later epoch does not end. With a tie-breaker, or after a lost disk,
-   * the later epoch can have been won and over before this promise was given. So a server that serves under the earlier
-   * epoch goes on (`raiseEpoch` in `ballot.ts`). As long as another voter hears the holder, it believes only the holder
-   * that it is through.
+   * Returns whether `mine` is a promise that the sender's later epoch does not end. With a tie-breaker, or after a lost
+   * disk, the later epoch may have been won and ended before this promise was made. So a server that is active under
+   * the earlier epoch continues (`raiseEpoch` in `ballot.ts`). While the holder is reachable, other voters accept only
+   * its own report that it has finished.
    */
   #binds(
     group: string,
@@ -178,7 +180,8 @@ export class Voter {
   ): boolean {
     if (holder === null || released || holder === from) return false;
     const { spec: { tieBreaker }, me } = this.local;
-    // A voter without memory only has `mine` by hearsay, so the later epoch ends only by the word of its holder.
+    // A voter without stored state has `mine` only second-hand. So the later epoch counts as over only if that epoch's
+    // own holder reports it.
     const isThrough = this.#knows ? !mayBeActive(status) : voteRecord.holder === from && idle;
     const over = voteRecord.released || isThrough;
     if (holder === me) return won && over;
@@ -187,8 +190,9 @@ export class Voter {
   }
 
   /**
-   * Returns the silence that ends a promise. A holder that is certainly off needs no time to stop. But a promise that
-   * came with another vote, or from before a restart, may be to a successor of it that was never heard here.
+   * Returns how long a holder must be silent to end the promise to it. A holder that is confirmed off needs no time to
+   * stop. But a promise that came with a transferred vote, or from before a restart, may be to a successor of that
+   * holder from which no heartbeat ever arrived here.
    */
   #waitMs(group: string, holder: string): number {
     const mayBeInherited = this.local.nowMs - this.local.droppedMs < this.waits.waitMs(group);
@@ -196,14 +200,14 @@ export class Voter {
     return isOff ? this.local.spec.timing.detectionMs : this.waits.waitMs(group);
   }
 
-  /** Learns from the record of the witness. What a holder wrote there counts as if the holder had said it. */
+  /** Updates the vote record from the witness. What a holder wrote there counts like its own heartbeat. */
   read(group: string, theirs: VoteRecord): void {
     const mine = this.voteRecord(group);
     const learnt = learn(mine, theirs, theirs.holder ?? "");
     if (learnt !== mine) this.write(group, learnt);
   }
 
-  /** Answers the claims in a heartbeat. */
+  /** Grants or refuses the claims in a heartbeat. */
   answer(heartbeat: AdmittedHeartbeat): void {
     for (const { name } of this.local.spec.groups) {
       const epoch = heartbeat.groups[name]?.claim;
@@ -236,8 +240,8 @@ export class Voter {
   }
 
   /**
-   * Returns why another server lacks the edition of the file (`files/editions.ts`), or some of the group's data
-   * (`copies/copies.ts`); undefined if it has both. This server itself does not claim a group without them.
+   * Returns why another server lacks the current configuration revision (`files/editions.ts`) or some of the group's
+   * data (`copies/copies.ts`); undefined if it has both. This server itself does not claim a group without them.
    */
   #behind(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;
@@ -247,7 +251,10 @@ export class Voter {
     return this.local.data.behind(group, claimant, this.peers.news(claimant, group)?.copy);
   }
 
-  /** Returns whether this voter would give the group to `claimant` if its copy is whole. Every step asks this. */
+  /**
+   * Returns whether this voter would grant the group to `claimant`, provided that the claimant is up to date. Every
+   * step calls this.
+   */
   #gives(group: string, claimant: string): boolean {
     if (this.#abstains() !== undefined) return false;
     if (this.local.pins.servers(group, claimant).length > 0) return false;
@@ -264,9 +271,10 @@ export class Voter {
   }
 
   /**
-   * Returns until when the group may still run here although no vote record says so. With a witness, a tie-breaker,
-   * a fence or another server's vote, this server can have won it alone, and then lost its state. An agent with a state
-   * can't always rule that out, because its predecessor may have had none. But then the old switch has only its usual time.
+   * Returns until when the group may still run here although no vote record shows it. With a witness, a tie-breaker, a
+   * fence or another server's vote, this server may have won the group alone and then lost its state. Even an agent
+   * with stored state can't always rule that out, because its predecessor may have had none. But in that case the old
+   * dead man's switch has only its usual time.
    */
   #mayRunUntilMs(group: string): number {
     if (!this.state.unswept.has(group)) return -Infinity;
@@ -276,20 +284,22 @@ export class Voter {
     return winsAlone || durable.voteTransfer.unsure.length > 0 ? startedMs + this.waits.waitMs(group) : -Infinity;
   }
 
-  /** Returns from when the waiver of a holder ends the promise to it (`waivers.ts`); Infinity if it has given none. */
+  /** Returns when the holder's waiver of its lease ends the promise to it (`waivers.ts`); Infinity if there is none. */
   #waivedAtMs(group: string, holder: string): number {
     const news = this.peers.news(holder, group);
-    // A late heartbeat says nothing of an epoch that this voter has learned in another way.
+    // A delayed heartbeat shows nothing about an epoch that this voter has learned from another source.
     if (!news?.waives || !isPromisedTo(this.voteRecord(group), holder, news.voteRecord.epoch)) return Infinity;
     return news.voteRecord.holder === holder ? this.peers.waivedAtMs(holder) : Infinity;
   }
 
-  /** Returns whether this voter would give the group to anybody now. */
+  /** Returns whether the group is *open*: this voter would grant it to any server now. */
   open(group: string): boolean {
     return this.#gives(group, "");
   }
 
-  /** Runs in every step. A voter that has just opened a group says so at once, because the claimant waits for it. */
+  /**
+   * Runs in every step. Requests an immediate heartbeat when a group opens or closes, because a claimant waits for it.
+   */
   watch(groups: readonly { name: string; phase: Phase }[]): void {
     for (const { name, phase } of groups) {
       if (phase !== "sweeping") this.state.unswept.delete(name);
@@ -299,7 +309,7 @@ export class Voter {
     }
   }
 
-  /** Returns when this voter will open the group if it hears nothing more; -Infinity if the group is open. */
+  /** Returns when the group will open if no further heartbeat arrives; -Infinity if it is open. */
   opensAtMs(group: string): number {
     if (this.local.pins.servers(group).length > 0) return Infinity;
     const { holder, released } = this.voteRecord(group);
@@ -313,25 +323,26 @@ export class Voter {
     return Math.max(abstainsUntilMs, Math.min(silentAtMs, this.#waivedAtMs(group, holder)));
   }
 
-  /** True if this server has heard everybody since its disk was new. `vote_transfer.ts` notes this. */
+  /**
+   * True if this server has received a heartbeat from every server since its disk was new. `vote_transfer.ts` records
+   * this.
+   */
   get #knows(): boolean {
     return this.local.durable.voteTransfer.closed[this.local.me] !== undefined || this.local.others.length === 0;
   }
 
-  /** Returns the servers that this one has to hear before it votes, because it has no memory. */
+  /** Returns the servers whose heartbeats this one needs before it votes, because it has no stored state. */
   unheard(): string[] {
     return this.#knows ? [] : unheardBy(this.local, this.state.listened);
   }
 
-  /** Returns why this voter says nothing, or undefined if it votes. */
+  /** Returns why this voter abstains, or undefined if it votes. */
   #abstains(): Why | undefined {
     const unheard = this.unheard();
     return unheard.length === 0 ? undefined : { kind: "no-memory", server: this.local.me, unheard };
   }
 
-  /**
-   * Notes that an operator is certain that `server` is off. Returns false if this voter has not waited for that server.
-   */
+  /** Records an operator's confirmation that `server` is off. Returns false if this voter was not waiting for it. */
   vouch(server: string): boolean {
     return !this.#knows && vouchFor(server, this.local, this.state.listened);
   }

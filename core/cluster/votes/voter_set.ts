@@ -1,15 +1,15 @@
 /**
- * The voter set: the list of votes that a server counts. Every heartbeat contains it, so servers with different files
- * notice the difference.
+ * The voter set: the list of votes that a server counts. Every heartbeat contains it, so servers with different
+ * configurations notice the difference.
  *
- * While the cluster runs, votes are added or removed one at a time, file by file. A majority of n votes and one of n +
- * 1 share a vote. So during such a change, both ways of counting still prevent two carriers. Lists that differ by more
- * than one vote do not have this property. Servers with such lists hear each other, and neither takes over from the
- * other, but they don't count each other's votes.
+ * While the cluster runs, each new configuration adds or removes at most one vote. A majority of n votes and a majority
+ * of n + 1 votes share a vote. So during such a change, both ways of counting still prevent a split brain. Lists that
+ * differ by more than one vote lack this property. Servers with such lists accept each other's heartbeats, so neither
+ * takes over from the other, but they don't count each other's votes.
  *
- * Every heartbeat also says how long its sender waits for a silent holder. A server that may go on serving for longer
- * than that does not count the sender's votes. So after somebody has written other times into one file, the two sides
- * can't both have a majority.
+ * Every heartbeat also states how long its sender waits for a silent active server. A server that may keep running a
+ * group for longer than that does not count the sender's votes. So if the timing is edited in only one server's
+ * configuration, the two sides can't both have a majority.
  *
  * @module
  */
@@ -27,7 +27,7 @@ export function voterSetOf({ servers, tieBreaker, witness }: ClusterSpec): strin
 
 const NONE: readonly string[] = [];
 
-/** Returns the votes that only one of two lists has. Mostly the lists are the same, word by word. */
+/** Returns the votes that only one of two lists has. Usually the lists are identical. */
 function difference(mine: readonly string[], theirs: readonly string[]) {
   if (mine.length === theirs.length && mine.every((vote, index) => vote === theirs[index])) {
     return { missing: NONE, surplus: NONE };
@@ -40,15 +40,17 @@ function difference(mine: readonly string[], theirs: readonly string[]) {
 
 /** The voter sets of the other servers. */
 export interface VoterSetState {
-  /** How the list of a server differs, as the journal knows. */
+  /** Server -> how its list differs, as last logged. */
   warned: Map<string, string>;
   /** Servers whose latest heartbeat counted exactly the same votes. */
   same: Map<string, boolean>;
-  /** Servers that, by their latest heartbeat, wait less for a silent holder than this one may go on serving. */
+  /**
+   * Servers whose latest heartbeat announced a wait shorter than the time for which this one may keep running a group.
+   */
   impatient: Set<string>;
 }
 
-/** Returns the state of a server that starts now. It remembers which servers have other times. */
+/** Returns the state at the agent's start. Which servers wait too briefly is restored from the durable state. */
 export function newVoterSet({ others, durable, spec }: Local): VoterSetState {
   const neededMs = safeDetectionMs(spec.timing);
   const impatient = others.filter((server) => (durable.theirDetectionMs[server] ?? Infinity) < neededMs);
@@ -66,8 +68,8 @@ export class VoterSet {
   }
 
   /**
-   * Returns the part of `heartbeat` that may be believed. It contains votes only if the sender counts as this server
-   * does, or nearly so.
+   * Returns `heartbeat` with only the votes that count here. It has none unless the sender's voter set differs by at
+   * most one vote and its wait is long enough.
    */
   admit(heartbeat: Heartbeat): Heartbeat {
     const { missing, surplus } = difference(this.votes, heartbeat.voterSet);
@@ -85,14 +87,14 @@ export class VoterSet {
   }
 
   /**
-   * Returns whether `server` counts the same votes, as far as was heard. Then this server's own file says what it may
-   * do.
+   * Returns whether `server` counts the same votes, as far as is known. If so, this server's own configuration shows
+   * what that server may do.
    */
   same(server: string): boolean {
     return this.state.same.get(server) ?? true;
   }
 
-  /** Returns whether `server` waits less for a silent holder than this one may go on serving, as far as was heard. */
+  /** Returns whether `server` is known to wait for less time than this server may keep running a group. */
   impatient(server: string): boolean {
     return this.state.impatient.has(server);
   }
@@ -109,7 +111,7 @@ export class VoterSet {
     this.local.say(warning({ kind: "times-too-short", me, peer: from, detectionMs, neededMs: this.#neededMs }));
   }
 
-  /** Tells the journal once of each difference. */
+  /** Logs each difference once. */
   #sayDifference(from: string, counted: boolean, missing: readonly string[], surplus: readonly string[]): void {
     const same = missing.length + surplus.length === 0;
     const differences = same ? "" : `${surplus.join(" ")}, ${missing.join(" ")}`;

@@ -1,5 +1,6 @@
 /**
- * Counts votes: those in sight, and those that would agree to a claim. It also says why there are not more.
+ * Counts votes: those that are reachable (quorum), and those that would be granted to a claim of this server (the
+ * pre-vote). It also explains why there are not more.
  *
  * @module
  */
@@ -20,10 +21,7 @@ export interface Agreement {
   missing: Why;
 }
 
-/**
- * Adds to `votes` those of `more` that are missing. `votes` is a list because so few are found faster in a list than in
- * a set.
- */
+/** Adds the votes in `more` to `votes`, without duplicates. For so few entries, an array is faster than a set. */
 function merge(votes: string[], more: readonly string[]): void {
   for (const vote of more) if (!votes.includes(vote)) votes.push(vote);
 }
@@ -39,7 +37,10 @@ export class Votes {
     private readonly voteTransfer: VoteTransfer,
   ) {}
 
-  /** Returns the votes in reach, whatever they think of `group`; without it, of any group. It may stop at `enough`. */
+  /**
+   * Returns the votes that are reachable for `group` (default: any group), whether or not they would be granted.
+   * Counting may stop at `enough`.
+   */
   visible(group?: string, enough = Infinity): string[] {
     const votes = [...this.voteTransfer.votes];
     for (const server of this.local.others) {
@@ -54,7 +55,7 @@ export class Votes {
     return votes;
   }
 
-  /** Returns whether these `votes`, which are a majority, show the latest epoch of the group released. */
+  /** Returns whether `votes`, which are a majority, show that the group's latest epoch is released. */
   showsReleased(group: string, votes: readonly string[]): boolean {
     const records = [this.voter.voteRecord(group), ...this.furtherVote.records(group, votes)];
     for (const server of this.local.others) {
@@ -62,12 +63,12 @@ export class Votes {
         this.peers.news(server, group);
       if (news) records.push(decided(news));
     }
-    // A claim that was given up says nothing of the holder before it.
+    // A withdrawn claim shows nothing about the holder before it.
     const won = Math.max(...records.map(({ epoch, won }) => won ? epoch : 0));
     return records.every(({ epoch, released }) => released || epoch < won);
   }
 
-  /** Returns why this server has no majority in sight for `group`; undefined if it has one. */
+  /** Returns why this server has no quorum for `group`; undefined if it has. */
   minority(group: string): Condition | undefined {
     if (this.voteTransfer.votes.length === 0) {
       return { kind: "has-no-vote", why: this.voteTransfer.explain() ?? null };
@@ -91,7 +92,8 @@ export class Votes {
     for (const server of this.local.others) {
       const news = this.peers.news(server, group);
       if (!this.peers.mutual(server) || this.peers.left(server) || !news) continue;
-      // Anybody may have a group that this server has released, unless its voter has no memory and agrees to nobody.
+      // If the peer's record shows that this server has released the group, only `open` counts. It is then true, unless
+      // the peer has lost its state and abstains.
       const { holder, released } = decided(news);
       if (!news.open && (holder !== this.local.me || released)) continue;
       agreeing.add(server);

@@ -1,22 +1,24 @@
 /**
- * Keeps a holder that is fenced and has no quorum out of the way of a takeover.
+ * Keeps a group's holder (its last active server) from blocking a takeover once it has fenced the group and has no
+ * quorum.
  *
- * It can't release the group, because that is paused or not cleaned up yet. And it can't tell a total outage from a cut
- * in one direction, in which its heartbeats would keep the voters waiting for ever. So they say that it **waives** its
- * lease: no confirmation of this heartbeat or an earlier one counts. It writes nothing to the witness meanwhile.
+ * The holder can't release the group, which is paused or not yet cleaned up. Nor can it distinguish a total outage from
+ * a link that is cut in one direction, where its heartbeats would keep the voters waiting forever. So its heartbeats
+ * **waive** the lease: the holder will count no confirmation of this heartbeat or an earlier one. It writes nothing to
+ * the witness meanwhile.
  *
  * ## Why a voter may treat such a holder as silent
  *
- * 1. The latest heartbeat that voter v has taken from holder A waives. It was made after v got its present votes
- *    (`Peers.waivedAtMs`), so these have confirmed no later one.
- * 2. A was fenced when it sent that. It can act again only when a majority has confirmed something later.
- * 3. Once v has said yes to another server, it confirms nothing of A. So v is in no such majority, which is all that
- *    the proof in `voter.ts` needs of its wait.
+ * 1. The latest heartbeat that voter v has accepted from holder A contains a waiver. It was created after v got its
+ *    current votes (`Peers.waivedAtMs`), so those votes have confirmed no later heartbeat.
+ * 2. A was fenced when it sent that heartbeat. It can act again only once a majority has confirmed a later one.
+ * 3. Once v has voted for another server, it confirms nothing of A. So v is in no such majority, which is all that the
+ *    proof in `voter.ts` needs from v's wait.
  *
- * ## Voters of earlier releases
+ * ## Voters of earlier Baton releases
  *
- * They ignore the waiver, and only understand silence. So while the holder can't hear a majority, it leaves gaps
- * between its heartbeats that are long enough for a takeover.
+ * They ignore the waiver, and react only to silence. So while the holder receives no heartbeats from a majority, it
+ * leaves gaps between its own that are long enough for a takeover.
  *
  * @module
  */
@@ -26,7 +28,7 @@ import type { Peers } from "../protocol/peers.ts";
 import type { VoteTransfer } from "./vote_transfer.ts";
 import type { Votes } from "./votes.ts";
 
-/** The length of such a gap, in detection times. It has an end, or two such holders would never hear each other. */
+/** The length of such a gap, in detection times. It must be finite, or two such holders would never reconnect. */
 const GAP_DETECTION_TIMES = 3;
 
 /** The waivers of one server. */
@@ -39,9 +41,10 @@ export class Waivers {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Runs in every step, before anything is sent. */
+  /** Sets whether the group's lease is waived. Runs in every step, before anything is sent. */
   watch(run: GroupRun): void {
-    // A waiver lets another server start before the deadline, at which a freeze without effect becomes a kill.
+    // A waiver lets another server start before the deadline at which an ineffective pause becomes a kill. So the
+    // fencing must be confirmed first.
     if (!run.isFenceConfirmed && !run.waives) return;
     const hasQuorum = this.votes.minority(run.name) === undefined || (this.#isIgnored() && this.#hearsMajority());
     run.waive(!hasQuorum);

@@ -1,35 +1,46 @@
 /**
- * The witness: one more **sound** vote. It is a record in an external store. A client can only replace it by naming the
- * version that it replaces. The store has no clock and no rules of its own. So the server that asks for this vote
- * applies the rules of a voter (`voter.ts`) itself, and the compare-and-swap lets only one server succeed at a time.
+ * The witness: one more **strong** vote, kept as one record per group in an external store. A client can replace a
+ * record only by naming the version that it replaces (compare-and-swap). The store has no clock and no voting logic. So
+ * the server that wants this vote applies the voter's rules (`voter.ts`) itself, and the compare-and-swap lets only one
+ * server succeed at a time. The *holder* is the server that a record names.
  *
  * ## Why this vote is as good as a server's
  *
  * 1. The witness confirms a holder by accepting its write, and the confirmation counts from the time at which the
  *    holder **sent** the write.
- * 2. So a version that a claimant has read confirms nothing later than the moment at which the answer arrived.
- * 3. The claimant counts the silence of the holder from that moment, on its own clock. After `detectionMs` it replaces
- *    this same version. So there was no other write in between, and the inequality of `timing.ts` holds as for any
- *    other vote.
+ * 2. So a version that a claimant has read confirms nothing later than the moment at which the response arrived.
+ * 3. The claimant counts the holder's silence from that moment, on its own clock. After `detectionMs` it replaces that
+ *    same version. So there was no other write in between, and the inequality in `timing.ts` holds as for any other
+ *    vote.
  *
  * The claimant need not wait if the holder has left or died and has reported the release of that same epoch, in a
- * heartbeat or through its switch (`switch_release.ts`). A release is final, so it is as good as one in the record.
+ * heartbeat or through its dead man's switch (`switch_release.ts`). A release is final, so it is as good as one in the
+ * record.
  *
- * A request that arrives late or twice, or that is based on an old answer, names another version and changes nothing.
- * If the answer to a write is lost, the server recognizes its write later by the writer and the number.
+ * A write that arrives late or twice, or that is based on an old response, names an outdated version and changes
+ * nothing. If the response to a write is lost, the server later recognizes its write by the writer and the write
+ * number.
  *
- * A request that is overdue does not hold back the next, and its answer counts whenever it comes: 1 and 2 do not depend
- * on how long an answer takes.
+ * An overdue request does not hold back the next one, and its response counts whenever it arrives: steps 1 and 2 do not
+ * depend on how long a response takes.
  *
- * The servers write only when a group changes hands, and while they have no majority without the witness. Otherwise the
- * record rests, so its silence has already lasted long enough when the vote is needed. Each server reads the record
- * several times in each lease, so an unreachable witness causes a warning before it is needed.
+ * Servers write only when a group changes hands, and while they have no majority without the witness. Otherwise the
+ * record stays unchanged, so the wait in step 3 has already passed when the vote is needed. Each server reads the
+ * record several times per lease, so an unreachable witness causes a warning before it is needed.
  *
- * A record that was deleted has forgotten its promises. Only a carrier with a lease, or a server that sees all the others, may
- * create it again. An operator's word that a server is off counts as seeing it: its groups are down, and when it returns
- * it needs a majority, which shares a vote with the new holder's. It may have won epochs that only it and the deleted
- * record knew, so the new holder skips far more epochs than that. Its mirrored data is in doubt (`copies/copy_fitness.ts`).
- * If no record shows a later configuration, only the operator can know of one.
+ * ## A deleted record
+ *
+ * A deleted record has lost its promises. Only an active server with a lease, or a server that can reach all the
+ * others, may create it again. An operator's confirmation that a server is off counts as reaching it: its groups are
+ * down, and when it returns it needs a majority, which shares a vote with the new holder's. It may have won epochs that
+ * only it and the deleted record knew, so the new holder skips far more epochs than that. The new holder's mirrored
+ * data is then in doubt (`copies/copy_fitness.ts`). If no record shows a later configuration, only the operator can
+ * know of one.
+ *
+ * ## Stamps
+ *
+ * A record also has a *stamp*: the generation of the configuration in which its group last changed. It keeps a server
+ * with an outdated configuration from winning this vote (`files/editions.ts`).
  *
  * @module
  */
@@ -54,16 +65,16 @@ import { neededWaitMs, ROUND_TRIP_MS } from "../timing.ts";
 import { WITNESS_VOTE } from "./vote_names.ts";
 import type { Voter } from "./voter.ts";
 
-/** The outcome of a question without an answer. */
+/** The outcome of a request that got no response. */
 type Unreached = Extract<WitnessOutcome, { kind: "unreached" }>;
 
-/** Reads in each lease time: several, so that a lost one does no harm. */
+/** Several reads per lease time, so that a lost one does no harm. */
 const READS_PER_LEASE = 3;
 
 /** The number of unanswered writes that a server remembers, so that it recognizes them when they turn up. */
 const MAX_LOST_WRITES = 16;
 
-/** The epochs that are skipped when a server that is off may know later ones than anybody else. */
+/** The number of epochs to skip when a server that is off may know later epochs than any other server. */
 const SKIPPED_EPOCHS = 1_000_000;
 
 /** A write that was sent. */
@@ -75,7 +86,7 @@ export interface WitnessWrite {
   expected: string | null;
 }
 
-/** The knowledge of the record of one group. */
+/** This server's cached view of one group's record, and its requests for that record. */
 export interface Page {
   /** Undefined before the first read; null if there is no record. */
   version: string | null | undefined;
@@ -84,44 +95,44 @@ export interface Page {
   record: WitnessRecord | null;
   /** The servers that an operator has confirmed to be off while there is no record, and an epoch beyond theirs. */
   vouched?: { servers: string[]; epoch: number };
-  /** Its stamp (`files/editions.ts`). A record that has nothing else counts as none. */
+  /** A record that has only a stamp counts as missing. */
   stamp: Stamp | null;
-  /** When the first answer with this version arrived. */
+  /** When the first response with this version arrived. */
   sinceMs: number;
-  /** When this server sent the latest question that was answered. */
+  /** When this server sent the latest request that got a response. */
   answeredMs: number;
-  /** When the next question is due. */
+  /** When the next read is due. */
   dueMs: number;
   request: number;
-  /** When this server sent the question that is in flight; null if there is none. */
+  /** When this server sent the request that is in flight; null if there is none. */
   askedMs: number | null;
   /** The write that is in flight. */
   writing: WitnessWrite | null;
-  /** Writes without an answer. They may have been carried out, or may still be. */
+  /** Writes without a response. They may have been executed, or may still be. */
   lost: WitnessWrite[];
-  /** The latest read without an answer in time; null if there is none. */
+  /** The latest read that timed out; null if there is none. */
   overdue: { request: number; sentMs: number } | null;
 }
 
-/** The results of the questions to the witness. */
+/** The results of the requests to the witness. */
 export interface WitnessState {
-  /** True if the latest question was answered; null before the first. */
+  /** True if the latest request got a response; null before the first. */
   reached: boolean | null;
   message: string;
-  /** A page for each group; none without a witness. */
+  /** Group -> the view of its record. Empty without a witness. */
   pages: Map<string, Page>;
-  /** The number of questions and writes so far. */
+  /** The number of requests, and of writes, so far. */
   requests: number;
   writes: number;
 }
 
-/** Returns the state before the first question. */
+/** Returns the state before the first request. */
 export function newWitness({ groups, witness }: ClusterSpec): WitnessState {
   const pages = witness ? groups.map(({ name }) => [name, newPage()] as const) : [];
   return { reached: null, message: "not checked yet", pages: new Map(pages), requests: 0, writes: 0 };
 }
 
-/** Returns the page of a group whose record was not read yet. */
+/** Returns the view of a record that has not been read yet. */
 export function newPage(): Page {
   return {
     version: undefined,
@@ -161,9 +172,7 @@ export class Witness {
     return { reached: this.state.reached, message: this.state.message };
   }
 
-  /**
-   * Returns whether the witness has answered a question about `group` (or about any group) within the last lease time.
-   */
+  /** Returns whether the witness has responded for `group` (default: any group) within the last lease time. */
   fresh(group?: string): boolean {
     const { nowMs, spec: { timing: { leaseMs } } } = this.local;
     if (group !== undefined) return nowMs - (this.state.pages.get(group)?.answeredMs ?? -Infinity) < leaseMs;
@@ -171,13 +180,13 @@ export class Witness {
     return false;
   }
 
-  /** Returns the epoch of the latest yes of the witness. */
+  /** Returns the latest epoch that the witness has granted. */
   epoch(group: string): number {
     const page = this.state.pages.get(group);
     return (page?.record ?? page?.vouched)?.epoch ?? 0;
   }
 
-  /** Returns whether a missing record waits for servers that are not heard. */
+  /** True if a record is missing, and its creation may be waiting for unreachable servers. */
   get lacksRecord(): boolean {
     return this.voter.unheard().length === 0 && [...this.state.pages.values()].some(isEmpty);
   }
@@ -189,7 +198,7 @@ export class Witness {
     );
   }
 
-  /** Notes that an operator is certain that `server` is off. */
+  /** Records an operator's confirmation that `server` is off. */
   vouch(server: string): void {
     for (const [group, page] of this.state.pages) {
       if (!isEmpty(page)) continue;
@@ -207,7 +216,7 @@ export class Witness {
     );
   }
 
-  /** Notes that a server is not off any more. */
+  /** Cancels such a confirmation, because a heartbeat from `server` has arrived. */
   heard(server: string): void {
     for (const page of this.state.pages.values()) if (page.vouched?.servers.includes(server)) delete page.vouched;
   }
@@ -259,8 +268,8 @@ export class Witness {
   }
 
   /**
-   * Returns whether a server lacks the group, although its file is not older. Then one of the files was never
-   * committed, and that server may run the same service under another name.
+   * Returns whether a server lacks the group, although its configuration is not older. One of the two configurations
+   * was then never committed, and that server may run the same service under another name.
    */
   #hasOtherGroups(server: string, group: string): boolean {
     const generation = this.peers.heartbeat(server)?.file?.generation ?? 0;
@@ -286,30 +295,30 @@ export class Witness {
     return [...this.state.pages.values()].some(({ stamp }) => stamp !== null && keyOf(stamp) === key);
   }
 
-  /** Returns how far the records have the stamp of the file that this server is about to commit. */
+  /** Returns the progress of stamping the records with the configuration that this server is about to commit. */
   stamping(): "done" | "waits" | "overtaken" {
     const pages = [...this.state.pages.values()];
     if (pages.some(({ stamp }) => this.editions.isOvertakenBy(stamp))) return "overtaken";
     return pages.every((page) => this.editions.isProposed(page.stamp) || this.#needsNoStamp(page)) ? "done" : "waits";
   }
 
-  /** Only a server that hears all others creates a record, and so it hears of the edition. */
+  /** Only a server that reaches all the others creates a missing record, and it receives the revision from them. */
   #needsNoStamp({ version }: Page): boolean {
     return version === null && !this.editions.proposal?.strict;
   }
 
-  /** Returns the vote record in the witness; undefined if this server does not know the present one. */
+  /** Returns the witness's vote record; undefined if this server does not know the current one. */
   voteRecord(group: string): VoteRecord | undefined {
     return this.remembers(group) ? this.state.pages.get(group)!.record! : undefined;
   }
 
-  /** Returns whether this server knows the present record of the group. */
+  /** Returns whether this server knows the current record of the group. */
   remembers(group: string): boolean {
     const page = this.state.pages.get(group);
     return page !== undefined && this.fresh(group) && !page.stale && page.record !== null;
   }
 
-  /** Returns what the witness says of `group`, to explain why a lease ended. */
+  /** Returns the state of the witness for `group`, to explain why a lease expired. */
   explain(group: string): Why {
     const page = this.state.pages.get(group);
     if (!page || !this.fresh(group)) return this.#lost();
@@ -325,7 +334,7 @@ export class Witness {
     const page = this.state.pages.get(run.name);
     if (!page) return;
     const { nowMs, spec: { timing } } = this.local;
-    // The answer never came, so the request counts as lost.
+    // No response has arrived, so the request counts as lost.
     if (page.askedMs !== null && nowMs - page.askedMs >= timing.leaseMs) {
       const failure = { symptom: "store-silent", message: "no response in time" };
       this.#unreached(page, { message: failure.message, failure });
@@ -340,20 +349,20 @@ export class Witness {
     if (nowMs >= page.dueMs) this.#ask(page, { do: "witness-read", group: run.name, request: ++this.state.requests });
   }
 
-  /** Returns when `proceed` has something to do at the latest, if nothing happens before. */
+  /** Returns the latest time at which `sendDueRequest` must run again. */
   wakeMs(): number {
     const { leaseMs } = this.local.spec.timing;
     let wakeMs = Infinity;
     for (const page of this.state.pages.values()) {
       wakeMs = Math.min(wakeMs, page.askedMs === null ? page.dueMs : page.askedMs + leaseMs);
-      // The vote opens by itself when the silence has lasted long enough.
+      // The vote becomes available once the record has been unchanged for long enough.
       const opensMs = page.sinceMs + this.#detectionMs(page);
       if (opensMs > this.local.nowMs) wakeMs = Math.min(wakeMs, opensMs);
     }
     return wakeMs;
   }
 
-  /** Takes an answer. Returns the vote record that the holder wrote, if there is something to learn from it. */
+  /** Handles a response. Returns the vote record that another holder wrote, if there is one. */
   answered(event: Extract<Event, { type: "witness" }>, lease: Lease | null): VoteRecord | undefined {
     const page = this.state.pages.get(event.group);
     if (!page) return undefined;
@@ -389,7 +398,7 @@ export class Witness {
     }
   }
 
-  /** Takes the answer to a question that was given up. It replaces nothing that a later question has brought. */
+  /** Handles the response to a request that had timed out. It never overwrites the result of a later request. */
   #answeredLate(
     { group, request, outcome }: Extract<Event, { type: "witness" }>,
     page: Page,
@@ -413,8 +422,8 @@ export class Witness {
   }
 
   /**
-   * Returns how long the holder has to be silent. The witness has no configuration file, so the record contains the
-   * time from the holder's file.
+   * Returns how long the holder must be silent. The witness has no configuration, so the record contains the time from
+   * the holder's configuration.
    */
   #detectionMs({ record }: Page): number {
     return Math.max(this.local.spec.timing.detectionMs, record?.detectionMs ?? 0);
@@ -426,19 +435,20 @@ export class Witness {
     const { lease } = run;
     const { me } = this.local;
     const mine = record?.holder === me && !record.released;
-    // Also while it stops or sweeps: a server that is confirmed may stay on (`stopping/last_resort.ts`).
+    // This includes a stop or a startup cleanup: a server that is confirmed may stay on (`stopping/last_resort.ts`).
     const serves = lease && isPromisedTo(this.voter.voteRecord(run.name), me, lease.epoch);
-    // Nobody may hear of a claim before it is on this server's own disk.
+    // A claim must not be published before it is on this server's own disk.
     if (serves && !isPromisedTo(this.disk.voteRecord(run.name), me, lease.epoch)) return undefined;
     if (!serves) {
-      // Without memory this may be a new machine, and the holder an old one with the same name that still carries.
+      // Without stored state, this may be a new machine, and the holder an old one with the same name that is still
+      // active.
       const isOver = mine && run.phase === "offline" && this.voter.unheard().length === 0;
       return isOver ? { ...record, released: true } : undefined;
     }
     if (run.waives) return undefined;
     // A deleted record may have named the next holder.
     if (lease.endedMs !== null && record === null) return undefined;
-    // Most sweeps are over at once.
+    // Most startup cleanups finish at once, and need no write.
     if (run.phase === "sweeping" && this.local.nowMs - run.bornMs < this.local.spec.timing.intervalMs) return undefined;
     const won = isWon(lease);
     const wanted = { epoch: lease.epoch, holder: me, won, released: false };
@@ -449,17 +459,17 @@ export class Witness {
       return record.won !== won || pinned || recorded || this.#needed(lease, run.paused) ? wanted : undefined;
     }
     // The winner of an epoch may always write it: no other server can have won the same epoch, and the holder of an
-    // earlier one is passive.
+    // earlier one is inactive.
     if (won) return (record?.epoch ?? 0) <= lease.epoch ? wanted : undefined;
     return (record?.epoch ?? 0) < lease.epoch && this.refusal(run.name) === undefined ? wanted : undefined;
   }
 
-  /** Returns whether the last confirmation by the servers alone is older than a healthy heartbeat allows. */
+  /** Returns whether the lease needs the witness: the servers' own last confirmation is older than is healthy. */
   #needed(lease: Lease, isPaused: boolean): boolean {
     if (!isWon(lease)) return false;
     const { intervalMs } = this.local.spec.timing;
     if (this.local.nowMs - this.leases.confirmedMs(lease, WITNESS_VOTE) < intervalMs) return false;
-    // A server that has restarted confirms a lease, but is not enough to resume (`stopping/pauses.ts`).
+    // A restarted server confirms a lease, but that is not enough to resume a paused group (`stopping/pauses.ts`).
     if (isPaused) return true;
     const servers = this.leases.majority(lease, WITNESS_VOTE);
     return this.local.nowMs - servers.confirmedMs > 2 * intervalMs + ROUND_TRIP_MS;
@@ -506,7 +516,7 @@ export class Witness {
     this.local.data.learn(group, record.data);
     const mine = page.lost.find(({ record: lost }) => lost.writer === record.writer && lost.write === record.write);
     if (mine) this.#confirm(mine, lease);
-    // Lost writes that still arrive name versions that no longer exist.
+    // Lost writes that arrive from now on name outdated versions, and will fail.
     if (version !== page.version) page.lost = [];
     this.#know(page, version, record);
     const { epoch, holder, won, released } = record;

@@ -1,6 +1,8 @@
 /**
- * Counts the votes that have written something about a group beside a vote record that names this server and its epoch.
- * A voter that has done so can't have said yes to another server before, because epochs only grow.
+ * Counts the votes that have persisted a given fact about a group together with a vote record that names this server
+ * and its epoch. Such a voter can't have voted for another server before, because epochs only grow. The fact is a pin,
+ * which reserves the group for a server (`freeze/pins.ts`), or a data record, which lists the current replicas
+ * (`copies/copies.ts`).
  *
  * @module
  */
@@ -41,7 +43,7 @@ export class WrittenVotes {
     private readonly witness: Witness,
   ) {}
 
-  /** Returns the votes that have written what `is` asks for. */
+  /** Returns the votes whose persisted records satisfy `matches`. */
   of({ name, epoch }: Pick<GroupRun, "name" | "epoch">, is: (written: Written) => boolean): WrittenBy {
     const { me, others } = this.local;
     const votes = new Set<string>();
