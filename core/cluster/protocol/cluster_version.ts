@@ -1,30 +1,32 @@
 /**
- * The cluster version: the one rule for everything that is new between agents, or in what they store.
+ * The cluster version gates every change to the protocol between agents and to their stored state, so that two Baton
+ * releases can run side by side during an upgrade.
  *
- * | version | release | what it brings                                         |
- * | ------- | ------- | ------------------------------------------------------ |
- * | 1       | 0.1.0   | its agents say nothing about versions                  |
- * | 2       | 0.2.0   | state format 2; `stopTime`; editions and machines      |
+ * | version | release | what it adds                                                     |
+ * | ------- | ------- | ---------------------------------------------------------------- |
+ * | 1       | 0.1.0   | (its agents report no version)                                   |
+ * | 2       | 0.2.0   | state format 2; `stopTime`; configuration revisions; machine IDs |
  *
- * An agent *speaks* all versions up to its newest. A cluster *uses* one of them, and that one only rises.
+ * An agent supports (*speaks*) all versions up to its newest. A cluster *uses* one version, which never decreases.
  *
- * - **A new cluster** uses the newest version that all of its servers speak. It is new if no server has heard all others
- *   before.
- * - **Any other cluster** rises when an operator asks for it or the file needs it, and only if all servers speak the new version. A server
- *   that is away counts as it was last heard. One that this agent has never heard holds the cluster back.
- * - A server that hears of a later version that it speaks takes it over.
+ * - **A new cluster** uses the newest version that all of its servers support. A cluster is new if no server has yet
+ *   been in contact with all the others.
+ * - **Any other cluster** raises its version when an operator requests it or the configuration needs it, and only if
+ *   all servers support the new version. An unreachable server counts with the version in its last heartbeat. A server
+ *   from which this agent has never had a heartbeat prevents the raise.
+ * - A server that sees a later version in use adopts it, if it supports that version.
  *
- * ## The way back
+ * ## Downgrading
  *
- * Until the cluster rises, an agent stores and promises nothing that an agent of the version in use can't read. So
- * each server can go back. Afterwards an earlier release refuses the state.
+ * Until the version is raised, an agent stores and promises nothing that an agent of the version in use can't read. So
+ * each server can be downgraded. After the raise, an earlier release refuses the stored state.
  *
  * ## Why an old agent does no harm
  *
- * The version does not prove that all agents speak it: a server that was away may return with an earlier release. That
- * agent drops the fields that it does not know, and says nothing. So no rule about ownership may rest on the version
- * alone. A promise of another server counts only when that server has echoed it from its disk; the version only says
- * when to ask for it.
+ * The version in use does not prove that all agents support it: a server that was down may return with an earlier
+ * release. That agent silently drops the fields that it does not know. So no rule about group ownership may rest on the
+ * version alone. Another server's promise counts only once that server has persisted and echoed it; the version only
+ * determines when to ask for the promise.
  *
  * @module
  */
@@ -36,11 +38,11 @@ import type { Peers } from "./peers.ts";
 import type { Disk } from "../votes/disk.ts";
 import { FIRST_VERSION, STOP_TIME_VERSION, versionOf } from "../votes/durable.ts";
 
-/** The facts about versions that belong to this life. The version in use is in the durable memory. */
+/** The volatile state. The version in use is in the durable state. */
 export interface ClusterVersionState {
-  /** The newest version of this agent. */
+  /** The newest version that this agent supports. */
   speaks: number;
-  /** True until a server without memory has heard the others. The cluster may be new. */
+  /** True until a server without stored state has received heartbeats from the others. The cluster may be new. */
   founding: boolean;
 }
 
@@ -72,7 +74,7 @@ export class ClusterVersion {
     return versionOf(this.local.durable);
   }
 
-  /** Returns the newest version of `server`, as it was last heard; undefined if it never was. */
+  /** Returns the newest version that `server` supports, by its last heartbeat; undefined if there was none. */
   speaks(server: string): number | undefined {
     if (server === this.local.me) return this.state.speaks;
     const heartbeat = this.peers.heartbeat(server);
@@ -84,7 +86,7 @@ export class ClusterVersion {
     return this.peers.heartbeat(server)?.version?.uses ?? FIRST_VERSION;
   }
 
-  /** Returns what the heartbeat says. A power loss must not take back a version that others have heard of. */
+  /** Returns the versions for the heartbeat. `uses` is sent only once persisted, so that a power loss can't undo it. */
   news(): VersionNews | undefined {
     const { speaks, founding } = this.state;
     if (speaks === FIRST_VERSION) return undefined;
@@ -92,7 +94,10 @@ export class ClusterVersion {
     return founding || uses < this.uses ? { speaks } : { speaks, uses };
   }
 
-  /** Founds a new cluster, or takes over the version of the others. A server without memory first hears them all. */
+  /**
+   * Chooses the version of a new cluster, or adopts that of the others. A server without stored state first waits for a
+   * heartbeat from each of them.
+   */
   watch(): void {
     const { others, durable: { vouched } } = this.local;
     if (this.uses >= this.state.speaks) return;
@@ -100,7 +105,7 @@ export class ClusterVersion {
     const used = heard.flatMap(({ version }) => version === undefined ? FIRST_VERSION : version.uses ?? []);
     if (this.state.founding) {
       if (heard.length < others.length && vouched === undefined) return;
-      // A server that an operator has vouched for counts as one of the first version.
+      // A server that an operator has confirmed to be off counts as supporting only the first version.
       if (used.length === 0) return this.#use(this.#common);
     }
     if (this.local.spec.groups.some(({ stopTimeMs }) => stopTimeMs !== undefined)) {
@@ -109,7 +114,7 @@ export class ClusterVersion {
     this.#use(Math.max(...used.filter((version) => version <= this.state.speaks)));
   }
 
-  /** Answers an operator who asks for the newest version of this agent. Returns why the cluster can't have it. */
+  /** Raises the cluster to this agent's newest version at an operator's request. Returns the reason if it refuses. */
   raise(by: string): Why | undefined {
     const version = this.state.speaks;
     if (this.uses >= version) return undefined;
@@ -124,7 +129,10 @@ export class ClusterVersion {
     return undefined;
   }
 
-  /** Uses `version` from now on, because something needs it that another server already uses. False if it can't. */
+  /**
+   * Switches to `version`, which something that another server already uses requires. Returns false if this agent does
+   * not support it.
+   */
   rise(version: number): boolean {
     if (version > this.state.speaks) return false;
     this.#use(version);
@@ -136,7 +144,7 @@ export class ClusterVersion {
     return { uses, couldUse: !this.state.founding && this.#common > uses ? this.#common : null };
   }
 
-  /** The newest version that all servers are known to speak. */
+  /** The newest version that all servers are known to support. */
   get #common(): number {
     return Math.min(...this.local.spec.servers.map((server) => this.speaks(server) ?? FIRST_VERSION));
   }

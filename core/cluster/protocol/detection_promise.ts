@@ -1,32 +1,33 @@
 /**
- * The time that this server, as a voter, waits for a silent holder. It says so in its heartbeats. A holder only counts
- * voters that wait at least as long as it may serve. So servers whose files have different times share no majority that
- * could give a group away too soon.
+ * How long this server, as a voter, promises to wait for a silent active server (a holder) before it votes for another.
+ * The promise is part of its heartbeats. A holder counts only voters that wait at least as long as it may keep running.
+ * So servers with different timing configurations never form a majority that could grant a group too soon.
  *
- * A promise outlives the file under which it was made. A server that starts again with a shorter detection time first
- * waits the former one once more. A server that takes over a vote waits as long as the giver did.
+ * A promise outlives the configuration under which it was made. A server that restarts with a shorter detection time
+ * first waits the previous one once more. A server that takes over a vote waits as long as the giver did.
  *
- * ## Late answers
+ * ## Late acknowledgements
  *
- * A tie-breaker does not speak against a server that is heard, so it confirms a carrier no longer than that server does
- * (`tie_breaker.ts`). If the answers of that server take longer than a lease, because its processor or a link is slow,
- * a healthy carrier would lose its lease again and again. So with a tie-breaker, a server that sees late answers waits
- * longer for silent servers, by at least as much as the answers exceed a lease. It says so in its heartbeats, and a
- * carrier may count on it (`extraLeaseMs` in `timing.ts`).
+ * A tie-breaker never overrides a reachable server, so it confirms an active server's lease no further than that server
+ * does (`tie_breaker.ts`). If that server's acknowledgements take longer than a lease, because its CPU or a link is
+ * slow, a healthy active server would lose its lease repeatedly. So with a tie-breaker, a server that sees late
+ * acknowledgements waits longer for silent servers, by at least as much as the acknowledgements exceed a lease. It
+ * announces this in its heartbeats, and the active server may rely on it (`extraLeaseMs` in `timing.ts`).
  *
- * Let X say that it waits `e` longer than the detection time, in a heartbeat that acknowledges what A sent at `s`.
+ * Let server X announce that it waits `e` longer than the detection time, in a heartbeat that acknowledges one that
+ * active server A sent at time `s`.
  *
- * 1. X took that in at `s` or later. It counts the silence of A from `e` after the latest heartbeat that it has taken
- *    in (`Peers`). So on its own clock it gives the group to nobody before `s + e + detectionMs`, and claims nothing
- *    itself.
- * 2. The tie-breaker confirms A up to `s + e` at most, less the error of the clocks. By the inequality in `timing.ts`,
- *    everything of A is down before the time in 1.
- * 3. A restart does not shorten this. X says `e` only when it is on its disk, and after a start everybody was heard
- *    just now and is waited for that much longer.
- * 4. X stops saying `e` before it waits less. What was heard until then still counts from `e` later.
+ * 1. X accepted A's heartbeat at `s` or later. X counts A's silence from `e` after the latest heartbeat that it
+ *    accepted (`Peers`). So on its own clock, X neither grants nor claims the group before `s + e + detectionMs`.
+ * 2. The tie-breaker confirms A up to `s + e` at most, less the clock drift. By the inequality in `timing.ts`, all of
+ *    A's resources are down before the time in step 1.
+ * 3. A restart does not shorten this wait. X announces `e` only once it is persisted. After a start, X treats every
+ *    server as if its heartbeat had just arrived, and waits that much longer for it.
+ * 4. X stops announcing `e` before it shortens its wait. For heartbeats accepted until then, the silence still counts
+ *    from `e` later.
  *
- * Answers are the same in both directions: a confirmation is as late for the one as for the other. So each server
- * measures the lateness itself, and nobody has to ask for patience.
+ * The delay is symmetric: a round trip takes as long for one server as for the other. So each server measures it
+ * itself, and none has to request a longer wait.
  *
  * @module
  */
@@ -34,40 +35,40 @@ import type { Local } from "../local.ts";
 import { info } from "../reasons.ts";
 import { LOST_HEARTBEATS, MAX_DETECTION_MS, worstConfirmationMs } from "../timing.ts";
 
-/** The largest extension of the detection time because of late answers, in detection times. */
+/** The largest extension of the detection time because of late acknowledgements, in detection times. */
 const LONGEST_EXTENSION = 2;
-/** An extension ends after this time without late answers, in detection times. */
+/** An extension ends after this time without late acknowledgements, in detection times. */
 const PROMPT_DETECTION_TIMES = 2;
 
-/** How late a server confirms. */
+/** How late a server's acknowledgements are. They count as late once a brief partition or stall can't explain them. */
 interface Answers {
   /**
-   * How long the latest confirmation took that was late for longer than a cut or a pause explains: how old the
-   * heartbeat was that had been confirmed until then. Infinity: there was none.
+   * The delay of the latest late acknowledgement: the age of the previously acknowledged heartbeat when it arrived.
+   * Infinity if there was none.
    */
   tookMs: number;
-  /** When the present run of late confirmations began; Infinity if the latest one was prompt. */
+  /** When the current series of slow acknowledgements began; Infinity if the latest one was prompt. */
   sinceMs: number;
-  /** When they were last late for longer than a cut or a pause explains. */
+  /** When they last counted as late. */
   lateMs: number;
 }
 
-/** The promises of one life. */
+/** The volatile state. The longest promise is in the durable state. */
 export interface DetectionPromiseState {
-  /** An earlier promise may bind until then. */
+  /** An earlier promise may be binding until this time. */
   bindsUntilMs: number;
-  /** By how much this server waits longer than its detection time, because answers are late. */
+  /** How much longer than its detection time this server waits, because acknowledgements are late. */
   lateByMs: number;
-  /** When an answer was last late. */
+  /** When an acknowledgement was last late. */
   lateMs: number;
-  /** Server -> how late it answers. A server without an entry is prompt. */
+  /** Server -> how late its acknowledgements are. A server without an entry is prompt. */
   answers: Map<string, Answers>;
 }
 
-/** Returns the promises of a server that starts now. It promises what its file says, and writes it down. */
+/** Returns the state at the agent's start, and records the configured detection time as a promise. */
 export function newDetectionPromise(local: Local): DetectionPromiseState {
   const { startedMs, durable, spec: { tieBreaker, timing } } = local;
-  // Answers that were late before a restart are late after it.
+  // Assume that acknowledgements that were late before a restart are still late.
   const lateByMs = tieBreaker ? Math.max(0, Math.min(durable.detectionMs - timing.detectionMs, longestMs(local))) : 0;
   const state = {
     bindsUntilMs: startedMs + durable.detectionMs,
@@ -82,7 +83,7 @@ export function newDetectionPromise(local: Local): DetectionPromiseState {
   return state;
 }
 
-/** Returns the largest extension. A longer promise than `MAX_DETECTION_MS` would not be believed. */
+/** Returns the largest extension. Other servers would reject a promise longer than `MAX_DETECTION_MS`. */
 function longestMs({ spec: { timing: { detectionMs } } }: Local): number {
   return Math.min(LONGEST_EXTENSION * detectionMs, MAX_DETECTION_MS - detectionMs);
 }
@@ -91,22 +92,22 @@ function longestMs({ spec: { timing: { detectionMs } } }: Local): number {
 export class DetectionPromise {
   constructor(private readonly state: DetectionPromiseState, private readonly local: Local) {}
 
-  /** By how much the promises made so far are longer than the detection time of this server's file. */
+  /** By how much the promises made so far exceed this server's configured detection time. */
   get moreMs(): number {
     return Math.max(0, this.local.durable.detectionMs - this.#ownMs);
   }
 
-  /** By how much this server waits longer for a server that it hears now. */
+  /** How much longer than the detection time this server waits after a heartbeat that arrives now. */
   get lateByMs(): number {
     return this.state.lateByMs;
   }
 
-  /** How long this server waits for a server that it hears now. */
+  /** How long this server waits in total after a heartbeat that arrives now. */
   get waitsMs(): number {
     return this.#ownMs + this.state.lateByMs;
   }
 
-  /** Follows another detection time of the file. Returns whether an earlier promise is longer. */
+  /** Applies a changed detection time. Returns whether an earlier promise is longer. */
   retime(): boolean {
     this.inherit(this.local.durable.detectionMs);
     if (this.waitsMs > this.local.durable.detectionMs) this.#promise(this.waitsMs);
@@ -120,28 +121,28 @@ export class DetectionPromise {
   }
 
   /**
-   * Notes that `server` has confirmed a later heartbeat. The latest one that it had confirmed until then was sent
-   * `tookMs` ago.
+   * Records that `server` has acknowledged a newer heartbeat. The one that it had acknowledged before was sent `tookMs`
+   * ago.
    */
   confirmed(server: string, tookMs: number): void {
     const { nowMs, spec: { tieBreaker, timing } } = this.local;
-    // Only a tie-breaker depends on the answers of each server.
+    // Only a tie-breaker's vote depends on the acknowledgements of each single server.
     if (!tieBreaker) return;
     const { answers } = this.state;
     const before = answers.get(server);
-    // Of the first confirmation of a life nobody knows how long it took.
+    // The delay of an incarnation's first acknowledgement is unknown (Infinity).
     if (tookMs <= worstConfirmationMs(timing) || tookMs === Infinity) {
       if (this.lateness(server) === undefined) answers.delete(server);
       else if (before) before.sinceMs = Infinity;
       return;
     }
     const sinceMs = Math.min(before?.sinceMs ?? Infinity, nowMs);
-    // After a cut or a pause, the first heartbeats confirm what was sent before it.
+    // After a partition or a stall, the first heartbeats acknowledge what was sent before it.
     const late = nowMs - sinceMs >= LOST_HEARTBEATS * timing.intervalMs;
     if (!late) {
       answers.set(server, { tookMs: before?.tookMs ?? Infinity, sinceMs, lateMs: before?.lateMs ?? -Infinity });
     } else {
-      // More would not make anybody wait longer.
+      // A larger value would not lengthen the wait any further.
       const mostMs = worstConfirmationMs(timing) + longestMs(this.local);
       answers.set(server, { tookMs: Math.round(Math.min(tookMs, mostMs)), sinceMs, lateMs: nowMs });
       this.#extend(server, Math.min(tookMs, before?.tookMs ?? Infinity));
@@ -151,7 +152,7 @@ export class DetectionPromise {
   #extend(peer: string, tookMs: number): void {
     const { me, nowMs, spec: { timing } } = this.local;
     this.state.lateMs = nowMs;
-    // Whole leases, so that the promise seldom changes. The slack that a lease has for lost heartbeats remains.
+    // Round up to whole leases, so that the promise seldom changes. A lease keeps its slack for lost heartbeats.
     const leases = Math.ceil((tookMs - worstConfirmationMs(timing)) / timing.leaseMs);
     const lateByMs = Math.min(leases * timing.leaseMs, longestMs(this.local));
     if (lateByMs <= this.state.lateByMs) return;
@@ -160,14 +161,14 @@ export class DetectionPromise {
     this.local.say(info({ kind: "peer-late", me, peer, tookMs: Math.round(tookMs), detectionMs: this.waitsMs }));
   }
 
-  /** Returns how old the heartbeats are that `server` confirms, if they are too old; undefined if it is prompt. */
+  /** Returns the age of the heartbeats that `server` acknowledges, if it is late; undefined if it is prompt. */
   lateness(server: string): number | undefined {
     const answers = this.state.answers.get(server);
     if (!answers || this.local.nowMs - answers.lateMs >= this.#ownMs) return undefined;
     return answers.tookMs;
   }
 
-  /** Forgets promises that no longer bind. */
+  /** Drops promises that are no longer binding. */
   watch(): void {
     const { nowMs, durable } = this.local;
     if (this.state.lateByMs > 0) {

@@ -1,23 +1,26 @@
 /**
- * The time for which voters wait for the silent holder of a group with a `stopTime`. It is longer than the detection
- * time by the stop time, and other groups keep theirs.
+ * How long voters wait for the silent active server (the holder) of a group that has a `stopTime`. This wait exceeds
+ * the detection time by the stop time. Other groups keep the detection time.
  *
- * ## Why there is still one carrier
+ * ## Why there is still at most one active server
  *
- * A lease has its own times (`Lease.timing`), which keep the inequality of `timing.ts` with the
- * longer wait W. So the proof in `voter.ts` holds if every vote that confirms the lease waits W:
+ * A lease has its own timing (`Lease.timing`), which satisfies the inequality in `timing.ts` with the longer wait W. So
+ * the proof in `voter.ts` holds if every vote that confirms the lease waits W:
  *
- * 1. Each server *names* the W of its file in its heartbeats. A voter writes the longest one that it hears to its disk,
- *    and then *echoes* it. A heartbeat without an echo of W confirms no lease that needs W.
- * 2. A voter waits less again only when it has heard every server name less for W. A restart keeps the promise, and a
- *    voter without memory hears every server before it votes.
- * 3. A vote that moves takes its promises along, and only goes to a server that can keep them.
- * 4. The witness has W in its record. After a deletion of the record, a server waits its own promise.
- * 5. A tie-breaker remembers nothing, and lets any other server claim alone. So it confirms such a lease only while
- *    *every* other server has echoed W, and its own waits (silence, signs, the unbroken run) last W.
+ * 1. Each server *announces* the W of its configuration in its heartbeats (`needsMs`). A voter persists the longest W
+ *    that it receives, and then *echoes* it (`waitsMs`), which is its promise to wait. A heartbeat without an echo of W
+ *    confirms no lease that needs W.
+ * 2. A voter shortens its wait only after every server has announced a smaller value for a period of W. The promise
+ *    survives a restart, and a voter without stored state waits for a heartbeat from every server before it votes.
+ * 3. A transferred vote takes its promises along, and goes only to a server that can keep them.
+ * 4. The witness has W in its record. After the record has been deleted, a server waits as long as it has promised
+ *    itself.
+ * 5. A tie-breaker keeps no state, and lets any other server claim alone. So it confirms such a lease only while
+ *    *every* other server has echoed W. Its own waits also last W: for silence, for unusable packets (`presence.ts`),
+ *    and for an unbroken series of successful probes.
  *
- * If the others may be unable to promise W, a server claims with the times of a group without a `stopTime`. A shorter
- * stop is better than no carrier.
+ * If the others may be unable to promise W, a server claims with the timing of a group without a `stopTime`. A shorter
+ * stop is better than no active server.
  *
  * @module
  */
@@ -31,11 +34,11 @@ import type { ClusterVersion } from "./cluster_version.ts";
 import type { AdmittedHeartbeat, GroupNews } from "./message.ts";
 import type { Peers } from "./peers.ts";
 
-/** The facts that belong to this life. The promises themselves are in the durable memory. */
+/** The volatile state. The promises themselves are in the durable state. */
 export interface GroupWaitsState {
-  /** Group -> the longest wait that was heard of, and that is not promised yet. */
+  /** Group -> the longest announced wait that is not promised yet. */
   wantedWaitMs: Map<string, number>;
-  /** Group -> until when its promise binds although nobody names it. */
+  /** Group -> until when its promise is binding although no server announces it any more. */
   bindsUntilMs: Map<string, number>;
 }
 
@@ -46,9 +49,9 @@ export function newGroupWaits(): GroupWaitsState {
 
 /** The waits of one server for its groups. */
 export class GroupWaits {
-  /** Group -> the wait that this server's file needs. Only groups with a `stopTime` have an entry. */
+  /** Group -> the wait that this server's configuration needs. Only groups with a `stopTime` have an entry. */
   readonly #own: ReadonlyMap<string, number>;
-  /** The wait that the timing of the file needs. */
+  /** The wait that the configured cluster-wide timing needs. */
   readonly #fileMs: number;
 
   constructor(
@@ -69,7 +72,7 @@ export class GroupWaits {
     return Math.max(timing.detectionMs, waitsMs?.[group] ?? 0, this.state.wantedWaitMs.get(group) ?? 0);
   }
 
-  /** Returns the times for a lease that begins now. */
+  /** Returns the timing for a lease that begins now. */
   timing(group: GroupSpec): GroupTiming {
     const { spec, others } = this.local;
     const long = groupTiming(spec, group);
@@ -81,11 +84,11 @@ export class GroupWaits {
     return this.#isInUse && others.every(willEcho) ? long : groupTiming(spec, group, false);
   }
 
-  /** Returns whether `server` waits long enough for a lease with these times, by its latest heartbeat. */
+  /** Returns whether `server` waits long enough for a lease with this timing, by its latest heartbeat. */
   isEchoed(server: string, group: string, timing: GroupTiming): boolean {
     const neededMs = neededWaitMs(timing);
     if (this.#isNamed(timing)) return (this.peers.news(server, group)?.waitsMs ?? 0) >= neededMs;
-    // The voter set sees to the times of the file. A lease may still have those of an earlier one.
+    // `voter_set.ts` checks the configured timing. A lease may still have the timing of an earlier configuration.
     return (neededMs <= this.#fileMs && timing.owedMs === undefined) ||
       (this.local.durable.theirDetectionMs[server] ?? 0) >= neededMs;
   }
@@ -95,7 +98,7 @@ export class GroupWaits {
     return this.local.durable.waitsMs === undefined || this.#speaks(server);
   }
 
-  /** Adds to the news of a group what this server names and echoes. */
+  /** Adds the wait that this server announces, and the one that it echoes, to a group's entry in the heartbeat. */
   tell({ name: group, lease }: { name: string; lease: Lease | null }, news: GroupNews): void {
     let needsMs = this.#own.get(group) ?? 0;
     for (let one = lease ?? undefined; one; one = one.next) {
@@ -109,12 +112,12 @@ export class GroupWaits {
   receive({ groups }: AdmittedHeartbeat): void {
     for (const { name, removed } of this.local.spec.groups) {
       this.#ask(name, groups[name]?.needsMs);
-      // Only the others still know how long the old switch of a removed group may take here.
+      // Only the others still know how long the old dead man's switch of a removed group may take here.
       if (removed && !this.local.remembers) this.#ask(name, groups[name]?.waitsMs);
     }
   }
 
-  /** Takes over the promises of a vote that comes from the sender. */
+  /** Takes over the promises of a vote that the sender transfers to this server. */
   inherit({ groups }: AdmittedHeartbeat): void {
     for (const [name, { waitsMs }] of Object.entries(groups)) {
       this.#ask(name, waitsMs);
@@ -122,7 +125,7 @@ export class GroupWaits {
     }
   }
 
-  /** Promises what is needed, and forgets promises that no longer bind. */
+  /** Promises the waits that are needed, and drops promises that are no longer binding. */
   watch(): void {
     if (!this.#isInUse) return;
     const { wantedWaitMs, bindsUntilMs } = this.state;
@@ -140,7 +143,7 @@ export class GroupWaits {
     }
   }
 
-  /** Returns whether a lease with these times needs a wait that its holder has to name. */
+  /** Returns whether a lease with this timing needs a wait that its holder has to announce. */
   #isNamed(timing: GroupTiming): boolean {
     return timing.stopTimeMs > 0 || neededWaitMs(timing) > this.local.spec.timing.detectionMs;
   }
@@ -158,7 +161,7 @@ export class GroupWaits {
     if (ms > promisedMs) this.state.wantedWaitMs.set(group, ms);
   }
 
-  /** Writes a promise down; 0 ends it. */
+  /** Records a promise in the durable state; 0 ends it. */
   #promise(group: string, ms: number): void {
     const { durable } = this.local;
     const { [group]: _, ...waitsMs } = durable.waitsMs ?? {};

@@ -1,5 +1,6 @@
 /**
- * Creates the heartbeat of this server from what its parts have to say now. It changes none of them.
+ * Builds this server's heartbeat (`message.ts`) from the current state of the engine's components, without changing any
+ * of them.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { Parts } from "../parts.ts";
 import { alike } from "../votes/vote_record.ts";
 import type { GroupNews, Heartbeat } from "./message.ts";
 
-/** Returns the heartbeat number `sequence` of this life. */
+/** Returns the heartbeat with the number `sequence` in this incarnation. */
 export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
   const { local, peers, disk, voterSet, voteTransfer, leave, furtherVote, presence, standing, detectionPromise } =
     parts;
@@ -49,8 +50,9 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
 }
 
 /**
- * Beside a tie-breaker, a server that has rightly taken the group over stops it if it hears that the former holder may
- * be active (`votes/dual_active.ts`). So a fenced holder that may have a successor reports what one that sweeps does.
+ * Returns the status to report. With a tie-breaker, a server that has legitimately taken the group over stops it if the
+ * previous holder reports that it may be active (`votes/dual_active.ts`). So a fenced holder that may have a successor
+ * reports `offline`, as it would during its startup cleanup.
  */
 function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
   const mayHaveSuccessor = run.fenced && local.spec.tieBreaker && leases.renewedUntilMs(run.lease) <= local.nowMs;

@@ -1,20 +1,20 @@
 /**
- * Answers that come, but late, because a link or a processor is slow and not dead. A server that is confirmed later
- * than a healthy one ever is (`worstConfirmationMs`) loses its leases again and again. In between it wins them, because
- * it is heard. So it reports for the detection time that it is late, and placement prefers other servers.
+ * Detects that this server's heartbeats are acknowledged late, because a link or a CPU is slow but not dead. A server
+ * whose acknowledgements take longer than a healthy server's ever do (`worstConfirmationMs`) loses its leases
+ * repeatedly. In between it wins them again, because it is reachable. So it reports itself as late for the detection
+ * time, and placement prefers other servers.
  *
- * Some lateness only shows when it has cost a lease. Such a server reports it until a majority has confirmed it
- * promptly for a whole detection time. Otherwise two slow servers that each carry for longer than that would hand a
- * group to and fro while healthy ones stand by. The lease tells whether lateness was the reason, not the heartbeats: a
- * prompt voter whose yes waits for its disk confirms nothing.
+ * Some lateness shows only once it has cost a lease. The server then reports it until a majority has acknowledged
+ * promptly for a whole detection time. Otherwise two slow servers that each keep a lease for longer than that would
+ * pass a group back and forth while healthy servers stand by. Whether lateness was the cause is judged by the lease's
+ * confirmations, not by the heartbeats: a prompt voter whose vote is not yet on disk confirms nothing.
  *
- * A server also counts as late if it has twice in a row lost a lease soon after winning it, whatever the reason. A
- * processor that does not keep up also hears nobody in time, and links with a different delay for each packet look as
- * if they let nothing through.
+ * A server also counts as late if it has twice in a row lost a lease soon after winning it, whatever the reason. An
+ * overloaded CPU also processes no heartbeat in time, and links with heavy jitter look as if they dropped everything.
  *
- * Otherwise, only the answers of servers that are heard all the time count. Silent servers are a matter of the majority
- * (`votes.ts`). Servers that are heard again are late because nobody heard them before, until the next heartbeats have
- * gone there and back.
+ * Otherwise, only the acknowledgements of continuously reachable servers count. Unreachable servers are a matter of
+ * quorum (`votes.ts`). Servers that have just reconnected always appear late, until the next heartbeats have made a
+ * round trip.
  *
  * @module
  */
@@ -36,15 +36,15 @@ function promptMs({ intervalMs }: Pick<Timing, "intervalMs">): number {
 }
 
 /**
- * A healthy confirmation is at most one interval old when it arrives, and is replaced after another one. A server lags
- * if it exceeds one of these by so many intervals.
+ * A healthy acknowledgement is at most one interval old when it arrives, and is superseded after another interval. A
+ * server lags if it exceeds either bound by this many intervals.
  */
 const LAG_INTERVALS = 0.5;
 
-/** A lease that was held for fewer detection times than this was lost soon. */
+/** A lease that lasted fewer detection times than this counts as lost soon after it was won. */
 const SHORT_DETECTION_TIMES = 2;
 
-/** The lateness of the answers to this server. */
+/** The measured lateness of the acknowledgements to this server. */
 export interface LatenessState {
   /** When the current unbroken lateness began; Infinity if this server is not late. */
   sinceMs: number;
@@ -57,9 +57,9 @@ export interface LatenessState {
   again: boolean;
   /** When it last lost a lease soon after winning it. */
   shortMs: number;
-  /** When it began to be prompt without a break after that. */
+  /** Since when acknowledgements have been prompt without a break, after a lost lease. */
   promptMs: number;
-  /** When a majority was last within reach, but lagged with its confirmations. */
+  /** When a majority was last reachable, but lagged with its acknowledgements. */
   laggedMs: number;
 }
 
@@ -77,7 +77,7 @@ export function newLateness(): LatenessState {
   };
 }
 
-/** The lateness of the answers to this server. */
+/** Detects late acknowledgements to this server. */
 export class Lateness {
   constructor(
     private readonly state: LatenessState,
@@ -88,7 +88,7 @@ export class Lateness {
     private readonly leases: Leases,
   ) {}
 
-  /** Runs in every step. */
+  /** Updates the measurements. Runs in every step. */
   watch(): void {
     const { nowMs, spec: { timing } } = this.local;
     const byMs = this.#now();
@@ -104,10 +104,10 @@ export class Lateness {
   }
 
   /**
-   * Notes that a lease has ended which a majority had confirmed up to `confirmedMs`. This server counts as late in two
-   * cases. It has lost leases soon after winning them, again. Or it still hears a majority, and a server of that
-   * majority goes on confirming but has not confirmed `lease` since. A server that no longer confirms anything is deaf,
-   * which shows by itself.
+   * Records the expiry of a lease that a majority had confirmed up to `confirmedMs`. This server then counts as late in
+   * two cases. Either it has repeatedly lost leases soon after winning them. Or a majority is still reachable, and one
+   * of its servers keeps acknowledging heartbeats but has not confirmed `lease` since. A server that acknowledges
+   * nothing at all does not receive this server's heartbeats, which is detected separately.
    */
   lost(lease: Lease, confirmedMs: number): void {
     if (confirmedMs === -Infinity) return;
@@ -120,8 +120,8 @@ export class Lateness {
   }
 
   /**
-   * Returns whether this lease and one before it were lost soon after they were won. That would go on, whatever the
-   * reason is.
+   * Returns whether this lease and the previous one were both lost soon after they were won. That pattern would
+   * continue, whatever its cause.
    */
   #lostAgain({ wonMs }: Lease): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
@@ -145,11 +145,11 @@ export class Lateness {
     this.state.lateByMs = byMs;
   }
 
-  /** Returns by how much a majority that is heard confirms late at the moment; undefined if it does not. */
+  /** Returns how late a reachable majority currently acknowledges; undefined if it is not late. */
   #now(): number | undefined {
     const { majority, others, spec: { timing } } = this.local;
     const limitMs = worstConfirmationMs(timing);
-    // A server that is prompt but has a slow disk would answer a claim late all the same.
+    // A prompt server with a slow disk would still answer a claim late.
     if (this.#votes((server) => this.#ageMs(server) <= limitMs && !this.peers.hasSlowDisk(server)) >= majority) {
       return undefined;
     }
@@ -170,7 +170,7 @@ export class Lateness {
     return this.#votes(keepsUp) < majority && this.#votes((server) => this.peers.mutual(server)) >= majority;
   }
 
-  /** Counts the votes of this server, of a third vote, and of the servers that `are`. */
+  /** Counts the votes of this server, of the witness or tie-breaker, and of the servers that match. */
   #votes(are: (server: string) => boolean): number {
     let votes = this.voteTransfer.votes.length + (this.furtherVote.visible() === undefined ? 0 : 1);
     for (const server of this.local.others) {
@@ -184,19 +184,19 @@ export class Lateness {
     return this.local.nowMs - this.peers.confirmedMs(server);
   }
 
-  /** Returns whether the server is heard all the time. */
+  /** Returns whether the server has been continuously reachable. */
   #steady(server: string): boolean {
     const { nowMs, spec: { timing } } = this.local;
     return !this.peers.left(server) && nowMs - this.peers.heardSinceMs(server) >= worstConfirmationMs(timing) &&
       this.peers.quietMs(server) <= timing.intervalMs * (1 + LOST_HEARTBEATS);
   }
 
-  /** The time since the confirmations last lagged. That shows long before the server is `slow`. */
+  /** The time since acknowledgements last lagged. A lag shows long before the server counts as `slow`. */
   get laggedAgoMs(): number {
     return this.local.nowMs - this.state.laggedMs;
   }
 
-  /** Why another server should be named; undefined if this one is not late. */
+  /** Why placement should prefer another server; undefined if this one is not late. */
   get slow(): Condition | undefined {
     const { lost, again, latestMs } = this.state;
     if (!lost && this.local.nowMs - latestMs >= this.local.spec.timing.detectionMs) return undefined;

@@ -1,7 +1,10 @@
 /**
- * The one message between agents. A heartbeat contains everything that a server has to say: what it confirms, what it
- * remembers as a voter, what it claims, what it carries, and what operators asked for. It always describes the whole
- * present. So a lost one costs only time, and a repeated one does no harm.
+ * The heartbeat, the only message between engines. It contains the sender's complete state: what it acknowledges, how
+ * it has voted, which groups it claims (requests votes for) or runs, and what operators have requested. So a lost
+ * heartbeat only causes a delay, and a duplicate is harmless.
+ *
+ * An *incarnation* is one run of an agent. The *holder* of a group is the server that a vote was granted to. Fields
+ * "added by the agent" are filled in outside the engine.
  *
  * @module
  */
@@ -17,7 +20,7 @@ import type { Obstacle } from "./obstacle.ts";
 import type { Standing } from "./standing.ts";
 import type { Trouble } from "./trouble.ts";
 
-/** A moment in one life of a server, on its own clock. */
+/** A point in time in one incarnation of a server, on that server's clock. */
 export interface Moment {
   incarnation: string;
   sentMs: number;
@@ -39,93 +42,98 @@ export interface Heartbeat {
   /** All votes that the sender counts, its own and others' (`voter_set.ts`). */
   voterSet: readonly string[];
   groups: Record<string, GroupNews>;
-  /** True from the moment at which the sender begins to leave in order. */
+  /** True from the moment at which the sender begins a graceful shutdown. */
   leaving: boolean;
-  /** True in the last heartbeats of a server that has left: all its groups are down, apart from frozen ones. */
+  /**
+   * True in the last heartbeats of a graceful shutdown: all of the sender's groups are down, apart from frozen ones.
+   */
   left: boolean;
   voteTransfer: VoteTransferNews;
   /**
-   * True if the tie-breaker or the witness would support a claim of the sender now, whichever other servers are away.
+   * True if the tie-breaker or the witness would support a claim of the sender now, whichever other servers are down.
    */
   third: boolean;
   /** How long the sender, as a voter, waits for a silent holder, in milliseconds of its clock. */
   detectionMs: number;
-  /** Up to when the sender knows that servers are there which it does not understand (`presence.ts`). */
+  /** Server -> the send time of its latest packet that the sender authenticated but could not use (`presence.ts`). */
   signs?: Record<string, Moment>;
   /**
-   * True if the sender ends no machine, neither its own nor another (`--no-power`). No server decides anything by this,
-   * because nobody can know whether a silent server could stop its groups. It only lets the status of one server show
-   * it for all, and a power drill be refused in advance.
+   * True if the sender never reboots or powers off a machine, its own or another (`--no-power`). No decision depends on
+   * this, because no server can know whether a silent server could stop its groups. It only lets one server's status
+   * show the mode for all, and lets a power drill be refused in advance.
    */
   noPower?: true;
-  /** True if the sender, as a voter, understands `waives` and pins that expire. Left out: an earlier release. */
+  /** True if the sender, as a voter, understands `waives` and pins that expire. Absent in earlier Baton releases. */
   waivers?: true;
   /**
-   * Drained servers, suspended monitors and reset groups, so that every server knows what an operator has asked one of
-   * them. Left out: nobody has asked for any, or the sender is of an earlier version.
+   * Drained servers, suspended monitors and group resets, so that a request to one server reaches all. Absent if there
+   * has been no such request, or in earlier Baton releases.
    */
   standing?: Standing;
-  /** Left out: the sender speaks only the first cluster version. */
+  /** Absent if the sender supports only the first cluster version. */
   version?: VersionNews;
-  /** The edition of the file, as it is on the sender's disk. Left out: it knows none. */
+  /** The configuration revision that the sender has persisted. Absent if it knows none. */
   editions?: EditionNews;
-  /** The names of the sender's machine, and the machines that it remembers (`files/replacements.ts`). */
+  /** The identifiers of the sender's machine, and the machines that it has on record (`files/replacements.ts`). */
   machine?: readonly string[];
   machines?: Readonly<Record<string, KnownMachine>>;
-  /** The names of the keys that the sender accepts. Its agent adds them, and the engine does not look at them. */
+  /** The names of the cluster keys that the sender accepts. Added by the agent; the engine ignores them. */
   keys?: string[];
-  /** The marks of the cluster's records in the witness. Its agent adds them, and the engine does not look at them. */
+  /** Hashes that identify this cluster's records in the witness. Added by the agent; the engine ignores them. */
   marks?: readonly string[];
-  /** The version of the sender's `cluster.yaml`. Its agent adds it. */
+  /** The version of the sender's configuration. Added by the agent. */
   file?: FileNews;
-  /** The id of the sender's EC2 instance. Its agent adds it, if the file says `aws.watchInstances`. */
+  /** The ID of the sender's EC2 instance. Added by the agent if `aws.watchInstances` is set. */
   instance?: string;
   /**
-   * True if the sender leaves because somebody has stopped its agent, so that nobody is told of a failover. Its agent
-   * adds it. Left out: it stays, something has failed, or it is of an earlier release.
+   * True if the sender is shutting down on request, so that no failover is reported. Added by the agent. Absent if it
+   * is not shutting down, if a failure is the cause, or in earlier Baton releases.
    */
   askedToLeave?: true;
-  /** Since when each group has been online on the sender, by its wall clock. Its agent adds it, for the status. */
+  /** Since when each group has been online on the sender, by its wall clock. Added by the agent, for the status. */
   onlineSince?: Readonly<Record<string, number>>;
   /**
-   * The troubles that only the sender can see, so that the status of every server shows it. Its agent adds it. Left out: there is
-   * nothing, or it is of an earlier release.
+   * Faults that only the sender can see, so that every server's status shows them. Added by the agent. Absent if there
+   * are none, or in earlier Baton releases.
    */
   troubles?: Trouble[];
-  /** The reasons why the sender could not take groups over. Left out: it is of an earlier release. */
+  /** Known reasons why the sender might fail to take over groups. Absent in earlier Baton releases. */
   obstacles?: readonly Obstacle[];
 }
 
-/** The sender's knowledge of the files (`files/editions.ts`). */
+/** The sender's configuration revision: its summary of all applied configuration changes (`files/editions.ts`). */
 export interface EditionNews extends EditionRecord {
-  /** The generation of the file that it runs. */
+  /** The generation of the configuration that it runs. */
   runs: number;
-  /** True if it may be about to have a later edition. */
+  /** True if it may be about to commit a later revision. */
   applies?: true;
-  /** The generation of that edition, if it can be no other. Left out: it may be any. */
+  /** The generation of that revision, if it is known. Absent if it may be any. */
   prepared?: number;
 }
 
 /** The sender's cluster versions (`cluster_version.ts`). */
 export interface VersionNews {
-  /** The newest version of its agent. */
+  /** The newest version that its agent supports. */
   speaks: number;
-  /** The version in use, as it is on its disk. Left out: the sender does not know it yet, or is writing it. */
+  /** The version in use, as persisted. Absent if the sender does not know it yet, or is still writing it. */
   uses?: number;
 }
 
-/** The part of a heartbeat that is new each time. The rest changes only when something happens. */
+/** The part of a heartbeat that differs each time. The rest changes only when the sender's state does. */
 export type Pulse = Pick<Heartbeat, "from" | "incarnation" | "sequence" | "sentMs" | "acks" | "signs">;
 
 declare const ADMITTED: unique symbol;
 
 /**
- * A heartbeat that may be believed. `Peers.hear` has checked that its sender is alive, that it says nothing impossible,
- * and that its votes count here. The other parts of the engine accept only this type. It never changes.
+ * A validated heartbeat. `Peers.admit` has checked that its sender is alive, that its content is plausible, and that
+ * its votes count here. The engine's other components accept only this type. It is immutable.
  */
 export type AdmittedHeartbeat = Readonly<Heartbeat> & { readonly [ADMITTED]: true };
 
-/** The last word of an incarnation that has died, sent by its dead man's switch (`votes/switch_release.ts`). */
+/**
+ * The message by which the dead man's switch of a dead agent reports that it has stopped a group
+ * (`votes/switch_release.ts`).
+ */
 export interface SwitchRelease {
   from: string;
   incarnation: string;
@@ -133,7 +141,7 @@ export interface SwitchRelease {
   epoch: number;
 }
 
-/** The version of the file that a server has. */
+/** The version of a server's configuration. */
 export interface FileNews {
   /** The number of configurations that were applied; 0 if none ever was. */
   generation: number;
@@ -151,7 +159,7 @@ export interface FileNews {
   watch?: WatchNews;
 }
 
-/** A server's watch of its committed configuration. */
+/** A server's observation of a newly committed configuration, which is undone if a group fails to start with it. */
 export interface WatchNews {
   /** Each entry is a group that has not served with the configuration yet. */
   groups: readonly string[];
@@ -161,92 +169,96 @@ export interface WatchNews {
   failure?: FailedChange;
 }
 
-/** "I have received your heartbeat of `sentMs`, made by that incarnation of yours." */
+/** The acknowledgement of the heartbeat that `incarnation` sent at `sentMs`. */
 export interface Ack {
   incarnation: string;
   sentMs: number;
   /**
-   * False if the heartbeat came, but its sender has yet to prove that it is alive. Then nothing is believed or
-   * promised.
+   * False if the heartbeat arrived, but its sender has yet to prove that it is alive. Its content is then ignored, and
+   * this acknowledgement promises nothing.
    */
   taken: boolean;
 }
 
-/** The sender's news of one group. */
+/** The sender's state for one group. */
 export interface GroupNews {
-  /** The sender's memory as a voter, as it is on its disk. */
+  /** The sender's vote, as persisted. */
   voteRecord: VoteRecord;
   /**
-   * The record by which the sender decides, if its disk does not have it yet. While the two differ, the sender confirms
-   * nobody (`disk.ts`). Left out: they are the same.
+   * The sender's vote in memory, if it is not persisted yet. While the two differ, the sender confirms no lease
+   * (`disk.ts`). Absent if they are the same.
    */
   promise?: VoteRecord;
-  /** The pins that the sender has on its disk. Left out: it has none, so it may give a frozen group away. */
+  /**
+   * The sender's persisted pins, which reserve the group for a server (`freeze/pins.ts`). Absent if it has none, in
+   * which case it may grant a frozen group to another server.
+   */
   pins?: GroupPins;
-  /** The latest record of the group's data that the sender has on its disk. Left out: it has none. */
+  /** The sender's latest persisted data record, which lists the current replicas. Absent if it has none. */
   data?: DataRecord;
-  /** True if the sender may have forgotten a record of the group's data. */
+  /** True if the sender may have lost a data record of the group. */
   forgot?: true;
-  /** The sender's copy of the group's data. Left out: the group is not mirrored, or the sender has not seen it yet. */
+  /** The sender's replica. Absent if the group is not mirrored, or the sender has not seen its replica yet. */
   copy?: OwnCopy;
-  /** How long voters must wait for the sender as a silent holder (`group_waits.ts`). Left out: the detection time. */
+  /** How long voters must wait for the sender as a silent holder (`group_waits.ts`). Default: the detection time. */
   needsMs?: number;
-  /** How long the sender waits for a silent holder, as it is on its disk. Left out: its detection time. */
+  /** How long the sender waits for a silent holder, as persisted. Default: its detection time. */
   waitsMs?: number;
-  /** True if the sender, as a voter, knows of nobody who can be active, and would say yes to a claim now. */
+  /** The pre-vote: true if the sender knows of no server that may be active, and would grant a claim now. */
   open: boolean;
   /**
-   * True if nothing of the group is active at the sender, and nothing will be under any epoch that it has asked for so
+   * True if nothing of the group is active on the sender, and nothing will be under any epoch that it has claimed so
    * far.
    */
   idle: boolean;
-  /** The epoch that the sender asks for. Left out: it asks for none. */
+  /** The epoch for which the sender requests votes. Absent if it requests none. */
   claim?: number;
   status: GroupStatus;
-  /** True if the group is paused at the sender, so that voters answer quickly. Left out: it is not. */
+  /** True if the group is paused on the sender, so that voters respond at once. */
   paused?: true;
   /**
-   * True if the group is fenced at the sender, which counts no confirmation of this heartbeat or an earlier one
-   * (`votes/waivers.ts`). Left out: it may count them.
+   * True if the group is fenced on the sender, which will count no confirmation of this heartbeat or an earlier one
+   * (`votes/waivers.ts`). Absent if it may count them.
    */
   waives?: true;
-  /** True if the next server may already probe for the addresses (`groups/overlap.ts`). Left out: it waits. */
+  /** True if the next server may already probe for the addresses (`groups/overlap.ts`). Absent if it must wait. */
   handsOver?: true;
   /**
-   * Something of the group that Baton has not started runs at the sender, or may run there (`groups/adoption.ts`).
-   * Left out: nothing of that kind.
+   * Present if a part of the group that Baton has not started runs, or may run, on the sender (`groups/adoption.ts`).
    */
   preexisting?: "running" | "unknown";
-  /** True if the sender could carry the group; otherwise `why` is the reason. */
+  /** True if the sender could run the group; otherwise `why` is the reason. */
   ready: boolean;
   why?: Condition;
-  /** The exclusion rule by which the group should rather run elsewhere, although the sender could carry it. */
+  /**
+   * The exclusion rule or drain because of which the group should preferably run elsewhere, although it could run here.
+   */
   crowded?: Condition;
-  /** The monitor that should be well at the sender and is in error, although the sender could carry the group. */
+  /** A monitor from the group's `healthy` list that is in error on the sender, although it could run the group. */
   unwell?: Condition;
-  /** Why the sender's disk or links would make everybody wait, although it could carry the group. */
+  /** Why the sender's disk or links would delay the cluster, although it could run the group. */
   slow?: Condition;
   /** True if it is so slow that a server with recorded errors is better. */
   hangs?: true;
   /** Failures recorded against it since an operator last started the group. */
   errors: number;
   intent: Intent;
-  /** The latest version of the intent whose move has been dealt with. */
+  /** The latest version of the intent whose move has been executed. */
   served: number;
-  /** The checks that no recovery has made pass yet. Left out: there are none, or the sender is of an earlier release. */
+  /** The checks that still fail after recovery. Absent if there are none, or in earlier Baton releases. */
   incidents?: readonly IncidentNews[];
 }
 
-/** An incident (`recovery/incident.ts`). */
+/** A check that still fails after recovery, and the servers on which it has failed (`recovery/incident.ts`). */
 export interface IncidentNews {
   monitor: string;
   /** Empty if the sender has adopted the group, and does not know yet whether the check passes. */
   failedOn: readonly string[];
-  /** The time that the service normally needs to start, in milliseconds. Left out: it was never measured. */
+  /** The time that the service normally needs to start, in milliseconds. Absent if it was never measured. */
   startTookMs?: number;
 }
 
-/** The wish of operators (and failback) for a group. The highest version wins everywhere. */
+/** The desired state of a group, as requested by an operator or a failback. The highest version wins everywhere. */
 export interface Intent {
   /** A counter that increases with each request. The highest version wins on all servers. */
   version: number;
@@ -272,22 +284,20 @@ export interface Frozen {
   lastedMs?: number;
 }
 
-/** Returns the record by which the sender decides as a voter, on its disk or not yet. */
+/** Returns the vote record that the sender acts on, whether or not it is persisted yet. */
 export function decided({ voteRecord, promise }: Pick<GroupNews, "voteRecord" | "promise">): VoteRecord {
   return promise ?? voteRecord;
 }
 
-/**
- * Returns whether one process made both. Then the later one contains everything of the earlier one that still matters.
- */
+/** Returns whether both come from the same incarnation. The later one then supersedes the earlier one. */
 export function ofOneLife(a: Heartbeat, b: Heartbeat): boolean {
   return a.from === b.from && a.incarnation === b.incarnation;
 }
 
 /**
- * Returns whether `a` overrules `b`. Two servers may have been asked for different things at the same time. Of two
- * different intents with the same version, exactly one overrules the other, and one that stops the group goes before
- * one that runs it.
+ * Returns whether `a` overrules `b`. Two servers may have received different requests at the same time. Of two
+ * different intents with the same version, exactly one overrules the other, and one that stops the group takes
+ * precedence over one that runs it.
  */
 export function overrules(a: Intent, b: Intent): boolean {
   if (a.version !== b.version) return a.version > b.version;
@@ -298,28 +308,30 @@ export function overrules(a: Intent, b: Intent): boolean {
 
 function textOf({ to, by, frozen }: Intent): string {
   if (frozen === undefined) return `${to ?? ""} ${keyOf(by)}`;
-  // Each server counts for itself how long it has lasted.
+  // `lastedMs` is omitted, because each server measures it itself.
   return `${to ?? ""} ${keyOf(by)} frozen ${frozen.forMs ?? ""} ${frozen.reason ?? ""}`;
 }
 
-/** Returns the same text for the same facts, in whatever order they came over the wire. */
+/** Serializes a value independently of the order of its keys. */
 function keyOf(value: unknown): string {
   if (typeof value !== "object" || value === null) return String(value);
   return Object.entries(value).map(([fact, each]) => `${fact} ${keyOf(each)}`).sort().join(" ");
 }
 
-/** Votes on the move (`vote_transfer.ts`). */
+/** The sender's vote transfers (`vote_transfer.ts`). */
 export interface VoteTransferNews {
-  /** "Hold these votes for me": server -> serial number of the vote transfer. */
+  /** An offer to `to` to hold these votes: server -> serial number of the transfer. */
   give?: { to: string; votes: Record<string, number> };
-  /** "I left, I am back, give me my vote back." `votes`: all that were given with it. */
+  /** A returning server's request to get its vote back. `votes` are all votes that were transferred with it. */
   ask?: { to: string; serial: number; votes: Record<string, number> };
   /** Votes held for others. */
   held: Record<string, number>;
-  /** Vote transfers that are over: the vote is back with its server, or never came. */
+  /** Closed transfers: the vote is back with its server, or never arrived. */
   closed: Record<string, number>;
-  /** Servers whose vote the sender may have passed on, or given back, and forgotten. */
+  /** Servers whose vote the sender may have passed on or returned before it lost its state. */
   unsure: string[];
-  /** How long the sender's votes may still have to wait because of promises under an earlier file, in milliseconds. */
+  /**
+   * The wait that the sender's votes may still owe because of promises under an earlier configuration, in milliseconds.
+   */
   detectionMs: number;
 }

@@ -1,6 +1,6 @@
 /**
- * The reasons why a server could not take a group over, as its own agent has found them (`core/agent/readiness`).
- * Heartbeats carry them, so all servers judge a standby by the same facts.
+ * An *obstacle* is a known reason why a server might fail to take over a group, as found by its own agent
+ * (`core/agent/readiness`). Heartbeats contain the obstacles, so all servers judge a standby by the same facts.
  *
  * An obstacle can hold back a planned change: a move, a drain or a failback. Placement and claims never read it,
  * because in a failover a server that will probably fail is better than none.
@@ -34,12 +34,12 @@ export interface Obstacle {
   message?: string;
 }
 
-/** A heartbeat has at most so many obstacles, and so many of them with a message of this length. */
+/** Limits per heartbeat: the number of obstacles, how many of them keep their message, and the length of a message. */
 export const MAX_OBSTACLES = 64;
 const MAX_MESSAGES = 4;
 const MAX_MESSAGE_LENGTH = 600;
 
-/** Returns the obstacles as they fit into a heartbeat: first those of the whole server, then those that block. */
+/** Trims the obstacles to fit into a heartbeat. Those that affect all groups come first, then the blocking ones. */
 export function sharedObstacles(obstacles: readonly Obstacle[]): Obstacle[] {
   const rank = ({ group, blocks }: Obstacle): number => group === undefined ? 0 : blocks ? 1 : 2;
   return obstacles.toSorted((a, b) => rank(a) - rank(b)).slice(0, MAX_OBSTACLES).map(({ message, ...rest }, index) => {

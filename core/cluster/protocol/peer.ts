@@ -1,5 +1,6 @@
 /**
- * The state that `peers.ts` keeps of each other server.
+ * The state that the failure detector (`peers.ts`) keeps for each other server. An *incarnation* is one run of that
+ * server's agent. All times are on this server's clock.
  *
  * @module
  */
@@ -7,43 +8,44 @@ import type { Local } from "../local.ts";
 import type { DetectionPromise } from "./detection_promise.ts";
 import type { Ack, AdmittedHeartbeat } from "./message.ts";
 
-/** The knowledge of one other server. */
+/** What this server knows about one other server. */
 export interface Peer {
   name: string;
-  /** The latest heartbeat; null until the first in this server's life. */
+  /** The latest accepted heartbeat; null until the first since this agent started. */
   heartbeat: AdmittedHeartbeat | null;
-  /** When its silence began to count, on this server's clock. */
+  /** The time from which its silence counts. */
   heardMs: number;
-  /** When it became a server of the file that runs here. */
+  /** When it was added to the configuration that runs here. */
   bornMs: number;
-  /** When its latest heartbeat was taken in. */
+  /** When its latest heartbeat was accepted. */
   takenMs: number;
-  /** True if this server has stood still for an unknown time, and has taken in no heartbeat since. */
+  /** True if this server has stalled for an unknown time, and has accepted no heartbeat from the peer since. */
   lost: boolean;
-  /** When its silence last began anew without a heartbeat, for example because this server got another vote. */
+  /** When its silence was last reset without a heartbeat, for example because this server received another vote. */
   anewMs: number;
-  /** Since when its heartbeats waive a lease (`votes/waivers.ts`); Infinity if the latest one does not. */
+  /** Since when its heartbeats have waived a lease (`votes/waivers.ts`); Infinity if the latest one does not. */
   waivesMs: number;
-  /** When it last confirmed a later heartbeat than before. */
+  /** When it last acknowledged a newer heartbeat than before. */
   advancedMs: number;
-  /** When the first heartbeat of the current unbroken run was taken in. */
+  /** Since when it has been continuously reachable. */
   sinceMs: number;
   /** The latest heartbeat of an incarnation that has yet to prove that it is alive. */
   candidate: Ack | null;
-  /** Incarnations that others have followed, or whose switch has reported their death; the latest last. */
+  /** Incarnations that have been superseded, or reported dead by their dead man's switch; the latest is last. */
   former: string[];
-  /** The heartbeats of that incarnation; null if there are none, or only overtaken ones. */
+  /** The heartbeats of the incarnation in `candidate`; null if there are none, or only outdated ones. */
   knock: Knock | null;
-  /** True if the journal knows that the server is silent. */
+  /** True if it has been logged that the server is unreachable. */
   silent: boolean;
-  /** True if the journal knows that its heartbeats can't be true. */
+  /** True if it has been logged that its heartbeats are invalid: they acknowledge something that was never sent. */
   doubted: boolean;
-  /** When its latest heartbeat came that can't be true. */
+  /** When its latest invalid heartbeat arrived. */
   doubtedMs: number;
 }
 
 /**
- * The heartbeats of an incarnation that has yet to prove that it is alive. A recording ends, but a deaf server goes on.
+ * The heartbeats of an incarnation that has yet to prove that it is alive. A replay comes to an end, whereas a live
+ * server that receives nothing from this one keeps sending.
  */
 interface Knock {
   incarnation: string;
@@ -52,12 +54,12 @@ interface Knock {
   latestMs: number;
 }
 
-/** Returns the state of a server that has just started; `detectionPromise` is its own. */
+/** Returns the peers of a server that has just started. `detectionPromise` is that server's own. */
 export function newPeers(local: Local, detectionPromise: DetectionPromise): Map<string, Peer> {
   return new Map(local.others.map((name) => [name, newPeer(name, local.startedMs, detectionPromise.moreMs)]));
 }
 
-/** Returns a server that was never heard. Its silence counts from `moreMs` after `bornMs`. */
+/** Returns a peer from which no heartbeat has arrived yet. Its silence counts from `extraWaitMs` after `bornMs`. */
 export function newPeer(name: string, bornMs: number, moreMs: number): Peer {
   return {
     name,

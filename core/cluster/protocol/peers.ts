@@ -1,24 +1,26 @@
 /**
- * The other servers as this one has heard them.
+ * The failure detector: validates incoming heartbeats, and tracks how long each other server has been silent.
  *
- * Packets can be late by more than the life of the process that sent them. So this server believes a new incarnation
- * only when its heartbeat acknowledges one of ours that was sent after the last heartbeat of its predecessor came in.
- * Only a living process can do that, and from then on the predecessor can't. Until then this server answers the
- * heartbeats of the new incarnation, but takes nothing from them, and they are no sign of life. So a recorded packet
- * that somebody sends again keeps nobody alive.
+ * A packet can be delayed beyond the life of the agent process (the *incarnation*) that sent it. So this server accepts
+ * a new incarnation only when its heartbeat acknowledges one of ours that was sent after the last heartbeat of the
+ * previous incarnation arrived. Only a live process can do that, and from then on the previous incarnation can't. Until
+ * then the new incarnation is *unverified*: this server acknowledges its heartbeats, but ignores their content and does
+ * not count them as a sign of life. So a replayed packet keeps no server alive.
  *
- * A server that goes on without hearing this one may still be there, behind a link that lets nothing through to it, and
- * about to take over. A weak vote makes way for it (`tie_breaker.ts`). A recording must not pass for such a server, so
- * incarnations that certainly belong to an earlier life are ignored here too:
+ * A server that keeps sending without acknowledging this one may still be alive, behind a link that is cut in one
+ * direction, and about to take over. The tie-breaker's vote defers to such a server (`tie_breaker.ts`). A replay must
+ * not be mistaken for one, so incarnations that are known to be over are ignored for this purpose too:
  *
- * - an incarnation that another one has followed here, because the lives of a server do not overlap;
- * - an incarnation that has believed one life of *this* server, if the present incarnation of its server has believed a
- *   later life. It lived before this server started, and was followed by one that lived after.
+ * - an incarnation that this server has seen superseded, because a server's incarnations do not overlap;
+ * - an incarnation that has accepted an earlier incarnation of *this* server, if the current incarnation of its server
+ *   has accepted a later one. It ran before this agent started, and was superseded by one that ran afterwards.
  *
- * If a server was not heard since this one started, nothing of that is known, and a recording counts until it ends.
+ * Neither is known for a server from which no heartbeat has been accepted since this agent started. A replay then
+ * counts until it ends.
  *
- * Silence counts from the last heartbeat or from this server's own start, whichever is later. A voter that has just
- * started may have confirmed a heartbeat of a holder right before it went down, so for it everybody was heard just now.
+ * Silence counts from the last heartbeat or from this agent's start, whichever is later. A voter that has just
+ * restarted may have confirmed an active server's heartbeat right before it went down, so it must treat every server as
+ * if its heartbeat had just arrived.
  *
  * @module
  */
@@ -31,7 +33,7 @@ import type { VoterSet } from "../votes/voter_set.ts";
 import { extraLeaseMs, LOST_HEARTBEATS, ROUND_TRIP_MS } from "../timing.ts";
 import { isRestart, NO_PIN } from "../freeze/pin.ts";
 
-/** The number of earlier lives of one server that are remembered. */
+/** The number of earlier incarnations that are remembered per server. */
 const MAX_FORMER = 64;
 
 /** The other servers as this one knows them. */
@@ -44,19 +46,19 @@ export class Peers {
   ) {}
 
   /**
-   * Takes in a heartbeat. Returns the part that may be believed; undefined if the sender is unknown, or the heartbeat
-   * was overtaken.
+   * Validates and accepts a heartbeat. Returns the part that can be trusted; undefined if the sender is unknown or
+   * unverified, or the heartbeat is invalid or outdated.
    */
   admit(received: Heartbeat): AdmittedHeartbeat | undefined {
     const peer = this.peers.get(received.from);
     if (!peer || this.#impossible(peer, received) || peer.former.at(-1) === received.incarnation) return undefined;
     if (peer.heartbeat?.incarnation === received.incarnation) {
-      // If the sender has heard this server since the latest heartbeat came in, this one is later, whatever its number.
+      // A heartbeat that acknowledges something sent since the latest one arrived is newer, whatever its sequence
+      // number.
       if (received.sequence <= peer.heartbeat.sequence && !this.#alive(peer, received)) return undefined;
     } else if (isOver(peer, received, this.local)) return undefined;
     else if (!this.#alive(peer, received)) {
-      // The answer goes out at once, but only once: every answer goes to everybody, and answers to answers would never
-      // end.
+      // Respond at once, but only once: every heartbeat goes to all servers, so responses to responses would never end.
       if (peer.candidate?.incarnation !== received.incarnation) this.local.urgent = true;
       peer.candidate = { incarnation: received.incarnation, sentMs: received.sentMs, taken: false };
       this.#knocks(peer, received);
@@ -98,7 +100,10 @@ export class Peers {
     return heartbeat;
   }
 
-  /** Notes waivers, and answers news of a pause at once: each round trip until it resumes is downtime. */
+  /**
+   * Records lease waivers (`votes/waivers.ts`), and responds at once when the peer reports a paused group: each round
+   * trip until the group resumes is downtime.
+   */
   #followPauses(peer: Peer, { groups }: Heartbeat): void {
     let waives = false;
     for (const { name } of this.local.spec.groups) {
@@ -112,8 +117,9 @@ export class Peers {
   }
 
   /**
-   * Returns from when the waivers in the latest heartbeat of `name` count. It gets an interval to hear the answer and
-   * resume. Infinity if the heartbeat may be older than a confirmation by a vote that has come here since.
+   * Returns from when the waivers in the latest heartbeat of `name` take effect. The server first gets one interval to
+   * receive the response and resume. Infinity if the heartbeat may be older than a confirmation by a vote that has
+   * since been transferred to this server.
    */
   waivedAtMs(name: string): number {
     const peer = this.peers.get(name);
@@ -121,22 +127,25 @@ export class Peers {
     return peer.waivesMs + this.local.spec.timing.intervalMs;
   }
 
-  /** Counts the silence of all servers from the time that this server has promised (`detection_promise.ts`). */
+  /**
+   * Postpones the start of each server's silence by the extra wait that this server has promised
+   * (`detection_promise.ts`).
+   */
   #countSilence(): void {
     const { lateByMs } = this.detectionPromise;
     for (const peer of this.peers.values()) peer.heardMs = Math.max(peer.heardMs, peer.takenMs + lateByMs);
   }
 
   /**
-   * Returns whether the heartbeat acknowledges something that this server has not sent yet. Such a heartbeat is false,
-   * no matter which server sent it. A lease that counted from there would outlast everything, so nothing of the
-   * heartbeat is taken in. Its arrival is still acknowledged: its sender may have got a false time itself, and learns
-   * from the answer which servers are alive.
+   * Returns whether the heartbeat acknowledges something that this server has not sent yet. Such a heartbeat is
+   * invalid, whichever server sent it. A lease that counted from that time would outlast every wait, so all of its
+   * content is ignored. Its arrival is still acknowledged: its sender may itself have received a false time, and the
+   * response shows it which servers are alive.
    */
   #impossible(peer: Peer, { acks, incarnation: theirs, sentMs: theirMs }: Heartbeat): boolean {
     const { me, incarnation, sentMs } = this.local;
     const ack = acks[me];
-    // The comparison is turned round so that a value that is no number does not pass either.
+    // The condition tests for a valid time, so that NaN counts as invalid too.
     if (!ack || ack.incarnation !== incarnation || ack.sentMs <= sentMs) return false;
     if (!peer.doubted) {
       this.local.say(warning({ kind: "peer-impossible", peer: peer.name, me }));
@@ -156,8 +165,8 @@ export class Peers {
   }
 
   /**
-   * Returns when a new incarnation of `name`, which does not hear this server, was heard first and last. Undefined if
-   * there is none, or if it was not heard within the last `withinMs`.
+   * Returns when the first and the latest heartbeat arrived from an unverified incarnation of `name`, which does not
+   * receive this server's heartbeats. Undefined if there is none, or if it has been silent for `withinMs`.
    */
   knocking(name: string, withinMs: number): { sinceMs: number; latestMs: number } | undefined {
     const knock = this.peers.get(name)?.knock;
@@ -165,8 +174,8 @@ export class Peers {
   }
 
   /**
-   * Returns whether the heartbeat was made after the latest one came in, because its sender has heard something that
-   * was sent since then.
+   * Returns whether the heartbeat was created after the latest accepted one arrived, because it acknowledges something
+   * that was sent since then.
    */
   #alive(peer: Peer, heartbeat: Heartbeat): boolean {
     const ack = heartbeat.acks[this.local.me];
@@ -174,7 +183,8 @@ export class Peers {
   }
 
   /**
-   * Notes a heartbeat from `name` that came while nobody listened here. It only shows that the server is not silent.
+   * Records a heartbeat that arrived while this server was not processing heartbeats (`resume_check.ts`). It only shows
+   * that the sender is not silent.
    */
   overheard(heartbeat: Heartbeat): void {
     const peer = this.peers.get(heartbeat.from);
@@ -184,7 +194,7 @@ export class Peers {
   /** Returns what to acknowledge to `name`; undefined if nothing has come from it. */
   ack(name: string): Ack | undefined {
     const peer = this.peers.get(name);
-    // A recorded packet of an earlier life must not take the place of a server that is alive.
+    // A replayed packet of an earlier incarnation must not displace the acknowledgement to a live server.
     const alive = peer?.heartbeat && this.local.nowMs - peer.takenMs < 2 * this.local.spec.timing.intervalMs;
     if (peer?.candidate && !alive) return peer.candidate;
     return peer?.heartbeat
@@ -192,7 +202,7 @@ export class Peers {
       : undefined;
   }
 
-  /** Tells the journal of servers that have become silent, but not of those that are there and not understood. */
+  /** Logs the servers that have become unreachable, except those whose packets arrive but can't be used. */
   watch(there: (name: string) => unknown): void {
     for (const peer of this.peers.values()) {
       const silentMs = this.silentMs(peer.name);
@@ -203,7 +213,7 @@ export class Peers {
     }
   }
 
-  /** Returns the silence of `name`, in milliseconds. */
+  /** Returns how long `name` has been silent, in milliseconds. */
   silentMs(name: string): number {
     return Math.max(0, this.local.nowMs - this.#heardMs(name));
   }
@@ -214,18 +224,19 @@ export class Peers {
   }
 
   /**
-   * A server that the file does not have may still be a holder. Nobody hears it, so it is silent since it was dropped.
+   * A server that is no longer configured may still hold a group. Its heartbeats are ignored, so it counts as silent
+   * since its removal.
    */
   #heardMs(name: string): number {
     return this.peers.get(name)?.heardMs ?? (name === this.local.me ? -Infinity : this.local.droppedMs);
   }
 
-  /** Returns since when `name` is in the file that runs here. */
+  /** Returns since when `name` has been in the configuration that runs here. */
   bornMs(name: string): number {
     return this.peers.get(name)?.bornMs ?? this.local.startedMs;
   }
 
-  /** Follows another file: its servers, and the votes that it counts. */
+  /** Applies a new configuration: its list of servers, and the votes that count. */
   follow(): void {
     const { others, nowMs } = this.local;
     const { moreMs } = this.detectionPromise;
@@ -238,14 +249,14 @@ export class Peers {
     for (const name of others) if (!this.peers.has(name)) this.peers.set(name, newPeer(name, nowMs, moreMs));
   }
 
-  /** Returns whether `name` was heard at all since this server's start. */
+  /** Returns whether any heartbeat of `name` has been accepted since this agent started. */
   everHeard(name: string): boolean {
     return this.heartbeat(name) !== null;
   }
 
   /**
-   * Returns whether `name` was heard recently enough to count on it. This is not the same as a short silence: after a
-   * start, a suspension or an inherited vote, silence counts anew, even for servers that have been dead for long.
+   * Returns whether a heartbeat of `name` was accepted within the last lease time. This is not the same as a short
+   * silence: a start, a sleep of the machine or an inherited vote resets the silence, even of long-dead servers.
    */
   fresh(name: string): boolean {
     const peer = this.peers.get(name);
@@ -253,9 +264,9 @@ export class Peers {
   }
 
   /**
-   * Returns whether `name` was heard long after the latest heartbeat of this server that it confirmed (sent at
-   * `confirmedMs`). Then it hears nothing of this server. A healthy peer is late by an interval and the heartbeats that
-   * were lost.
+   * Returns whether a heartbeat of `name` arrived long after the latest heartbeat of this server that it acknowledged
+   * (sent at `confirmedMs`). It then receives nothing from this server. A healthy peer lags only by one interval plus
+   * any lost heartbeats.
    */
   deaf(name: string, confirmedMs: number): boolean {
     const { leaseMs, intervalMs } = this.local.spec.timing;
@@ -264,32 +275,31 @@ export class Peers {
   }
 
   /**
-   * Returns whether a heartbeat of `name` was due at `ms` and had not come, so that nothing came from there any more.
-   * `ms` is a time on this server's clock.
+   * Returns whether a heartbeat of `name` was overdue at `ms`, so that the server had gone silent by then. `ms` is a
+   * time on this server's clock.
    */
   overdue(name: string, ms: number): boolean {
     const takenMs = this.peers.get(name)?.takenMs ?? -Infinity;
     return ms - takenMs > this.local.spec.timing.intervalMs + ROUND_TRIP_MS;
   }
 
-  /** Returns since when `name` has been heard without a gap of the lease time. */
+  /** Returns since when `name` has been reachable without a gap of one lease time. */
   heardSinceMs(name: string): number {
     return this.peers.get(name)?.sinceMs ?? Infinity;
   }
 
   /**
-   * Returns the time since its latest heartbeat was taken in, in milliseconds, for people to read; Infinity if there
-   * was none.
+   * Returns the time since the latest accepted heartbeat of `name`, in milliseconds, for display; Infinity if there was
+   * none.
    */
   quietMs(name: string): number {
     return this.local.nowMs - (this.peers.get(name)?.takenMs ?? -Infinity);
   }
 
   /**
-   * Returns the largest possible age of what this server last understood of `name`, in milliseconds. It was made after
-   * the heartbeat of this server that it answers. A packet that waited in the network, or for a process that stood
-   * still, may be much older than its arrival. Infinity if nothing was understood since this server started, or stood
-   * still.
+   * Returns an upper bound on the age of the latest accepted heartbeat of `name`, in milliseconds. That heartbeat was
+   * created after the one that it acknowledges. Its arrival time gives no bound, because a packet may have waited in
+   * the network or for a stalled process. Infinity if none was accepted since this agent started or stalled.
    */
   understoodMs(name: string): number {
     const ack = this.heartbeat(name)?.acks[this.local.me];
@@ -304,51 +314,56 @@ export class Peers {
   }
 
   /**
-   * Returns whether `name` goes on confirming, however late, and so hears this server. The latest confirmation came at
-   * most `withinMs` ago.
+   * Returns whether `name` keeps acknowledging newer heartbeats, however late, and so receives them: the latest new
+   * acknowledgement arrived at most `withinMs` ago.
    */
   listens(name: string, withinMs = LOST_HEARTBEATS * this.local.spec.timing.intervalMs): boolean {
     return this.local.nowMs - (this.peers.get(name)?.advancedMs ?? -Infinity) <= withinMs;
   }
 
-  /** Returns whether `name` was heard recently, and said that it hears this server as well. */
+  /** Returns whether `name` is reachable, and has recently acknowledged a heartbeat of this server. */
   mutual(name: string): boolean {
     return this.fresh(name) &&
       this.local.nowMs - this.confirmedMs(name) < this.local.spec.timing.leaseMs + this.extraLeaseMs(name);
   }
 
   /**
-   * Returns by how much longer this server may count on a confirmation of `name` than a lease lasts, because `name`
-   * waits longer for silent servers. Only a tie-breaker needs this.
+   * Returns how much longer than a lease this server may rely on a confirmation by `name`, because `name` waits longer
+   * for silent servers. Only a tie-breaker needs this.
    */
   extraLeaseMs(name: string): number {
     const { tieBreaker, timing } = this.local.spec;
     return tieBreaker ? extraLeaseMs(this.heartbeat(name)?.detectionMs ?? 0, timing) : 0;
   }
 
-  /** Returns when `name` last said something that can't be true; -Infinity if never. */
+  /** Returns when the latest invalid heartbeat of `name` arrived; -Infinity if there was none. */
   doubtedMs(name: string): number {
     return this.peers.get(name)?.doubtedMs ?? -Infinity;
   }
 
-  /** Returns up to which heartbeat `name` has known this server to be there without understanding it. */
+  /**
+   * Returns the send time of this server's latest packet that `name` reports as received but unusable (`presence.ts`).
+   */
   noticedMs(name: string): number {
     const sign = this.heartbeat(name)?.signs?.[this.local.me];
-    // As with an acknowledgement, this can't be later than what was sent.
+    // As with an acknowledgement, this can't be later than the latest heartbeat sent.
     return sign?.incarnation === this.local.incarnation && sign.sentMs <= this.local.sentMs ? sign.sentMs : -Infinity;
   }
 
-  /** Returns whether `name` said goodbye and has not come back. */
+  /** Returns whether `name` has announced its graceful shutdown and has not come back. */
   left(name: string): boolean {
     const heartbeat = this.peers.get(name)?.heartbeat;
     if (!heartbeat?.left) return false;
-    // A goodbye for a restart ends with its pin. The groups were not down, so the server is then merely silent.
+    // A shutdown for an agent restart counts only while its restart pin lasts (`freeze/restarts.ts`). The groups kept
+    // running, so afterwards the server is merely silent.
     return Object.entries(heartbeat.groups).every(([group, { pins }]) =>
       !isRestart(pins?.[name] ?? NO_PIN) || isRestart(this.local.pins.of(group, name))
     );
   }
 
-  /** Returns whether the agent of `name` has died, by the word of its switch, and no other has been heard since. */
+  /**
+   * Returns whether the dead man's switch of `name` has reported its agent dead, and no new agent has been accepted.
+   */
   died(name: string): boolean {
     const peer = this.peers.get(name);
     return !!peer?.heartbeat && peer.former.at(-1) === peer.heartbeat.incarnation;
@@ -359,9 +374,9 @@ export class Peers {
   }
 
   /**
-   * Returns whether `name` itself reports a slow disk. It does so with each group, so one group is enough. How late it
-   * answers shows here; if servers believed each other's reports of late answers, none of them would ever be prompt
-   * again.
+   * Returns whether `name` itself reports a slow disk. It does so for every group, so checking one is enough. Its
+   * reports of late acknowledgements are ignored, because this server measures that delay itself. If servers relied on
+   * each other's reports, none would ever count as prompt again.
    */
   hasSlowDisk(name: string): boolean {
     for (const { name: group } of this.local.spec.groups) {
@@ -375,12 +390,12 @@ export class Peers {
     return this.peers.get(name)?.heartbeat?.groups[group];
   }
 
-  /** Notes that nobody listened here for `forMs` milliseconds. That time was no silence of anybody. */
+  /** Discounts a stall of this server that lasted `forMs` milliseconds from the silence of all peers. */
   unheard(forMs: number): void {
     for (const peer of this.peers.values()) peer.heardMs += forMs;
   }
 
-  /** Starts the silence of all servers anew. Everything that was confirmed to anybody counts as confirmed now. */
+  /** Resets the silence of all peers. Every earlier confirmation to any of them counts as given just now. */
   startAnew(): void {
     this.local.droppedMs = this.local.nowMs + this.detectionPromise.moreMs;
     for (const peer of this.peers.values()) {
@@ -391,7 +406,7 @@ export class Peers {
   }
 }
 
-/** Returns whether `received` certainly belongs to an earlier life, see above. */
+/** Returns whether `received` is known to come from an incarnation that is over; see the top of this file. */
 function isOver(
   { heartbeat, former }: Peer,
   { incarnation, acks }: Heartbeat,

@@ -1,56 +1,60 @@
 /**
- * Servers that are there but not understood. Packets arrive from the address of such a server, or in its name, but this
- * server can't use them: the sender has another key, a second server has the same name, the heartbeats are too large
- * for the path, or their content can't be true. This server believes none of them, but they are not silence.
+ * Tracks servers that are present but *not understood*: packets arrive from a server's address, or in its name, but
+ * can't be used. The sender has a different cluster key, a second server has the same name, the heartbeats are too
+ * large for the network path, or their content is invalid. Such a packet is a *sign* of the server. Its content is
+ * ignored, but the server does not count as silent.
  *
- * ## Why a weak vote waits for them
+ * ## Why a tie-breaker waits for such servers
  *
- * A tie-breaker stands in for silent servers, on the assumption that at most one side of a partition reaches it. Two
- * servers that don't *understand* each other are not cut off: both reach the tie-breaker. If each took the other for
- * silent, both would carry. So the tie-breaker does not support a claim while there are signs of another server. A sign
- * counts for the detection time, as a heartbeat does.
+ * A tie-breaker replaces the votes of silent servers, on the assumption that at most one side of a partition reaches
+ * it. Two servers that don't understand each other are not partitioned: both reach the tie-breaker. If each took the
+ * other for silent, both would run the group. So the tie-breaker supports no claim while there are signs of another
+ * server. Like a heartbeat, a sign counts for the detection time.
  *
  * Let X and Y not understand each other, while signs pass both ways:
  *
- * - A server that did not carry when this began does not begin. X sees signs of Y, so X does not claim, and the same
- *   holds for Y.
- * - A server that carried goes on with the tie-breaker, and is the only carrier. Before, the two understood each other,
- *   or one of them has restarted since and carries nothing.
+ * - A server that was not active when this began does not become active. X sees signs of Y, so X does not claim, and
+ *   the same holds for Y.
+ * - A server that was active continues with the tie-breaker, and is the only active one. Either the two understood each
+ *   other before, or one of them has restarted since and runs nothing.
  *
  * ## Which signs count
  *
- * Somebody can invent signs, and so delay a failover. A sign is proven if it was made with a key of this cluster and
- * repeats something that this server has sent within the detection time; no recording can do that. Proven signs always
- * count. Others count only for a server of which nothing has been understood lately. That is enough, because keys,
- * names and files change with a start. (A path can become too narrow while servers run, but then the signs are proven.)
+ * Signs can be forged, which would delay a failover. A sign is *proven* if it is authenticated with a key of this
+ * cluster and echoes something that this server has sent within the detection time; no replay can do that. Proven signs
+ * always count. Other signs count only for a server that has not been understood recently. That is enough, because
+ * keys, names and configurations change with a start of the agent. (A path can begin to drop large packets while the
+ * agents run, but then the signs are proven.) "Recently" is derived as follows:
  *
- * - Y has just started and has understood nobody. It begins only if no sign of X came for the detection time. So for
- *   that time the two were cut off from each other, and Y reached the tie-breaker. X did not reach it, up to a lease
- *   before Y's claim.
- * - X begins with the tie-breaker only when it has reached it for the detection time since then. The last thing that X
- *   understood of Y is from before Y's start. So from there to a claim of X beside Y, two detection times pass, less a
- *   lease. A server that was not understood for so long counts as one that never was.
+ * - Y has just started and has understood no server. It becomes active only if no sign of X arrived for the detection
+ *   time. So for that time the two were partitioned, and Y reached the tie-breaker. X therefore did not reach it, up to
+ *   one lease before Y's claim.
+ * - X becomes active with the tie-breaker only after reaching it for the detection time from then on. The last
+ *   heartbeat of Y that X understood dates from before Y's start. So from that heartbeat until X could claim while Y is
+ *   active, two detection times less one lease pass. A server that has not been understood for that long is treated
+ *   like one that never was.
  *
- * A clock that stood still does not tell how long that is. Neither does the arrival of packets that waited while a
- * process stood still: a heartbeat is as old as the one that it answers.
+ * A clock that has stood still can't measure that time. Nor can the arrival times of packets that were queued during a
+ * stall, so a heartbeat counts as being as old as the one that it acknowledges.
  *
- * An operator who has made sure that the server is off ends the waiting.
+ * An operator's confirmation that the server is off ends the wait.
  *
  * ## Signs that pass one way only
  *
- * The server that does not understand the other says in its heartbeats up to when it had signs of it, by the clock of
- * the other. It does not claim for the detection time after that. So the tie-breaker may confirm a carrier up to there,
- * just as it may up to the latest heartbeat that a peer has confirmed itself (`tie_breaker.ts`).
+ * The server that does not understand the other reports in its heartbeats the time of the latest sign, on the other's
+ * clock. It does not claim for the detection time after that. So the tie-breaker may confirm an active server up to
+ * that time, just as it may up to the latest heartbeat that a peer has confirmed itself (`tie_breaker.ts`).
  *
  * ## A server that sees no signs
  *
- * All of this needs both servers to notice each other. An agent from before the first cluster version does not: it is
- * *blind*, takes this server for silent, and claims with the tie-breaker after the detection time. So this server
- * yields. From the first packet of such an agent until the detection time after its last one, it carries nothing. The
- * blind agent sends from its start on, and an emergency stop takes less than the detection time.
+ * All of this requires both servers to notice each other. An agent from before the first cluster version does not (it
+ * is `blind`): it takes this server for silent, and claims with the tie-breaker after the detection time. So this
+ * server yields: from the first packet of such an agent until the detection time after its last one, it runs no group.
+ * This is early enough, because the old agent sends from its start on, and self-fencing takes less than the detection
+ * time.
  *
- * Its packets have the key, but repeat nothing of ours, so a recording looks the same. Therefore they count only for a
- * server that this agent has never understood, and only with a tie-breaker. Sound votes need no such rule.
+ * The old agent's packets are authenticated but echo nothing of ours, so a replay looks the same. They therefore count
+ * only for a server that this agent has never understood, and only with a tie-breaker. Strong votes need no such rule.
  *
  * @module
  */
@@ -63,9 +67,9 @@ import { info, warning } from "../reasons.ts";
 import type { Condition, Obscurity, Unclear } from "../reasons/why.ts";
 import { CLOCK_DRIFT } from "../timing.ts";
 
-/** The number for `baton explain`. */
+/** The code for `baton explain`. */
 export const UNCLEAR_CODE = 51;
-/** The journal gets the same message only after this time, in milliseconds, because strangers can cause it. */
+/** The minimum interval between identical log entries, in milliseconds. Unauthenticated senders can trigger them. */
 const QUIET_MS = 60_000;
 
 interface Sign {
@@ -75,20 +79,20 @@ interface Sign {
   latestMs: number;
   /** When the latest proven sign came, on this server's clock. */
   provenMs: number;
-  /** The moment of the latest proven sign, on the clock of its sender. */
+  /** When the latest proven sign was sent, on its sender's clock. */
   moment: Moment | null;
-  /** True if the journal knows of the sign. */
+  /** True if the sign has been logged. */
   told: boolean;
 }
 
 /** The signs of servers that are not understood. */
 export interface PresenceState {
   signs: Map<string, Sign>;
-  /** When the latest packet of each blind server came. */
+  /** Server -> when the latest packet arrived from its agent, if that is too old to notice signs. */
   blindMs: Map<string, number>;
-  /** When the journal was told of a server and a cause. */
+  /** "server cause" -> when it was last logged. */
   toldMs: Map<string, number>;
-  /** Servers that are off by the word of an operator, whatever comes from there. */
+  /** Servers that an operator has confirmed to be off. Their signs are ignored. */
   excused: Set<string>;
 }
 
@@ -107,7 +111,7 @@ export class Presence {
     const { nowMs } = this.local;
     if (blind) this.state.blindMs.set(server, nowMs);
     const known = this.state.signs.get(server);
-    // A server that is otherwise understood has only lost a packet or two, unless another server has its name.
+    // Don't log for a reachable server, which has only lost a packet or two, unless a second server has its name.
     const tell = cause === "name" || !this.peers.fresh(server);
     const key = `${server} ${cause}`;
     if (tell && nowMs - (this.state.toldMs.get(key) ?? -Infinity) >= QUIET_MS) {
@@ -127,8 +131,7 @@ export class Presence {
   }
 
   /**
-   * Notes that a heartbeat was understood, so earlier signs are over. A second server with the same name stays a
-   * problem.
+   * Clears the signs of a server whose heartbeat was accepted. A second server with the same name remains a problem.
    */
   heard({ from }: AdmittedHeartbeat): void {
     this.state.excused.delete(from);
@@ -140,7 +143,7 @@ export class Presence {
     this.local.say(info({ kind: "peer-understood", peer: from }));
   }
 
-  /** Returns whether the packet repeats something that this server has sent lately, so it was made just now. */
+  /** Returns whether the packet echoes something that this server has sent recently, which rules out a replay. */
   #isProof(echo: Moment | undefined): boolean {
     const { incarnation, sentMs, nowMs, spec: { timing } } = this.local;
     return echo !== undefined && echo.incarnation === incarnation && echo.sentMs <= sentMs &&
@@ -148,8 +151,8 @@ export class Presence {
   }
 
   /**
-   * Returns why `server` is not silent although nothing of it is understood. Undefined if it is silent, or understood.
-   * A sign counts for `waitMs`.
+   * Returns why `server` counts as present although none of its packets can be used; undefined if it is silent or
+   * reachable. A sign counts for `waitMs`.
    */
   there(server: string, waitMs = this.local.spec.timing.detectionMs): Unclear | undefined {
     if (this.state.excused.has(server) || this.peers.fresh(server)) return undefined;
@@ -164,7 +167,7 @@ export class Presence {
     return nowMs - sinceMs < waitMs ? { cause: sign.cause, message: sign.message } : undefined;
   }
 
-  /** Returns why this server may carry nothing; undefined if no blind server is there. */
+  /** Returns why this server must not run any group; undefined unless an agent too old to notice signs is present. */
   yields(): Condition | undefined {
     const { nowMs, spec: { tieBreaker, timing } } = this.local;
     if (!tieBreaker) return undefined;
@@ -175,7 +178,9 @@ export class Presence {
     return undefined;
   }
 
-  /** Returns for the status what came within the detection time, even if it holds nobody back; null if nothing did. */
+  /**
+   * Returns the latest sign within the detection time for the status, even if it delays nothing; null if there is none.
+   */
   view(server: string): { cause: Obscurity; message: string } | null {
     const sign = this.state.signs.get(server);
     if (!sign || this.local.nowMs - sign.latestMs >= this.local.spec.timing.detectionMs) return null;
@@ -183,14 +188,14 @@ export class Presence {
     return { cause: sign.cause, message: sign.message };
   }
 
-  /** Notes that an operator has made sure that the server is off. Returns false if nothing has waited for that. */
+  /** Records an operator's confirmation that the server is off. Returns false if nothing was waiting for that. */
   excuse(server: string): boolean {
     if (this.there(server) === undefined) return false;
     this.state.excused.add(server);
     return true;
   }
 
-  /** Returns for the heartbeats up to when there were proven signs of servers that are not understood. */
+  /** Returns, for the heartbeat, the time of the latest proven sign of each server that is not understood. */
   news(): Record<string, Moment> {
     const news: Record<string, Moment> = {};
     for (const [server, { provenMs, moment }] of this.state.signs) {

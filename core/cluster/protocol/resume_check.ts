@@ -1,22 +1,22 @@
 /**
- * Handles a time longer than a lease in which nothing has run on this server: a stopped process, a stolen CPU, a
- * suspended machine. Everything that it carried is over, and another server may rightly have it.
+ * Handles a stall longer than a lease, in which the engine did not run: a stopped process, a stolen CPU, or a machine
+ * that slept. All of this server's leases have then expired, and other servers may legitimately run its groups.
  *
- * With a tie-breaker, the server neither sends nor reads heartbeats until everything is fenced here. Otherwise the others
- * would hear of a carrier that no longer is one, and both would stop. For them this server is only away a little
- * longer, like after a few lost packets, and for at most the time that stopping may take. With sound votes it speaks at
- * once, so that a majority can let it stay on (`stopping/last_resort.ts`).
+ * With a tie-breaker, the server neither sends nor processes heartbeats until all of its groups are fenced. Otherwise
+ * the new active server would see a split brain, and both would stop. To the others, this server is merely unreachable
+ * a little longer, as after a few lost packets, and for at most the stop time. With strong votes it sends heartbeats at
+ * once, so that a majority can let the machine stay on (`stopping/last_resort.ts`).
  *
- * A suspension that is known to be no longer than the pause ends nothing. The clock has missed it, so it is taken off
- * each lease that was confirmed before it. Then it is to a lease what a pause of the agent is, which the inequality in
- * `timing.ts` covers.
+ * A sleep of the machine (the event `suspended`) that is known to be no longer than the tolerated stall, `pauseMs`,
+ * ends no lease. The clock has missed that time, so it is subtracted from each lease that was confirmed before it. For
+ * the lease it is then equivalent to a stall of the agent, which the inequality in `timing.ts` covers.
  *
  * A frozen group needs no lease, so it stays up.
  *
- * Nobody listened here meanwhile, so this time was no silence of the others. After a long time their silence counts
- * anew, and after a shorter one it counts without that time. Otherwise a server that has lost a few heartbeats of a
- * carrier, and then stood still for a moment, would claim with the tie-breaker before it looks at what has arrived
- * meanwhile.
+ * This server received nothing during the stall, so that time does not count as silence of the others. After a long
+ * stall their silence is reset, and after a shorter one the stall is subtracted. Otherwise a server that has lost a few
+ * of the active server's heartbeats, and then stalled briefly, would claim with the tie-breaker before it processes the
+ * heartbeats that have arrived meanwhile.
  *
  * @module
  */
@@ -35,12 +35,9 @@ type Suspension = Extract<Event, { type: "suspended" }>;
 export interface ResumeState {
   /** When the latest step was; Infinity before the first. */
   steppedMs: number;
-  /**
-   * When the server speaks again at the latest, after it has woken up and while it stops what it carried; -Infinity
-   * otherwise.
-   */
+  /** The latest time at which heartbeats resume, while the server self-fences after a stall; otherwise -Infinity. */
   untilMs: number;
-  /** The short suspensions that a lease may still span. */
+  /** The short sleeps of the machine that a lease may still span. */
   suspensions: { atMs: number; forMs: number }[];
 }
 
@@ -58,12 +55,12 @@ export class ResumeCheck {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Runs at the beginning of each step. Returns how long nothing ran here if that was longer than a lease. */
+  /** Runs at the beginning of each step. Returns the time since the previous step if it exceeds a lease. */
   step(event: Event): number | undefined {
     const { nowMs, spec: { timing, tieBreaker } } = this.local;
     const awayMs = nowMs - this.state.steppedMs;
     const slept = awayMs > timing.leaseMs;
-    // Between two steps a server rests for at most this time, unless it has just woken up.
+    // A normal gap between two steps is at most this long, unless the server has just woken up.
     const rested = awayMs <= timing.intervalMs + timing.pauseMs || this.state.untilMs !== -Infinity;
     if (!slept && !rested) this.peers.unheard(awayMs);
     const suspended = event.type === "suspended" && !this.#isShort(event);
@@ -77,10 +74,10 @@ export class ResumeCheck {
     return slept ? awayMs : undefined;
   }
 
-  /** Returns how much time the clock has missed since `ms`, in short suspensions. */
+  /** Returns how much time the clock has missed since `ms` because of short sleeps. */
   suspendedSince(ms: number): number {
     let sumMs = 0;
-    // A heartbeat of the very step that noticed one is later than it, and loses a little for nothing.
+    // A heartbeat sent in the step that noticed a sleep is later than that sleep, and needlessly loses a little time.
     for (const { atMs, forMs } of this.state.suspensions) if (atMs >= ms) sumMs += forMs;
     return sumMs;
   }
@@ -89,24 +86,24 @@ export class ResumeCheck {
     return !atLeast && forMs <= this.local.spec.timing.pauseMs;
   }
 
-  /** True if the server has just woken up and something may still be up. */
+  /** True if the server has just woken up and a group may not be fenced yet. Heartbeats are withheld meanwhile. */
   get pending(): boolean {
     return this.local.nowMs < this.state.untilMs && this.groups.some(({ leased, fenced }) => leased && !fenced);
   }
 
-  /** Checks whether everything is down. Then the server speaks and listens again, whatever comes up later. */
+  /** Resumes heartbeats once all groups are fenced. Groups that start later don't interrupt them again. */
   settle(): void {
     if (!this.pending) this.state.untilMs = -Infinity;
   }
 
-  /** When the server speaks again at the latest. */
+  /** The latest time at which heartbeats resume. */
   get untilMs(): number {
     return this.state.untilMs;
   }
 
   /**
-   * Handles a time that passed without this server's clock. Everybody may have been heard just now, and after a long
-   * one every lease is over.
+   * Handles a sleep of the machine, which this server's clock has missed. Any peer may have sent a heartbeat just now,
+   * and after a long sleep every lease has expired.
    */
   suspended(suspension: Suspension): void {
     const { forMs } = suspension;
@@ -114,7 +111,7 @@ export class ResumeCheck {
     this.peers.startAnew();
     if (this.#isShort(suspension)) return;
     for (const run of this.groups) {
-      // What was sent before confirms nothing now, also for a group that stops already.
+      // Heartbeats from before the sleep confirm nothing now, even for a group that is already stopping.
       run.doubtLease();
       if (!run.leased && run.phase !== "claiming") continue;
       run.emergencyStop({ kind: "suspended", forMs: Math.round(forMs) }, true);
@@ -122,20 +119,20 @@ export class ResumeCheck {
   }
 
   /**
-   * Stops everything, whatever the votes say by now. Nobody looked for that long, and the dead man's switch has taken
-   * everything down.
+   * Self-fences all groups after a long stall, whatever the votes are by now. The leases went unchecked for that long,
+   * and the dead man's switch has taken everything down.
    */
   overslept(forMs: number): void {
-    // Nobody listened here, so this was no silence: all others may have heard a server that this one did not.
+    // The stall is not silence of the peers: all other servers may have received heartbeats that this one missed.
     this.peers.startAnew();
     const { leaseMs, pauseMs } = this.local.spec.timing;
     for (const run of this.groups) {
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
-      // The switch knows of the extension for a restart, so it has not acted.
+      // The dead man's switch has the extended deadline of an agent restart, so it has not fired.
       if (run.lease?.extension && this.local.nowMs < extendedUntilMs(run.lease.extension, run.timing)) continue;
       const why: Why = { kind: "stood-still", forMs: Math.round(forMs) };
       const switchAgoMs = switchActedMs(forMs - leaseMs, pauseMs);
-      // The switch of a group with a long lease has not acted yet.
+      // The switch of a group with a long lease has not fired yet.
       const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
       const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
       this.local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));

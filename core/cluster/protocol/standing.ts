@@ -1,7 +1,8 @@
 /**
- * The standing requests of operators: what they want of a server, a monitor or a group, apart from the intents of
- * groups. Every server remembers them and passes them on in its heartbeats. The highest version wins everywhere, so
- * an operator may ask any server.
+ * *Standing requests* are operators' requests that stay in force: the drain of a server, the suspension of a monitor
+ * and the reset of a group. Every server persists them and passes them on in its heartbeats. The highest version wins
+ * everywhere, so an operator may send a request to any server. Starts, stops and moves of groups are in
+ * `groups/intents.ts`.
  *
  * @module
  */
@@ -15,17 +16,17 @@ export type StandingKind = typeof STANDING_KINDS[number];
 /** A standing request. */
 export interface StandingRequest {
   version: number;
-  /** False: it was taken back. */
+  /** False if the request was withdrawn. */
   on: boolean;
-  /** The operator, for people. */
+  /** The operator's name, for display. */
   by: string;
-  /** The words of the operator. */
+  /** The reason that the operator gave. */
   reason?: string;
   /** `drain`: the server also gives up groups that no other server can take. */
   force?: true;
-  /** `suspend`: the time that is left, in milliseconds. Left out: it lasts until somebody takes it back. */
+  /** `suspend`: the remaining time, in milliseconds. Absent if it lasts until it is withdrawn. */
   leftMs?: number;
-  /** `suspend`: the names under which the monitor was suspended. It is not stored. Left out: only its own. */
+  /** `suspend`: the names under which the monitor was suspended. It is not persisted. Default: only its own name. */
   via?: string[];
 }
 
@@ -33,8 +34,8 @@ export interface StandingRequest {
 export type Standing = Partial<Record<StandingKind, Record<string, StandingRequest>>>;
 
 /**
- * Returns the request by which the monitor is suspended; undefined if it is not. When its time is over, no time is left
- * (`StandingRequests.watch`).
+ * Returns the request by which the monitor is suspended; undefined if it is not. An expired request has `leftMs` 0
+ * (`standing_requests.ts`).
  */
 export function suspensionIn(standing: Standing | undefined, monitor: string): StandingRequest | undefined {
   const request = standing?.suspend?.[monitor];
@@ -42,8 +43,9 @@ export function suspensionIn(standing: Standing | undefined, monitor: string): S
 }
 
 /**
- * Returns the monitor whose suspension silences this one: itself, or one that it follows. The latter is not stored, so
- * it also holds for a request that an earlier release has taken, and can't outlast that request.
+ * Returns the monitor whose suspension turns this one off: itself, or one in its `suspendedWith`. The indirect case is
+ * derived rather than stored, so it also holds for a request that an earlier Baton release accepted, and can't outlast
+ * that request.
  */
 export function silencerOf(
   standing: Standing | undefined,
@@ -62,7 +64,7 @@ export function monitorsMeant<Monitor extends { name: string; group: string | nu
 
 /**
  * Returns whether `a` replaces `b`. Of two different requests with the same version, exactly one replaces the other,
- * and one that holds something back goes before one that takes that back.
+ * and a request that is in force takes precedence over a withdrawal.
  */
 export function replaces(a: StandingRequest, b: StandingRequest | undefined): boolean {
   if (b === undefined) return true;

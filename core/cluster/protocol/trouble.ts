@@ -1,19 +1,21 @@
 /**
- * The troubles of a group that only one server can see, and every status shows. Agents add them to heartbeats. Nothing
- * about the carrier of a group is decided by them.
+ * A *trouble* is a fault of a group that only one server can see. Agents add troubles to their heartbeats, so that
+ * every server's status shows them. They never affect which server runs a group.
  *
  * @module
  */
 import type { Kept } from "../reasons/recovery.ts";
 
 /**
- * On the carrier: `monitor-error`; `resource-down`; `unchecked`: no check of the service has passed for long, and
- * `name` is one of them. On another server: `stray`: the resource runs there.
+ * The kinds of trouble. `stray` is reported by a standby on which the resource runs. The active server reports:
  *
- * `awaited`: a start waits for the check `name`. `not-listening`: the check passes on loopback at `port`, but nothing
- * listens on the address `is`. `maintenance`: the active server waits for somebody's work on the resource.
- * `unpausable`: the configuration promises a pause, but the running resource does not allow one.
- * `restarting`: an operator has requested the restart of the group or resource `name`, which is under way.
+ * - `monitor-error`, `resource-down`: a monitor is in error, or a resource is down.
+ * - `unchecked`: no check of the service has passed for a long time; `name` is one of the checks.
+ * - `awaited`: a start is waiting for the check `name`.
+ * - `not-listening`: the check passes on loopback at `port`, but nothing listens on the address `is`.
+ * - `maintenance`: it is waiting for outside work on the resource to finish.
+ * - `unpausable`: the configuration promises a pause, but the running resource does not allow one.
+ * - `restarting`: an operator's restart of the group or resource `name` is in progress.
  */
 export const TROUBLE_KINDS = [
   "monitor-error",
@@ -56,7 +58,7 @@ export interface Trouble {
   port?: number;
 }
 
-/** A thing on a machine, with its name there. */
+/** An operating system object that runs where it should not. */
 export interface Stray {
   /**
    * One of unit, service, address or mount.
@@ -68,17 +70,17 @@ export interface Stray {
   name: string;
 }
 
-/** `unit`: of systemd. `service`: of Windows. */
+/** `unit` is a systemd unit, and `service` a Windows service. */
 export const STRAY_KINDS = ["unit", "service", "address", "mount"] as const;
 
-/** A heartbeat stays small however much is wrong: so many troubles, and so many of them with so long a message. */
+/** Limits that keep a heartbeat small: the number of troubles, how many keep their message, and a message's length. */
 const MAX_TOLD = 12;
 const MAX_MESSAGES = 2;
 const MAX_MESSAGE_LENGTH = 160;
 /** The first message about a group that does not serve may be longer, because it can end with a unit's log lines. */
 const MAX_OUTAGE_MESSAGE_LENGTH = 600;
 
-/** Returns what a heartbeat tells: first one trouble of each group, and those that cost clients before all others. */
+/** Trims the troubles to fit into a heartbeat. One trouble of each group comes first, and outages precede the rest. */
 export function toldTroubles(troubles: readonly Trouble[]): Trouble[] {
   const sorted = troubles.toSorted((a, b) => Number(b.unserved ?? false) - Number(a.unserved ?? false));
   const firsts = new Map(sorted.toReversed().map((one) => [one.group, one]));
