@@ -1,22 +1,23 @@
 /**
  * Adopts a service that was running before Baton was installed, so that the installation causes no outage.
  *
- * A server that starts for the first time after an installation defers its sweep until all servers have joined. Of the
- * servers on which the whole service runs, the first in the group's order then keeps it, and claims the group without a
- * sweep. All others sweep.
+ * An agent normally begins with a startup cleanup, which stops whatever it finds of each group. On its first start
+ * after an installation, it defers that cleanup until all servers have joined. Of the servers on which the whole
+ * service runs, the first in the group's order then keeps it, and claims the group without a cleanup. All others clean
+ * up.
  *
- * ## Why no second copy starts
+ * ## Why no second instance starts
  *
- * 1. From its first heartbeat, a server reports that something may run there. It stops reporting only when a sweep has
- *    succeeded, or when it has won the group and so answers for the copy with its lease.
- * 2. Nobody claims the group while it hears such a report. A new voter votes only after it has heard every server
- *    (`votes/forgetful.ts`), and so does a new claimant.
+ * 1. From its first heartbeat on, a server reports that something may be running there. It stops reporting this only
+ *    when a cleanup has succeeded, or when it has won the group, so that its lease covers the instance.
+ * 2. No server claims the group while it receives such a report. A new voter votes only after it has received a
+ *    heartbeat from every server (`votes/forgetful.ts`), and the same holds for a new claimant.
  * 3. Claims are only delayed, so the proofs about leases are unchanged.
  *
- * A group that has ever been won is swept as usual, because the running copy is then a stray or a leftover.
+ * A group that has ever been won is cleaned up as usual, because the running instance is then a stray or a leftover.
  *
- * Until the group is won, Baton does not fence the copy. If its server falls silent in the moment between the last
- * server's joining and that claim, another one may start the service beside it.
+ * Until the group is won, Baton does not fence the instance. If its server becomes unreachable in the short time
+ * between the last server's joining and the claim, another server may start a second instance.
  *
  * @module
  */
@@ -32,7 +33,7 @@ import type { Intents } from "./intents.ts";
 /** `running`: the service runs, and can be adopted. `unknown`: something may run that has to be stopped first. */
 export type Preexisting = "running" | "unknown";
 
-/** By group. `stopping`: its sweep has been ordered. */
+/** Group -> what was found. `stopping`: its cleanup has been commanded. */
 export type AdoptionState = Map<string, Preexisting | "stopping">;
 
 /** Returns the state of a server that has found these groups at its start. */
@@ -53,31 +54,31 @@ export class Adoption {
     private readonly intents: Intents,
   ) {}
 
-  /** Returns what heartbeats say about the group. */
+  /** Returns the value of `preexisting` for the heartbeat. */
   news({ name }: GroupRun): GroupNews["preexisting"] {
     const own = this.state.get(name);
     return own === "stopping" ? "unknown" : own;
   }
 
-  /** Returns whether this server keeps a running copy of the group. */
+  /** Returns whether this server keeps a running instance of the group. */
   keeps({ name }: GroupRun): boolean {
     return this.state.get(name) === "running";
   }
 
-  /** Returns the servers that keep a running copy, in the group's order. */
+  /** Returns the servers that keep a running instance, in the group's order. */
   keepers(run: GroupRun): string[] {
     return run.spec.servers.filter((server) =>
       server === this.local.me ? this.keeps(run) : this.#reportOf(server, run) === "running"
     );
   }
 
-  /** Returns why nobody may claim the group yet; undefined if no other server has anything of it. */
+  /** Returns why the group may not be claimed yet; undefined if no other server reports an instance of it. */
   waitsFor(run: GroupRun): Why | undefined {
     const server = this.local.others.find((other) => this.#reportOf(other, run) !== undefined);
     return server === undefined ? undefined : { kind: "preexisting-elsewhere", server };
   }
 
-  /** Takes the next step for a group. */
+  /** Advances the adoption of a group. */
   watch(run: GroupRun): void {
     const { name: group, phase } = run;
     const own = this.state.get(group);
@@ -108,7 +109,10 @@ export class Adoption {
     return this.#isFormed() && (!this.keeps(run) || (this.intents.wanted(name) ?? this.keepers(run)[0]) !== me);
   }
 
-  /** An agent that has heard all servers in an earlier run gives them the detection time to be heard again. */
+  /**
+   * Returns whether all servers have joined. Servers known from an earlier run of the agent get the detection time to
+   * become reachable again.
+   */
   #isFormed(): boolean {
     const { others, nowMs, startedMs, spec } = this.local;
     return this.voter.unheard().length === 0 &&

@@ -1,23 +1,27 @@
 /**
- * Blocks a group whose *new* resource fails to stop, instead of ending the machine. A resource is new until it has been
- * online once. Its failure is most likely a mistake in the configuration, which no power action would fix.
+ * Blocks a group whose *new* resource fails to stop, instead of rebooting or shutting down the machine (a power
+ * action). A resource is new until it has been online once. Its failure is most likely a mistake in the configuration,
+ * which no power action would fix.
  *
- * The server pins the group to itself (`freeze/pins.ts`). Once the pin is confirmed, the group is treated like the
- * leftovers of an earlier agent: the dead man's switch is disarmed, and the group is swept until that succeeds. So the
- * agent may lose quorum, stop, die or load a corrected configuration without a power action.
+ * The server *pins* the group to itself: the voters persist a record that refuses the group to all other servers
+ * (`freeze/pins.ts`). Once the pin is confirmed, the group is treated like the leftovers of a previous agent: the dead
+ * man's switch is disarmed, and the startup cleanup (phase `sweeping`) is repeated until it succeeds. So the agent may
+ * lose quorum, stop, die or load a corrected configuration without a power action.
  *
  * ## Why the group runs nowhere else
  *
- * 1. Until the pin is confirmed, the group keeps its lease, its switch and its last resort, like any that is stuck.
- * 2. The pin is confirmed by the rule of a freeze: while the lease lasts, a majority has written it beside a vote record
- *    that names this server and its epoch. By the proof in `pins.ts` no other server wins the group until it ends.
- *    Earlier releases honour it too: they take it for a freeze that was thawed.
- * 3. This server ends the pin only when the group is released: after a stop or a sweep that has succeeded, or on the
- *    word of an operator. Applying a configuration without the resource is such a word. Another server ends the pin
- *    only when this one is certainly off.
+ * 1. Until the pin is confirmed, the group keeps its lease, its switch and its last-resort power action, like any group
+ *    that failed to stop.
+ * 2. The pin is confirmed by the same rule as for a freeze: while the lease is valid, a majority has persisted it
+ *    together with a vote record that names this server and its epoch. By the proof in `pins.ts`, no other server wins
+ *    the group until the pin ends. Earlier Baton releases honour it too: they take it for a freeze whose thaw was
+ *    requested.
+ * 3. This server ends the pin only when the group is released: after a successful stop or cleanup, or on an operator's
+ *    confirmation. Applying a configuration without the resource counts as such a confirmation. Another server ends the
+ *    pin only when this one is confirmed off.
  *
- * A standby may also find a new resource running that Baton has not started, and fail to stop it. It has no lease, so
- * its pin is never confirmed, and keeps the group down only where it is heard before a claim.
+ * A standby may also find a new resource running that Baton has not started, and fail to stop it. The standby has no
+ * lease, so its pin is never confirmed, and keeps the group down only at servers that receive it before a claim.
  *
  * @module
  */
@@ -31,13 +35,13 @@ import type { Leases } from "../votes/lease.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { GroupRun } from "./group.ts";
 
-/** The knowledge of one agent. The blocks themselves are pins in the durable state. */
+/** The volatile state. The blocks themselves are pins in the durable state. */
 export interface BlocksState {
   /** The new resources that have the default final action. */
   newResources: readonly string[];
 }
 
-/** Returns the state before the driver has named any new resource. */
+/** Returns the state before the agent has reported any new resource. */
 export function newBlocks(): BlocksState {
   return { newResources: [] };
 }
@@ -53,7 +57,7 @@ export class Blocks {
     private readonly votes: PinVotes,
   ) {}
 
-  /** Returns whether the stop or the sweep of the group waits for new resources only. */
+  /** Returns whether only new resources hold up the group's stop or cleanup. */
   isHeldUpByNew({ phase, unswept, spec, raised }: GroupRun): boolean {
     const names = phase === "sweeping" ? unswept : spec.resources.slice(0, raised).slice(-1).map(({ name }) => name);
     return names.length > 0 && names.every((name) => this.state.newResources.includes(name));
@@ -64,7 +68,10 @@ export class Blocks {
     return spec.resources.slice(0, raised).some(({ name }) => this.state.newResources.includes(name));
   }
 
-  /** Returns whether a blocked group may be redefined: its other resources are down, and nothing that it started is seen. */
+  /**
+   * Returns whether a blocked group may be redefined: its other resources are down, and nothing that it started is seen
+   * running.
+   */
   isSettled(run: GroupRun): boolean {
     return this.isHeldUpByNew(run) &&
       (run.leftover === "unseen" || (run.leftover === "seen" && !this.voter.holds(run.name)));
@@ -78,7 +85,7 @@ export class Blocks {
     if (run.blocked) this.local.say(error({ kind: "blocked", group: run.name, me, why: run.why }));
   }
 
-  /** Returns whether the machine stays on although the sweep of the group fails. */
+  /** Returns whether the machine may stay on although the group's cleanup fails. */
   spares(run: GroupRun): boolean {
     if (this.#isConfirmed(run)) return true;
     if (!this.isHeldUpByNew(run)) return false;
@@ -87,7 +94,7 @@ export class Blocks {
     return this.local.nowMs < this.leases.renewedUntilMs(run.lease);
   }
 
-  /** Takes the next step for a group. */
+  /** Creates, confirms or ends the block of a group. */
   watch(run: GroupRun): void {
     const { me, pins, nowMs } = this.local;
     const { name: group, lease } = run;
@@ -96,7 +103,7 @@ export class Blocks {
     }
     const pin = pins.of(group, me);
     if (!isBlock(pin)) return;
-    // A server that lost its state may hear of an old block after it has swept the group and won it again.
+    // A server that lost its state may receive an old block after it has cleaned up the group and won it again.
     if (run.phase === "offline" || run.phase === "activating" || run.phase === "online") {
       pins.end(group, me);
       return this.local.say(info({ kind: "unblocked", group }));
@@ -109,7 +116,7 @@ export class Blocks {
     }
   }
 
-  /** Takes the word of an operator that nothing of a blocked group runs here. Returns why that is refused. */
+  /** Accepts an operator's confirmation that nothing of a blocked group runs here. Returns the reason if it refuses. */
   unblock(run: GroupRun, by: string): Why | undefined {
     const { name: group } = run;
     const server = this.local.pins.blockedOn(group);
@@ -121,7 +128,7 @@ export class Blocks {
     return undefined;
   }
 
-  /** The confirmation counts from the disk, because the next agent relies on it. */
+  /** Only a persisted confirmation counts, because the next agent relies on it. */
   #isConfirmed({ name }: GroupRun): boolean {
     const { me, pins } = this.local;
     const written = this.disk.pins(name)[me];

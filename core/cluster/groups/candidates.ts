@@ -1,5 +1,7 @@
 /**
- * The servers that could carry a group, the one that should, and why that is not this one.
+ * Gathers the servers that could run a group, applies the placement rule to them (`placement.ts`), and explains why
+ * this server is not chosen. An *obstacle* is a known reason why a server might fail to run the group; it holds back
+ * only planned moves (`protocol/obstacle.ts`).
  *
  * @module
  */
@@ -28,7 +30,7 @@ export class Candidates {
     private readonly adoption: Adoption,
   ) {}
 
-  /** Returns the servers of a group in its order. */
+  /** Returns the group's servers as candidates, in the configured order. */
   of(run: GroupRun): Candidate[] {
     const { holder, won } = this.voter.voteRecord(run.name);
     return run.spec.servers.map((server): Candidate => {
@@ -51,12 +53,12 @@ export class Candidates {
     return obstacle.kind === "start" && !run.active && !this.isTaken(run) ? undefined : obstacle;
   }
 
-  /** Returns whether another server should not get a group back that runs well here. */
+  /** Returns whether `server` should not receive a failback of a group that is healthy here. */
   isUnsuited(run: GroupRun, server: string): boolean {
     return this.others.isLeaving(server) || this.obstacle(run, server)?.kind === "preflight";
   }
 
-  /** Returns the candidate that should carry the group. */
+  /** Returns the server that should run the group. */
   place(run: GroupRun): Placement {
     const { me } = this.local;
     if (this.adoption.keeps(run)) return { server: me, why: { kind: "runs-already", server: me } };
@@ -67,7 +69,7 @@ export class Candidates {
     });
   }
 
-  /** Returns the state of a group of which `server` has something; undefined if nothing of it is known there. */
+  /** Returns the group's status on `server` if it may be active there; otherwise undefined. */
   statusOn({ name, status }: GroupRun, server: string): GroupStatus | undefined {
     if (server !== this.local.me) return this.others.status(server, name);
     return mayBeActive(status) ? status : undefined;
@@ -78,7 +80,7 @@ export class Candidates {
     return run.spec.servers.find((server) => this.statusOn(run, server) === "online");
   }
 
-  /** Returns whether another server has the group, or something of it. */
+  /** Returns whether the group may be active on another server, fully or in part. */
   isTaken({ name }: GroupRun): boolean {
     return this.others.carrier(name, null) !== undefined;
   }
@@ -96,7 +98,7 @@ export class Candidates {
     return run.spec.failover === "manual" && this.#isOthers(run.name);
   }
 
-  /** Returns why this server should not carry the group now; undefined if it should. */
+  /** Returns why this server should not run the group now; undefined if it should. */
   whyNot(run: GroupRun): Why | undefined {
     const { me } = this.local;
     const unready = this.fitness.unready(run);
@@ -111,17 +113,14 @@ export class Candidates {
   }
 
   /**
-   * Returns why this server, chosen since `chosenMs`, gives others more time before it claims; undefined if it does
-   * not.
+   * Returns why this server, which placement has chosen since `chosenMs`, gives others more time before it claims;
+   * undefined if it need not wait.
    */
   whyWait(run: GroupRun, chosenMs: number): Why | undefined {
     return this.precedence.whyWait(run, chosenMs);
   }
 
-  /**
-   * Returns whether another server had the group last, or was the last to ask for it, and no operator has moved it
-   * since.
-   */
+  /** Returns whether another server was the last to run or claim the group, and no operator has moved it since. */
   #isOthers(group: string): boolean {
     const { epoch, holder } = this.voter.voteRecord(group);
     const asked = this.intents.of(group).version > this.intents.served(group);

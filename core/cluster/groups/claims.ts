@@ -1,8 +1,12 @@
 /**
- * The claims of this server: whether a majority would agree, the claim itself, and its result.
+ * Makes, wins and withdraws this server's *claims*: requests for the votes to run a group under a new epoch.
  *
- * A server only claims a group if a majority has said beforehand that it would agree. (Each heartbeat says which groups
- * its sender would give away.) So a server in a minority never disturbs a healthy carrier with a higher epoch.
+ * A server claims a group only if a majority has indicated beforehand that it would agree. For this pre-vote, each
+ * heartbeat lists the groups that its sender would grant. So a server in a minority never disrupts a healthy active
+ * server with a higher epoch.
+ *
+ * A claim that only *clears* a group starts nothing. Winning it proves that the group no longer runs anywhere under an
+ * earlier configuration (`files/regrouping.ts`).
  *
  * @module
  */
@@ -27,7 +31,7 @@ import type { Succession } from "./succession.ts";
 export interface ClaimsState {
   /** The vote record as it was before this server's claim. */
   before: Map<string, VoteRecord>;
-  /** The groups whose latest claim is only to clear them (`files/regrouping.ts`). */
+  /** The groups whose latest claim only clears them. */
   clearing: Set<string>;
 }
 
@@ -52,8 +56,8 @@ export class Claims {
   ) {}
 
   /**
-   * Wins and loses the claims of `groups`. It asks nobody and wins nothing before the claim is on the disk, or if the
-   * machine `ends` by this very step.
+   * Wins or withdraws the pending claims of `groups`. No vote is requested and nothing is won before the claim is on
+   * disk. No group is started if the machine is about to be shut down or rebooted (`isPoweringOff`).
    */
   watch(groups: readonly GroupRun[], ends: boolean): void {
     const { nowMs, spec: { timing } } = this.local;
@@ -81,7 +85,7 @@ export class Claims {
     }
   }
 
-  /** Returns why a group that this server should carry can't be claimed now; undefined if it can. */
+  /** Returns why a group that this server should run can't be claimed now; undefined if it can. */
   waitsFor(run: GroupRun): Why | undefined {
     const latest = this.ballot.latestEpoch(run.name);
     if (!hasNext(latest)) return { kind: "epochs-ended", epoch: latest };
@@ -94,12 +98,12 @@ export class Claims {
     this.starts.runs(run);
   }
 
-  /** Returns why a claim waits too long for the disk here, so that nobody has been asked; undefined if it does not. */
+  /** Returns why a claim is stuck on this server's slow disk, before any vote was requested; undefined if it is not. */
   hangs(run: GroupRun): ReturnType<Ballot["hangs"]> {
     return this.ballot.hangs(run);
   }
 
-  /** Claims a group, because of `placement`. */
+  /** Claims a group. `placement` is the reason why this server was chosen. */
   claim(run: GroupRun, placement: Why): void {
     assert(!run.spec.removed, "a server must not request votes to start a group that is no longer configured");
     const { epoch, before } = this.ballot.claim(run.name);
@@ -110,13 +114,13 @@ export class Claims {
     this.local.say(info({ kind: "claim", group: run.name, epoch, me: this.local.me, why: run.why }));
   }
 
-  /** Claims a group only to make sure that it runs nowhere as an earlier file had it. */
+  /** Claims a group only to prove that it runs nowhere under an earlier configuration. */
   claimToClear(run: GroupRun): void {
     this.state.clearing.add(run.name);
     run.claim(this.ballot.claim(run.name).epoch, { kind: "to-clear" });
   }
 
-  /** Returns whether the present claim of a group starts nothing. */
+  /** Returns whether the group's current claim only clears it. */
   clears(run: GroupRun): boolean {
     return run.phase === "claiming" && this.state.clearing.has(run.name);
   }
@@ -129,7 +133,7 @@ export class Claims {
     } else if (withinMs >= lease.timing.leaseMs) this.lose(run, { kind: "not-agreed", withinMs });
   }
 
-  /** Goes on under a later epoch if the other server remembers one of its own (`raiseEpoch` in `votes/ballot.ts`). */
+  /** Continues under a later epoch if the other server has recorded one of its own (see `Ballot.raiseEpoch`). */
   raiseEpoch(run: GroupRun): void {
     const peer = this.ballot.raiseEpoch(run);
     if (peer === undefined) return;

@@ -1,6 +1,9 @@
 /**
- * Decides whether each group is carried on this server, and what ends it here again on purpose: an operator, a move, a
- * failover of a monitor, or a failback.
+ * Decides in every step, for each group, whether this server claims it (requests the votes to run it), waits, or
+ * deliberately stops it: for an operator's stop, a move, a monitor's failover or a failback.
+ *
+ * Operators' requests arrive as *intents* (`intents.ts`). To *clear* a group is to claim it without starting it, which
+ * proves that it no longer runs anywhere under an earlier configuration (`files/regrouping.ts`).
  *
  * @module
  */
@@ -20,14 +23,14 @@ import { place } from "./placement.ts";
 import { info, warning } from "../reasons.ts";
 import type { Asker, Why } from "../reasons/why.ts";
 
-/** The earlier decisions. */
+/** What earlier steps have decided. Each map is keyed by group. */
 export interface DecisionsState {
   /** The reason for which each group waits. A group that waits for nothing has no entry. */
   waitsFor: Map<string, Why>;
-  /** The latest version of the intent that this server has looked at. */
+  /** The latest version of the intent that this server has handled. */
   seen: Map<string, number>;
   failbackSinceMs: Map<string, number>;
-  /** When placement began to name this server. */
+  /** Since when placement has chosen this server. */
   chosenMs: Map<string, number>;
   /** Since when this server could clear the group. */
   unclearedMs: Map<string, number>;
@@ -72,7 +75,7 @@ export class Decisions {
     return this.state.waitsFor.get(group);
   }
 
-  /** Looks at a group, in every step. */
+  /** Decides what to do with a group. Runs in every step. */
   decide(run: GroupRun, leaving: boolean): void {
     this.#heed(run);
     this.state.waitsFor.delete(run.name);
@@ -90,7 +93,8 @@ export class Decisions {
     if (run.phase === "online" && this.local.pins.holder(run.name) === undefined) this.#reconsider(run);
     const { run: wanted, by } = this.intents.of(run.name);
     if (run.phase === "activating") {
-      // Until the first record of this carrier, an operator's word counts more than the records before it.
+      // If an operator has discarded other servers' writes, that overrides earlier data records until this server has
+      // written its first one.
       const is = run.discards.length === 0 ? this.copies.broken(run) : undefined;
       if (!wanted) run.stop("stop", { kind: "stopped", by });
       else if (is !== undefined && is.kind !== "copy") {
@@ -106,28 +110,29 @@ export class Decisions {
     else this.state.waitsFor.set(run.name, why);
   }
 
-  /**
-   * Returns whether this server should clear a group that it does not start because of `why` (`files/regrouping.ts`).
-   */
+  /** Returns whether this server should clear a group that it does not start because of `why`. */
   #clears(run: GroupRun, why: Why): boolean {
     const { nowMs, me, spec: { timing } } = this.local;
     const sinceMs = this.state.unclearedMs.get(run.name) ?? nowMs;
     this.state.unclearedMs.delete(run.name);
     if (!this.regrouping.mayClear(run) || this.candidates.isTaken(run)) return false;
     this.state.unclearedMs.set(run.name, sinceMs);
-    // The claim would make this server the last carrier, which starts such a group by itself.
+    // The claim would make this server the last holder, which starts a `failover: manual` group without an operator.
     if (why.kind !== "stopped" && this.candidates.needsOperator(run)) return false;
     if (this.#leavesToOthers(run)) return false;
     const stays = !this.intents.of(run.name).run;
     const last = stays ? this.candidates.of(run).find(({ last, alive, ready }) => last && alive && ready) : undefined;
     const server = last?.server ?? this.candidates.place(run).server;
-    // The servers may disagree about that one, so it only gets a head start.
+    // The servers may disagree about which one is chosen, so the chosen one only gets a head start.
     const isAnybodys = server === undefined || nowMs - sinceMs >= timing.detectionMs;
     const isMine = server === me || (isAnybodys && !this.copies.isBehind(run));
     return isMine && this.claims.waitsFor(run) === undefined;
   }
 
-  /** A drained server may start what it had last, so it clears the group of another one only if nobody else is there. */
+  /**
+   * Returns whether this server leaves the clearing to others. A drained server may start a group that it held last, so
+   * it clears another server's group only if no undrained server is reachable.
+   */
   #leavesToOthers(run: GroupRun): boolean {
     const { me } = this.local;
     const all = this.candidates.of(run);
@@ -135,7 +140,9 @@ export class Decisions {
       all.some(({ alive, crowded }) => alive && crowded?.kind !== "drained");
   }
 
-  /** Gives up a claim that hangs at the disk here if another server could make it. Nobody has been asked yet. */
+  /**
+   * Withdraws a claim that is stuck on the local disk if another server could claim. No vote has been requested yet.
+   */
   #stepAside(run: GroupRun): void {
     const { me } = this.local;
     const is = this.claims.hangs(run);
@@ -143,7 +150,7 @@ export class Decisions {
     if (better && better !== me) this.claims.lose(run, { kind: "steps-aside", server: me, is, better });
   }
 
-  /** Moves the group to the best of the other servers, because it is not well here. */
+  /** Moves the group to the best of the other servers, because it is unhealthy here. */
   failOver(run: GroupRun, { why, by, policy, except }: FailoverRequest): Failover {
     const group = run.name;
     if (run.spec.failover === "manual") {
@@ -171,8 +178,8 @@ export class Decisions {
     const seen = this.state.seen.get(run.name) ?? version;
     this.state.seen.set(run.name, version);
     if (version <= seen || recovery) return;
-    // An operator asks again for what could not be stopped before. A final action of this very step asks for nothing
-    // new.
+    // An operator's new request retries a stop that has failed. An intent from a final action in this same step is not
+    // such a request.
     if (run.phase === "stuck" && !run.lost && run.sinceMs < this.local.nowMs) {
       run.stop("stop", { kind: "asked-again", by });
     }
@@ -185,7 +192,7 @@ export class Decisions {
     const intent = this.intents.of(run.name);
     if (!intent.run) return this.#stop(run, intent.by);
     const is = this.copies.broken(run);
-    // Without its own disk a server can go on over the mirror.
+    // A server whose own disk has failed can continue on the remote replica.
     if (is !== undefined && (is.kind !== "copy" || this.#isAbleElsewhere(run))) {
       return run.stop("failover", { kind: "server", server: this.local.me, is });
     }
@@ -207,21 +214,24 @@ export class Decisions {
     return this.candidates.of(run).some(({ server, alive, ready }) => server !== this.local.me && alive && ready);
   }
 
-  /** Stops a group that nobody wants any more. Others may have to stop first. */
+  /** Stops a group whose stop was requested. Other groups may have to stop first. */
   #stop(run: GroupRun, by: Asker): void {
     const wait = this.dependencies.stopWait(run, "group");
     if (wait === undefined) run.stop("stop", { kind: "stopped", by });
     else this.state.waitsFor.set(run.name, wait);
   }
 
-  /** Returns a monitor of the group that has an incident. Until it passes, only its recovery moves the group. */
+  /**
+   * Returns a monitor of the group that has an open incident (`recovery/incident.ts`). Until that monitor passes, only
+   * its recovery moves the group.
+   */
   failingCheck({ name, active }: GroupRun): string | undefined {
     return this.monitors.find(({ incident, running }, index) =>
       incident.failedOn.length > 0 && (running || !active) && groupOf(this.local.spec.monitors[index]!) === name
     )?.name;
   }
 
-  /** Sends the group back to a preferred server that has been well for the detection time. */
+  /** Moves the group back to a preferred server that has been healthy for the detection time. */
   #failBack(run: GroupRun): void {
     if (run.spec.failback !== "auto") return;
     const candidates = this.candidates.of(run);
@@ -247,7 +257,7 @@ export class Decisions {
     const chosenMs = this.state.chosenMs.get(run.name) ?? this.local.nowMs;
     this.state.chosenMs.delete(run.name);
     const intent = this.intents.of(run.name);
-    // A wish for a group outlives the group, which is then only cleared.
+    // An intent outlives the removal of its group, which is then only cleared.
     if (!intent.run || run.spec.removed) {
       return intent.version === 0 ? { kind: "manual-startup" } : { kind: "stopped", by: intent.by };
     }

@@ -1,7 +1,7 @@
 /**
- * Groups that wait for each other. One starts when others are online (`startAfter`), one stops when others are down
- * (`stopAfter`). Both waits end: then the group starts all the same or gives up, or it stops. They do not decide who
- * may carry a group, and a server that loses its lease waits for nothing.
+ * Orders groups relative to each other: a group starts once others are online (`startAfter`), or stops once others are
+ * down (`stopAfter`). Both waits time out. The group then starts anyway or gives up, or it stops anyway. These waits do
+ * not affect which server may run a group, and a server that loses its lease waits for nothing.
  *
  * @module
  */
@@ -15,16 +15,16 @@ import { error, info, warning } from "../reasons.ts";
 import type { Asker, Why } from "../reasons/why.ts";
 import type { StartAfter, StopOccasion } from "../spec.ts";
 
-/** Waits that have begun, or are over. */
+/** Waits that are in progress or have timed out. */
 export interface DependenciesState {
   /**
-   * Waits to start that ended without success, and when placement had named this server. The journal gets one line each
-   * time placement names it.
+   * Start waits that have timed out -> since when placement had chosen this server. The timeout is logged once each
+   * time that placement chooses it.
    */
   givenMs: Map<string, number>;
   /** When a group began to wait before it stops. */
   stopSinceMs: Map<string, number>;
-  /** Groups whose wait to stop is over. */
+  /** Groups whose wait to stop has timed out. */
   stopGiven: Set<string>;
 }
 
@@ -46,8 +46,9 @@ export class Dependencies {
   ) {}
 
   /**
-   * Returns what a group waits for before this server claims it; undefined if it waits for nothing. Placement has named
-   * this server since `sinceMs`. If the wait ends without success and the file says `abort`, this stops the group.
+   * Returns what a group waits for before this server claims it; undefined if it waits for nothing. Placement has
+   * chosen this server since `sinceMs`. If the wait times out with `onTimeout: abort`, this requests a stop of the
+   * group.
    */
   startWait(run: GroupRun, sinceMs: number): Why | undefined {
     for (const after of run.spec.startAfter ?? []) {
@@ -71,7 +72,7 @@ export class Dependencies {
     return undefined;
   }
 
-  /** Returns what would keep a group from starting on any server now. A group that runs is not moved then. */
+  /** Returns what would keep the group from starting on any server now. A running group is not moved meanwhile. */
   holdsBack(run: GroupRun): Why | undefined {
     const missing = run.spec.startAfter?.filter(({ sameServer }) => !sameServer).map((after) => this.#missing(after));
     return this.regrouping.waitsFor(run.name) ?? missing?.find((why) => why !== undefined);
@@ -80,7 +81,7 @@ export class Dependencies {
   /** Returns what a group waits for before it stops here; undefined if it waits for nothing, or no longer. */
   stopWait(run: GroupRun, occasion: StopOccasion): Why | undefined {
     const { stopAfter } = run.spec;
-    // Groups that an operator stops together stop as when the cluster does.
+    // Groups that an operator stops together stop in the same order as when the whole cluster stops.
     const counts = (group: string) =>
       stopAfter?.at[occasion] || (occasion === "group" && stopAfter?.at.cluster && !this.intents.of(group).run);
     const up = stopAfter?.groups.filter((group) => counts(group) && this.#up(group, occasion)) ?? [];
@@ -104,14 +105,14 @@ export class Dependencies {
     return { kind: "stops-after", groups: up };
   }
 
-  /** Returns why a group must wait for this one, which it starts after; undefined if it need not, or no longer. */
+  /** Returns why this `startAfter` dependency still has to be waited for; undefined if it does not. */
   #missing({ group, sameServer }: StartAfter): Why | undefined {
     const run = this.groups.find(({ name }) => name === group);
     if (!run) return undefined;
     if (!sameServer) {
       return this.#statuses(group).includes("online") ? undefined : { kind: "starts-after", group, on: null };
     }
-    // A group that goes to another server, or nowhere, is not waited for.
+    // Don't wait for a group that will start on another server, or not at all.
     const coming = run.phase === "claiming" || run.phase === "activating" || run.awaited !== null ||
       (run.phase === "offline" && this.intents.of(group).run && this.candidates.place(run).server === this.local.me &&
         !this.#elsewhere(group));
@@ -123,7 +124,7 @@ export class Dependencies {
     return here || (occasion !== "server" && this.#elsewhere(group));
   }
 
-  /** Returns whether another server has the group, or something of it. */
+  /** Returns whether the group may be active on another server, fully or in part. */
   #elsewhere(group: string): boolean {
     return this.#statuses(group, false).some((status) => status !== "offline" && status !== "online-failure");
   }
@@ -131,7 +132,7 @@ export class Dependencies {
   #statuses(group: string, here = true): string[] {
     const others = this.local.others.filter((server) => this.peers.fresh(server) && !this.peers.left(server))
       .map((server) => this.peers.news(server, group)?.status ?? "offline");
-    // A frozen group runs on while its agent is away.
+    // A frozen group keeps running while its agent is down.
     const pinned = this.local.pins.holder(group);
     const isAway = pinned !== undefined && pinned !== this.local.me &&
       (!this.peers.fresh(pinned) || this.peers.left(pinned));

@@ -1,10 +1,10 @@
 /**
- * Moves the groups of a drained server to others. The drained server still votes, and takes no group (`restraints.ts`).
+ * Moves the groups of a drained server to other servers. The drained server still votes, but takes over no group
+ * (`restraints.ts`).
  *
- * The groups go one after the other: the next one goes when the one before is online again. A group that no other
- * server can take stays where it is, until one can. One that fails to start elsewhere comes back, and stays until
- * somebody has reset the errors. With `force` all groups go at once, also those that nobody can take, and none comes
- * back.
+ * The groups move one at a time: the next one moves when the previous one is online again. A group that no other server
+ * can take stays until one can. A group that fails to start elsewhere comes back, and stays until an operator resets
+ * the errors. With `force`, all groups leave at once, even those that no server can take, and none comes back.
  *
  * @module
  */
@@ -21,7 +21,7 @@ import type { StandingRequests } from "../standing_requests.ts";
 
 /** The groups that stay although this server is drained. */
 export interface DrainingState {
-  /** Groups of which the journal knows that no other server can take them. */
+  /** Groups for which it has been logged that no other server can take them. */
   told: Set<string>;
 }
 
@@ -42,12 +42,12 @@ export class Draining {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Notes when a group that was sent away is online again. */
+  /** Clears `sentAway` once the group is online again. */
   watch(run: GroupRun): void {
     if (run.sentAway && this.candidates.online(run) !== undefined) run.sendAway(false);
   }
 
-  /** Sends a group that is online here to another server if this one is drained. */
+  /** If this server is drained, moves a group that is online here to another server. */
   proceed(run: GroupRun): void {
     const { me } = this.local;
     const drain = this.standing.drain(me);
@@ -68,7 +68,7 @@ export class Draining {
     return pins.wanted(group) || pins.holder(group) !== undefined ? { kind: "frozen", group, server } : undefined;
   }
 
-  /** Returns why a group stays on the drained `server` for now; undefined if it can go. */
+  /** Returns why a group stays on the drained `server` for now; undefined if it can move. */
   stays(run: GroupRun, server: string): Why | undefined {
     const first = this.groups.find((other) => other !== run && this.isOnItsWay(other, server));
     if (first) return { kind: "drains-after", group: first.name };
@@ -84,9 +84,10 @@ export class Draining {
     return wanted && to !== undefined && drained && this.candidates.online(run) === undefined;
   }
 
-  /** Returns the server that takes the group. Without `force` it has to be well. */
+  /** Returns the server that should take the group. Without `force`, it must be healthy. */
   #target(run: GroupRun, server: string, force: boolean): string | undefined {
-    // A drained server may be ready, to take back what fails to start. It would send the group here again.
+    // Another drained server may report itself ready, so that it can take back a group that fails to start. It would
+    // only send the group here again.
     const others = this.#others(run, server).filter((other) => !this.standing.drain(other.server));
     const well = others.filter(({ slow, unwell, errors }) => slow === undefined && unwell === undefined && errors === 0)
       .filter((other) => !this.candidates.obstacle(run, other.server));
@@ -99,7 +100,8 @@ export class Draining {
 
   #send(run: GroupRun, operator: string, to: string | undefined): void {
     const by: Asker = { kind: "drain", server: this.local.me, by: operator };
-    // Without a server it is a wish too, so that one that comes later takes the group, also with `failover: manual`.
+    // Record an intent even without a target, so that a server that joins later takes the group, even with `failover:
+    // manual`.
     this.intents.want(run.name, to === undefined ? { run: true } : { run: true, to }, by);
     this.local.say(info({ kind: "drain-moves", group: run.name, drained: this.local.me, to: to ?? null }));
     if (to === undefined) return run.stop("stop", { kind: "stopped", by });

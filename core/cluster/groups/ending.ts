@@ -1,7 +1,7 @@
 /**
- * Delays the end in order until the disk is written, so that this server does not ask again for votes that it gave away
- * and groups that it released. It waits for at most the time of a lease, and not while something is up that only the
- * end takes down.
+ * Delays the agent's graceful exit until its state is persisted, so that after a restart this server does not again
+ * count on votes that it has transferred or groups that it has released. The delay lasts at most one lease time. There
+ * is no delay while something is running that only the exit itself takes down.
  *
  * @module
  */
@@ -10,18 +10,18 @@ import type { Command } from "../events.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 
-/** The state of an agent that may have been asked to end. */
+/** The state of the delayed exit. */
 export interface EndingState {
-  /** The command to end, if it waits. */
+  /** The delayed `exit` command; null if there is none. */
   waiting: { command: Command; sinceMs: number } | null;
 }
 
-/** Returns the state before anybody has asked for the end. */
+/** Returns the state before any exit. */
 export function newEnding(): EndingState {
   return { waiting: null };
 }
 
-/** The end of one agent. */
+/** Holds back the `exit` command of one agent. */
 export class Ending {
   constructor(
     private readonly state: EndingState,
@@ -30,7 +30,7 @@ export class Ending {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Returns the commands of a step that may be carried out now. */
+  /** Returns the commands that may be executed now: those of this step, with `exit` held back until it is due. */
   ripe(commands: Command[]): Command[] {
     const { nowMs, spec: { timing } } = this.local;
     const end = commands.find((command) => command.do === "exit");

@@ -1,5 +1,6 @@
 /**
- * Whether this server is fit to carry a group: what it says of itself as a candidate.
+ * Determines whether this server is eligible to run a group, and what counts against it. The result goes into placement
+ * (`placement.ts`, which documents the fields) and into this server's heartbeats.
  *
  * @module
  */
@@ -17,10 +18,10 @@ import { probationMs } from "../recovery/probation.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Votes } from "../votes/votes.ts";
 
-/** The description that a server gives of itself as a candidate for a group. */
+/** A server's own report of its eligibility for a group. */
 export type Self = Pick<Candidate, "ready" | "why" | "crowded" | "unwell" | "slow" | "hangs" | "errors">;
 
-/** Leaves out the properties that do not apply. */
+/** Copies the eligibility fields, omitting those that are not set. */
 export function said({ ready, errors, why, crowded, unwell, slow, hangs }: Self): Self {
   const self: Self = { ready, errors };
   if (why !== undefined) self.why = why;
@@ -57,8 +58,8 @@ export class Fitness {
   }
 
   /**
-   * Describes this server to the others. A monitor that has not passed takes the place of one in error, so that a
-   * carrier of any release holds its failback back.
+   * Describes this server for its heartbeats. A monitor that has not passed yet is reported in `unwell`, like one in
+   * error, so that an active server of any Baton release delays its failback.
    */
   news(run: GroupRun): Self {
     const self = this.self(run);
@@ -72,7 +73,7 @@ export class Fitness {
     return open ? { ...self, unwell: { kind: "unchecked", monitor: open.name } } : self;
   }
 
-  /** Returns why this server could not carry the group; undefined if it could. */
+  /** Returns why this server could not run the group; undefined if it could. */
   unready(run: GroupRun): Condition | undefined {
     if (run.leftover !== null || (run.blocked && run.why.kind === "stop-failed")) {
       return { kind: "stuck", why: run.why };
@@ -80,7 +81,8 @@ export class Fitness {
     if (run.phase === "sweeping") return { kind: "sweeping", group: run.name };
     if (run.phase === "adopting") return { kind: "not-ready" };
     if (run.phase === "stuck" || run.failedCleanup) return { kind: "stuck", why: run.why };
-    // An evacuating server never says goodbye, so the others would wait for it to start what it has released.
+    // A server that is evacuating before a power action (`leave.ts`) never announces that it has left. The others would
+    // wait for it to start the groups that it has released.
     if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
     const yields = this.presence.yields();
     if (yields !== undefined) return yields;
@@ -100,7 +102,7 @@ export class Fitness {
     return this.votes.minority(run.name);
   }
 
-  /** Returns the monitor that the group needs to be well here and that is in error, or can't tell a standby's role. */
+  /** Returns a monitor from the group's `healthy` list that is in error here, or can't determine a standby's role. */
   #unwell(run: GroupRun): Condition | undefined {
     const ill = this.monitors.find(({ name, status, running, symptom }) =>
       run.spec.healthy?.monitors.includes(name) &&

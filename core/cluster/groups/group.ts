@@ -1,10 +1,13 @@
 /**
- * The life of one group on this server: sweep, claim, activate in order, online, deactivate in reverse, release. The
- * emergency stop is the short way out.
+ * The state machine of one group on this server (`phase.ts`): startup cleanup (phase `sweeping`), claim (the request
+ * for votes), start of the resources in sequence, online, stop in reverse sequence, release. Self-fencing (phase
+ * `emergency-stop`) is the fast way down. The engine sends commands to the agent, and passes their results to the
+ * methods here. `group_state.ts` documents the fields.
  *
- * `raised` is the number of resources that may be active. It goes up *before* an activation is ordered and down *after*
- * a deactivation is confirmed. So at any moment every resource at or above it is certainly off. While it is above zero,
- * the group has a lease or is in an emergency stop. A group that is swept is not counted this way.
+ * `raised` is the number of resources that may be active. It is incremented *before* a start is commanded, and
+ * decremented *after* a stop is confirmed. So every resource at or above that index is always known to be off. While
+ * `raised` is above zero, the group has a lease or is self-fencing. During startup cleanup, resources are not counted
+ * this way.
  *
  * @module
  */
@@ -29,11 +32,11 @@ import type { Voter } from "../votes/voter.ts";
 export type { Phase } from "./phase.ts";
 
 /**
- * For this time a server that failed to activate a group does not try again, in milliseconds. It doubles with each
- * failure.
+ * How long a server waits after a failed start of a group before it tries again, in milliseconds. The time doubles with
+ * each failure.
  */
 export const COOL_DOWN_MS = 10_000;
-/** The longest such time, in milliseconds. */
+/** The longest cool-down, in milliseconds. */
 export const MAX_COOL_DOWN_MS = 300_000;
 
 /** One group on this server. */
@@ -51,12 +54,12 @@ export class GroupRun extends GroupFacts {
     this.#emergency = new EmergencyStop(state.emergency, local, () => this.timing);
   }
 
-  /** The times of its lease, or of one that would begin now. */
+  /** The timing of its lease, or of a lease that would begin now. */
   get timing(): GroupTiming {
     return this.lease?.timing ?? this.waits.timing(this.spec);
   }
 
-  /** The times that the file gives the group as it runs here. */
+  /** The timing that the current configuration gives the group as it runs here. */
   get timingOfFile(): GroupTiming {
     const timing = this.waits.timing(this.spec);
     return this.lease?.isUnseen && timing.stopTimeMs === 0 ? groupTiming(this.local.spec, {}) : timing;
@@ -82,7 +85,7 @@ export class GroupRun extends GroupFacts {
     return handsOver(this.spec.resources, this.state);
   }
 
-  /** Begins to ask for votes. Others need not hear of this phase at once. */
+  /** Begins to request votes. This phase change does not need an immediate heartbeat. */
   claim(epoch: number, why: Why): void {
     assert(this.phase === "offline", "a server must request votes only for a group that is offline on it");
     assert(this.raised === 0, "a group's resources must be down on a server that requests votes to run it");
@@ -94,7 +97,7 @@ export class GroupRun extends GroupFacts {
     this.state.why = why;
   }
 
-  /** Carries the group under a later epoch from now on, by the same right. */
+  /** Continues to run the group under a later epoch, with the same lease. */
   continueUnder(epoch: number): void {
     assert(epoch >= this.epoch, "the epoch of a running group must never decrease");
     this.state.epoch = epoch;
@@ -102,7 +105,10 @@ export class GroupRun extends GroupFacts {
     delete this.state.lease?.next;
   }
 
-  /** Gives up a long lease that counts on a kill, because the group has turned out to need its stop time. */
+  /**
+   * Gives up a long lease, which assumes that the group can be killed at once, because the group has turned out to need
+   * the full stop time.
+   */
   unseen(): void {
     const { lease } = this;
     if (lease) lease.isUnseen = true;
@@ -110,12 +116,14 @@ export class GroupRun extends GroupFacts {
     if (lease?.timing.killsFirst && lease.timing.stopTimeMs === 0) lease.shorter = groupTiming(this.local.spec, {});
   }
 
-  /** Goes on with another lease: a bridge to other times (`files/retiming.ts`), or a claim for a thaw. */
+  /**
+   * Replaces the lease: with a transitional one for a timing change (`files/retiming.ts`), or with a claim for a thaw.
+   */
   changeLease(lease: Lease): void {
     this.state.lease = lease;
   }
 
-  /** Makes no claim for `ms`. */
+  /** Postpones the next claim by `ms`. */
   pause(ms: number): void {
     this.state.nextClaimMs = this.local.nowMs + ms;
   }
@@ -125,7 +133,7 @@ export class GroupRun extends GroupFacts {
     this.state.errors += 1;
   }
 
-  /** Takes one error back, because its cause is gone. */
+  /** Removes one recorded error, because its cause is gone. */
   pardon(): void {
     this.state.errors = Math.max(0, this.errors - 1);
   }
@@ -142,20 +150,20 @@ export class GroupRun extends GroupFacts {
     this.state.nextClaimMs = -Infinity;
   }
 
-  /** Forgets all that was counted against this server, because an operator asked for it. Nothing starts or stops. */
+  /** Clears the errors and the failover count at an operator's request. Nothing starts or stops. */
   reset(): void {
     this.forgive();
     this.state.failovers = 0;
   }
 
-  /** Notes that a drain has sent the group away, or that this is over because the group is online again. */
+  /** Sets whether a drain has moved the group away and it is not yet online again. */
   sendAway(away: boolean): void {
     this.state.sentAway = away;
   }
 
   /**
-   * Activates the resources from the first one on, because the claim is won. `lost` is the server that went down with
-   * the group. `discards`: the servers whose writes an operator has given up.
+   * Starts the resources, from the first one that is down, once the claim is won. `lost` is the server that failed
+   * while it ran the group. `discards` are the servers whose writes an operator has discarded.
    */
   activate(cause: Cause, lost?: string, discards: readonly string[] = []): void {
     assert(this.lease !== null, "a group starts only under a lease");
@@ -169,7 +177,7 @@ export class GroupRun extends GroupFacts {
     this.#up();
   }
 
-  /** Starts all resources again because an operator asked for it, after a part was taken down. */
+  /** Starts the remaining resources of a partly stopped group, at an operator's request. */
   resume(): void {
     if (this.phase !== "online" || this.state.ceiling === Infinity) return;
     this.state.ceiling = Infinity;
@@ -192,12 +200,12 @@ export class GroupRun extends GroupFacts {
     this.state.awaited = { resource, monitors: [check.name], told: false, beganMs: this.sinceMs };
   }
 
-  /** Notes that the job of an unfinished start has ended. */
+  /** Handles the end of a start job that was still running when its resource was reported started (`overlap.ts`). */
   startFinished(resource: string, epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (epoch !== this.epoch || !this.isUnfinished(resource)) return;
     this.state.unfinished = this.state.unfinished.filter((one) => one.resource !== resource);
     if (failure && this.awaited?.resource === resource) {
-      // Nothing has been started on top of it, so it can be tried again.
+      // No later resource has been started, so this one can be retried.
       this.state.awaited = null;
       const spec = this.spec.resources[this.raised - 1]!;
       return this.#started(spec, failure, hooks, spec.activateRetries + 1);
@@ -206,7 +214,9 @@ export class GroupRun extends GroupFacts {
     if (this.state.finishing) this.#goOn(hooks);
   }
 
-  /** Notes the monitors that the start still waits for. Without any it goes on, or fails with `failure`. */
+  /**
+   * Sets the monitors that the start still waits for. If none is left, the start continues, or fails with `failure`.
+   */
   awaits(monitors: readonly string[], failure: Failure | undefined, hooks: GroupHooks): void {
     const { awaited } = this;
     if (!awaited) return;
@@ -218,7 +228,7 @@ export class GroupRun extends GroupFacts {
     this.#started(spec, failure, hooks, this.state.attempt);
   }
 
-  /** Goes on after the start of a resource has succeeded or failed. It gets `tries` attempts in all. */
+  /** Continues after the start of a resource has succeeded or failed. The resource gets `tries` attempts in total. */
   #started(spec: ResourceSpec, failure: Failure | undefined, hooks: GroupHooks, tries: number): void {
     const { epoch } = this, resource = spec.name;
     this.failures.started(resource, failure);
@@ -250,7 +260,7 @@ export class GroupRun extends GroupFacts {
     this.#started(this.spec.resources.find(({ name }) => name === failed.resource)!, failed.failure!, hooks, 1);
   }
 
-  /** Handles an activation whose retries are used up: failover, as often as allowed, and then the final action. */
+  /** Handles a start whose retries are used up: fails over as often as allowed, and then takes the final action. */
   #failedForGood(spec: ResourceSpec, why: Why, hooks: GroupHooks): void {
     const { activateFailovers = Infinity, activateFinalAction: action = "none" } = spec;
     if (this.state.failovers < activateFailovers) {
@@ -297,7 +307,7 @@ export class GroupRun extends GroupFacts {
     hooks.resourceFailed(this.name, stall ?? spec.deactivateFinalAction, "deactivation", why);
   }
 
-  /** Deactivates everything in order, then releases the group. */
+  /** Stops all resources gracefully, then releases the group. */
   stop(cause: Cause, why: Why): void {
     if (this.phase !== "online" && this.phase !== "activating" && this.phase !== "stuck") return;
     this.#down(0, cause, false, why);
@@ -327,8 +337,9 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Begins the emergency stop, because the lease is gone or another server has the group. It must be fenced
-   * within the stop time, which begins now. `pause`: by a pause, if it can have one. Otherwise this ends a pause.
+   * Begins self-fencing, because the lease is lost or another server has the group. The group must be fenced within the
+   * stop time, which starts now. With `pause`, it is fenced by pausing its processes if possible. Without it, an
+   * existing pause is ended.
    */
   emergencyStop(why: Why, pause = false): void {
     if (this.pauseState && !pause) {
@@ -364,7 +375,7 @@ export class GroupRun extends GroupFacts {
   pauseFailed(epoch: number, message: string): void {
     if (!this.paused || epoch !== this.epoch) return;
     const why: Why = { kind: "pause-failed", failure: { message } };
-    // The order to resume has replaced the one under which the agent cleans up.
+    // The `resume` command has superseded the command under which the agent would clean up.
     if (this.phase === "resuming") this.emergencyStop(why);
     else this.#endPause(why);
   }
@@ -392,11 +403,11 @@ export class GroupRun extends GroupFacts {
     const forMs = Math.round(this.local.nowMs - this.state.emergency.sinceMs);
     this.local.say(info({ kind: "resumed", group: this.name, epoch, forMs }));
     this.#enter("online", { kind: "resumed", forMs });
-    // A start that still waited for its monitors gets its grace anew.
+    // A start that was still waiting for its monitors gets a new grace period.
     if (this.state.startedFrom !== Infinity) this.#comeUp();
   }
 
-  /** Sets whether the heartbeats of this step waive the lease. */
+  /** Sets whether heartbeats waive the lease, which lets another server take over at once (`votes/waivers.ts`). */
   waive(waives: boolean): void {
     if (waives !== this.waives) this.local.urgent = true;
     this.state.emergency.waives = waives;
@@ -408,14 +419,17 @@ export class GroupRun extends GroupFacts {
     this.#orderEmergencyStop();
   }
 
-  /** Leaves the remains of a fenced group as they are, because the agent ends. */
+  /** Abandons the cleanup of a fenced group, because the agent is exiting. */
   giveUpCleanup(): void {
     this.state.lost = true;
     this.#enter("stuck", this.why);
     this.#emergency.fenced();
   }
 
-  /** Lets the emergency stop go on as an ordinary one, because a majority has confirmed this server since it began. */
+  /**
+   * Turns self-fencing into a graceful stop, because a majority has confirmed this server since it began
+   * (`stopping/last_resort.ts`).
+   */
   relax(): void {
     const { emergency } = this.state;
     emergency.relaxedMs = Math.min(emergency.relaxedMs, this.local.nowMs);
@@ -424,14 +438,14 @@ export class GroupRun extends GroupFacts {
     this.#down(0, "emergency-stop", false, this.why);
   }
 
-  /** Ends a stop that has kept the group from another server for `forMs`. */
+  /** Returns to self-fencing, because the graceful stop has kept the group from another server for `forMs`. */
   insist(forMs: number): void {
     const why: Why = { kind: "stop-timeout", group: this.name, withinMs: forMs };
     this.local.say(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
     this.emergencyStop(why);
   }
 
-  /** From now on only what is sent later counts for a lease that has ended. */
+  /** Drops any extension of the lease. If the lease has ended, only heartbeats sent from now on can renew it. */
   doubtLease(): void {
     delete this.lease?.extension;
     if (this.lease !== null && this.lease.endedMs !== null) this.lease.endedMs = this.local.nowMs;
@@ -455,7 +469,7 @@ export class GroupRun extends GroupFacts {
     this.release(this.why);
   }
 
-  /** Handles an emergency stop whose time has passed without an answer. */
+  /** Handles self-fencing that has missed its deadline. */
   watchEmergencyStop(hooks: GroupHooks): void {
     const { deadlineMs, failure } = this.state.emergency;
     if (this.phase !== "emergency-stop" || this.local.nowMs < deadlineMs) return;
@@ -482,21 +496,22 @@ export class GroupRun extends GroupFacts {
   }
 
   /**
-   * Goes on with a frozen group that an earlier agent has left running under `epoch`; or finds that it does not run.
+   * Adopts a frozen group that a previous agent left running under `epoch`. With `failure`, the group was not found
+   * running and is cleaned up instead.
    */
   adopt(epoch: number, failure?: Failure): void {
     assert(this.raised === 0, "an agent must not adopt a group that it has started itself");
     if (failure) return this.#enter("sweeping", { kind: "not-adopted", failure });
     this.state.raised = this.spec.resources.length;
     this.state.epoch = epoch;
-    // The earlier agent may have ended during a claim for a thaw (`votes/ballot.ts`).
+    // The previous agent may have exited during a claim for a thaw (`votes/ballot.ts`).
     const wonMs = this.voter.voteRecord(this.name).won ? this.local.nowMs : null;
     this.state.lease = { ...newLease(this.name, epoch, this.waits.timing(this.spec)), wonMs };
     this.#enter("online", { kind: "adopted" });
     this.freeze(true);
   }
 
-  /** Goes on with a group that has kept running through a restart of the agent (`freeze/restarts.ts`). */
+  /** Takes over a group that has kept running through a restart of the agent (`freeze/restarts.ts`). */
   inherit(epoch: number, extension: LeaseExtension): void {
     this.adopt(epoch);
     this.freeze(false);
@@ -504,13 +519,16 @@ export class GroupRun extends GroupFacts {
     this.state.lease!.extension = extension;
   }
 
-  /** From now on the group needs no lease, or needs one again. */
+  /** Sets whether the group is frozen, and so needs no lease. */
   freeze(frozen: boolean): void {
     this.state.frozen = frozen;
     this.local.urgent = true;
   }
 
-  /** While this server sweeps as the holder by its vote record, it asks for confirmations (`last_resort.ts`). */
+  /**
+   * Collects confirmations during the startup cleanup if this server's vote record names it as the holder. They let the
+   * machine stay on if the cleanup fails (`last_resort.ts`).
+   */
   holdWhileSweeping(): void {
     const { epoch, won, under } = this.voter.voteRecord(this.name);
     const { nowMs } = this.local;
@@ -518,14 +536,14 @@ export class GroupRun extends GroupFacts {
     else this.state.lease ??= { ...newLease(this.name, epoch, this.timing), wonMs: nowMs, endedMs: nowMs };
   }
 
-  /** Calls for the last resort, because the leftovers of an earlier agent stay. */
+  /** Triggers the last-resort action, because the leftovers of a previous agent can't be stopped. */
   abandon(hooks: GroupHooks): void {
     this.state.lost = true;
     this.#enter("stuck", this.why);
     hooks.emergencyStop(this.name, this.local.spec.emergencyStop, this.why);
   }
 
-  /** Hands what is left of a group to a sweep. Its confirmed block takes the place of the lease. */
+  /** Hands the rest of a blocked group over to the startup cleanup. The confirmed block replaces the lease. */
   sweepBlocked(): void {
     assert(this.blocked, "a group must be blocked by a failed stop to give up its lease before it is down");
     this.state.raised = 0;
@@ -533,13 +551,16 @@ export class GroupRun extends GroupFacts {
     this.sweepAgain();
   }
 
-  /** Orders a sweep of a group that has no lease. */
+  /** Commands another startup cleanup of a group that has no lease. */
   sweepAgain(): void {
     this.#enter("sweeping", this.why);
     this.local.order({ do: "sweep", group: this.name });
   }
 
-  /** The release waits for the end of a sweep, because one in flight would stop what starts next. */
+  /**
+   * Lets the next cleanup count as a success. The release waits for it, because a cleanup that is still running would
+   * stop whatever starts next.
+   */
   excuseSweep(): void {
     this.state.excused = true;
   }
@@ -589,7 +610,7 @@ export class GroupRun extends GroupFacts {
     this.#order(next);
   }
 
-  /** Goes on when all resources are up that should be. */
+  /** Continues once all resources that should run are up. */
   #comeUp(): void {
     const beganMs = this.sinceMs;
     const started = this.spec.resources.slice(this.state.startedFrom, this.raised).map(({ name }) => name);
@@ -599,7 +620,7 @@ export class GroupRun extends GroupFacts {
     this.state.awaited = { resource: null, monitors, told: false, beganMs };
   }
 
-  /** Calls the group online. */
+  /** Reports the group as online. */
   #serve(beganMs: number): void {
     const { name: group, epoch } = this;
     this.state.startedFrom = Infinity;
@@ -681,12 +702,12 @@ export class GroupRun extends GroupFacts {
 
   #emergencyStopFailed(why: Why, hooks: GroupHooks): void {
     if (this.paused) this.#endPause(why);
-    // Nobody holds the freeze any more, and the kill has failed. The stop time is long over.
+    // The processes are no longer held paused, and the kill has failed. The stop time has long passed.
     if (this.fenced) this.state.emergency.deadlineMs = this.local.nowMs;
     this.#emergency.unfence();
     const again = hooks.emergencyStopAgain(this.name, this.state.emergency.tries);
     if (again !== undefined) {
-      // A try that fails early is answered when its time is over. Otherwise it would be repeated without end.
+      // An attempt that fails early is handled only at its deadline. Otherwise it would be repeated in a tight loop.
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);
       this.#emergency.tell(why, again, { group: this.name, epoch: this.epoch });
       if (again.withheld) this.state.why = { kind: "stop-again", failure: why, again: again.why };

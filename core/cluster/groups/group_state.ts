@@ -1,5 +1,7 @@
 /**
- * The memory of a group on one server from step to step, and the facts that others ask about it.
+ * The state of one group on this server, and a read-only view of it for the engine's other components. `group.ts` is
+ * the state machine that changes it. In names, "sweep" is the startup cleanup, which stops what a previous agent has
+ * left, and "emergency" is self-fencing.
  *
  * @module
  */
@@ -23,13 +25,15 @@ export interface Awaited {
   resource: string | null;
   /** The monitors that have not passed yet. */
   monitors: readonly string[];
-  /** True once the monitors know of the start. */
+  /** True once the monitors have been notified of the start. */
   told: boolean;
   /** When the group began to start. */
   beganMs: number;
 }
 
-/** A start whose job still runs, or has failed since (`overlap.ts`). */
+/**
+ * A resource that was reported started while its start job still ran. The job is running or has failed (`overlap.ts`).
+ */
 export interface Unfinished {
   resource: string;
   failure: Failure | null;
@@ -40,63 +44,63 @@ export interface GroupState {
   readonly name: string;
   phase: Phase;
   epoch: number;
-  /** The right to serve; null if nothing is claimed. */
+  /** The lease, or the pending claim to one; null if there is neither. */
   lease: Lease | null;
   /** The earliest time of the next claim. */
   nextClaimMs: number;
   /** The number of resources that may be active, from the first one on. */
   raised: number;
-  /** Resources from this index on have been started since the group was last called online. */
+  /** Resources from this index on have been started since the group was last reported online. */
   startedFrom: number;
   /** Null if no start waits for monitors. */
   awaited: Awaited | null;
   unfinished: readonly Unfinished[];
-  /** True while the start of the group waits only for those. */
+  /** True while the start of the group waits only for the jobs in `unfinished`. */
   finishing: boolean;
-  /** The addresses that stay with this server during the present restart (`overlap.ts`). */
+  /** The addresses that stay on this server during the current restart (`overlap.ts`). */
   kept: readonly string[];
   cause: Cause;
-  /** Why the group is where it is. */
+  /** The reason for the current phase. */
   why: Why;
-  /** When the current phase began, and when this engine first knew the group. */
+  /** When the current phase began, and (`bornMs`) when this engine first had the group in its configuration. */
   sinceMs: number;
   readonly bornMs: number;
   errors: number;
-  /** An activation failed here, so this server is not ready before this time. */
+  /** The end of the cool-down after a failed start. Until then, this server is not eligible. */
   coolUntilMs: number;
-  /** True if the emergency stop has failed too, and its final action was called for. */
+  /** True if self-fencing has failed too, and its final action was triggered. */
   lost: boolean;
-  /** True if the group is up here without a lease, because a confirmed pin keeps it here (`freeze/pins.ts`). */
+  /** True if the group runs here without a lease, because the voters have confirmed its freeze (`freeze/pins.ts`). */
   frozen: boolean;
-  /** The number of tries of the order that is in flight. */
+  /** The number of attempts of the command that is in flight. */
   attempt: number;
-  /** The index down to which a deactivation goes. Then the resources go up again, or the group is released. */
+  /** The index down to which resources are being stopped. With `again`, they are then restarted. */
   floor: number;
   again: boolean;
   /** Failovers because of failed activations here, since the group was last online. */
   failovers: number;
-  /** Resources from this index on stay down until the group starts anew or an operator asks for them. */
+  /** Resources from this index on stay down until the group's next start, or until an operator requests them. */
   ceiling: number;
   /** How long the latest start and the latest stop took here, in milliseconds; null before the first. */
   startTookMs: number | null;
   stopTookMs: number | null;
   /** True if this drained server has sent the group away, and it has not been online anywhere since. */
   sentAway: boolean;
-  /** The server that went down with the group when this one took over. */
+  /** The server that had failed while running the group when this one took over. */
   lostServer: string | undefined;
-  /** The servers whose writes an operator has given up for this activation. */
+  /** The servers whose writes an operator has discarded for this start. */
   discards: readonly string[];
-  /** While a sweep fails: whether something of the group is seen running. Else null. */
+  /** While the startup cleanup fails: whether part of the group is seen running. Otherwise null. */
   leftover: "seen" | "unseen" | null;
-  /** While a sweep fails: the resources that it has failed for, if they are known. */
+  /** While the startup cleanup fails: the resources that it has failed to stop, if they are known. */
   unswept: readonly string[];
-  /** True if an operator has confirmed that nothing is left, so the next sweep counts as a success. */
+  /** True if an operator has confirmed that nothing is left, so the next cleanup counts as a success. */
   excused: boolean;
   emergency: EmergencyStopState;
   failures: FailuresState;
 }
 
-/** Returns the state of a group of which something may be left from before. `adopts`: it may go on running. */
+/** Returns the initial state of a group, which may have leftovers. With `adopts`, it is frozen and may keep running. */
 export function newGroup(name: string, nowMs: number, adopts = false): GroupState {
   return {
     name,
@@ -136,7 +140,7 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
   };
 }
 
-/** A group as the other parts see it. */
+/** The read-only view of a group. */
 export class GroupFacts {
   protected readonly failures: Failures;
 
@@ -172,7 +176,7 @@ export class GroupFacts {
     return this.state.awaited;
   }
 
-  /** The resource whose start is the latest order; undefined if none is. */
+  /** The resource that is currently being started; undefined if there is none. */
   get starting(): string | undefined {
     const isOrdered = this.phase === "activating" && !this.state.finishing;
     return isOrdered ? this.spec.resources[this.raised - 1]?.name : undefined;
@@ -207,12 +211,12 @@ export class GroupFacts {
     return { startMs: this.state.startTookMs, stopMs: this.state.stopTookMs };
   }
 
-  /** The servers whose writes an operator has given up for the present activation. */
+  /** The servers whose writes an operator has discarded for the current start. */
   get discards(): readonly string[] {
     return this.state.discards;
   }
 
-  /** While a sweep fails: whether something of the group is seen running. Else null. */
+  /** While the startup cleanup fails: whether part of the group is seen running. Otherwise null. */
   get leftover(): GroupState["leftover"] {
     return this.state.leftover;
   }
@@ -221,7 +225,7 @@ export class GroupFacts {
     return this.state.unswept;
   }
 
-  /** When its emergency stop became an ordinary one; Infinity if it has not. */
+  /** When self-fencing turned into a graceful stop; Infinity if it has not. */
   get relaxedMs(): number {
     return this.state.emergency.relaxedMs;
   }
@@ -235,22 +239,22 @@ export class GroupFacts {
     return this.state.emergency.fence !== null;
   }
 
-  /** True if it is fenced, and not only by a freeze that the kernel has yet to confirm. */
+  /** True if the group is fenced, and not merely by a pause that the kernel has yet to confirm. */
   get isFenceConfirmed(): boolean {
     return this.state.emergency.fence === "final" || this.pauseState?.isHeld === true;
   }
 
-  /** True while the heartbeats waive its lease (`votes/waivers.ts`). */
+  /** True while heartbeats waive its lease, so that another server can take over at once (`votes/waivers.ts`). */
   get waives(): boolean {
     return this.state.emergency.waives;
   }
 
-  /** Its pause, until the order to resume; null if there is none. */
+  /** Its pause, until the command to resume; null if there is none. */
   get pauseState(): Pause | null {
     return this.state.emergency.pause;
   }
 
-  /** True from the order to pause until the group runs again, or is killed. */
+  /** True from the command to pause until the group runs again or is killed. */
   get paused(): boolean {
     return this.pauseState !== null || this.phase === "resuming";
   }
@@ -259,7 +263,7 @@ export class GroupFacts {
     return this.state.emergency.cleanup;
   }
 
-  /** True if an emergency stop takes the group down for good, or has failed to. */
+  /** True if self-fencing is taking the group down with no way to resume, or has failed to. */
   get doomed(): boolean {
     return this.lost || (this.phase === "emergency-stop" && !this.paused);
   }
@@ -277,12 +281,12 @@ export class GroupFacts {
     return this.state.raised > 0;
   }
 
-  /** True if the group is up here without a lease, and goes on without this agent. */
+  /** True if the group runs here without a lease, and keeps running if this agent exits. */
   get frozen(): boolean {
     return this.state.frozen;
   }
 
-  /** True if something of the group may be active here that needs a lease. */
+  /** True if part of the group may be active here and needs a lease. */
   get leased(): boolean {
     return this.active && !this.frozen;
   }

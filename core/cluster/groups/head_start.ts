@@ -1,8 +1,8 @@
 /**
- * Gives the holder of a group a head start after an outage in which this server had no quorum either.
+ * Gives a group's last active server (its holder) a head start after an outage in which this server also had no quorum.
  *
- * The holder has probably paused the group. Links don't all heal at the same moment, and a standby that reached the
- * witness first would restart a service that could have gone on. A standby that has kept its quorum, as in an ordinary
+ * The holder has probably paused the group. Links don't all recover at the same moment, and a standby that reached the
+ * witness first would restart a service that could have resumed. A standby that has kept its quorum, as in an ordinary
  * failover, does not wait. Waiting is always safe.
  *
  * @module
@@ -44,13 +44,13 @@ export class HeadStart {
     private readonly fencing: Fencing,
   ) {}
 
-  /** Runs in every step. */
+  /** Tracks the loss and return of quorum. Runs in every step. */
   watch(): void {
     const { nowMs, majority, spec: { groups, timing } } = this.local;
-    // Where the fence stands in for a vote, every failover begins without quorum.
+    // Where fencing replaces a vote, every failover begins without quorum.
     if (this.fencing.countsVotes || !groups.some(({ maxPauseMs }) => maxPauseMs)) return;
     if (this.votes.visible(undefined, majority).length < majority) return void (this.state.lostMs ??= nowMs);
-    // A slow witness drops out of sight between its answers. That must not put a takeover off again and again.
+    // A slow witness appears unreachable between its responses. That must not postpone a takeover repeatedly.
     if (nowMs - (this.state.lostMs ?? nowMs) >= LOST_HEARTBEATS * timing.intervalMs) {
       this.state.untilMs = nowMs + HEAD_START_SHARE * timing.leaseMs;
     }

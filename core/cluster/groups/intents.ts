@@ -1,7 +1,7 @@
 /**
- * The wishes of operators for groups. An intent is a versioned register that every server passes on; the highest
- * version wins. A move is part of an intent and happens once, so it never becomes a rule that somebody has to remember
- * to remove.
+ * Stores the desired state of each group, as requested by operators or by the cluster itself. Such an *intent* is a
+ * versioned register that every server passes on in its heartbeats; the highest version wins. A move is part of an
+ * intent and is executed once, so it never becomes a constraint that an operator must remember to remove.
  *
  * @module
  */
@@ -14,13 +14,13 @@ import type { Candidate } from "./placement.ts";
 import { error, info } from "../reasons.ts";
 import type { Asker, Why } from "../reasons/why.ts";
 
-/** The intent of a group that no operator has asked anything for. */
+/** The default intents of a group that has had no request: start automatically, or stay down (`startup: manual`). */
 const BY_ITSELF: Intent = Object.freeze({ version: 0, run: true, by: "cluster.yaml" });
 const NOT_BY_ITSELF: Intent = Object.freeze({ version: 0, run: false, by: "cluster.yaml" });
 
-/** The intents that the journal has been told of. The intents themselves are in the durable memory. */
+/** What has been logged about intents. The intents themselves are in the durable state. */
 export interface IntentsState {
-  /** Groups for which the journal knows that no later version exists. */
+  /** Groups for which it has been logged that the version counter is exhausted. */
   ended: Set<string>;
 }
 
@@ -29,7 +29,7 @@ export function newIntents(): IntentsState {
   return { ended: new Set() };
 }
 
-/** The intents of all groups, and which moves have been dealt with. */
+/** The intents of all groups, and which moves have been executed. */
 export class Intents {
   readonly #manual: ReadonlySet<string>;
 
@@ -41,7 +41,7 @@ export class Intents {
     return this.local.durable.intents[group] ?? (this.#manual.has(group) ? NOT_BY_ITSELF : BY_ITSELF);
   }
 
-  /** Returns the latest version whose move has been dealt with, as far as this server knows. */
+  /** Returns the latest version whose move has been executed, as far as this server knows. */
   served(group: string): number {
     return this.local.durable.served[group] ?? -1;
   }
@@ -50,7 +50,7 @@ export class Intents {
     this.#recordServed(group, this.of(group).version);
   }
 
-  /** Returns the server to which an operator wants to move the group, if that is still to be done. */
+  /** Returns the target server of a move that is still pending; undefined if there is none. */
   wanted(group: string): string | undefined {
     const intent = this.of(group);
     return intent.version > this.served(group) ? intent.to : undefined;
@@ -61,7 +61,7 @@ export class Intents {
       const news = heartbeat.groups[name];
       if (!news) continue;
       const { intent: theirs, served } = news;
-      // Nobody can have dealt with more than was asked for. Such a number would swallow all later moves.
+      // `served` can't exceed the intent's version. Such a value would mark all later moves as executed.
       if (served <= theirs.version) this.#recordServed(name, served);
       if (!overrules(theirs, this.of(name))) continue;
       this.local.durable.intents[name] = theirs;
@@ -75,7 +75,7 @@ export class Intents {
     this.local.remember();
   }
 
-  /** Notes a new intent of this server, unless there is no later version (`numbers.ts`). */
+  /** Records a new intent, unless the version counter is exhausted (`numbers.ts`). */
   want(group: string, change: Pick<Intent, "run" | "to" | "recovery" | "frozen">, by: Asker): void {
     if (!hasNext(this.of(group).version)) {
       if (!this.state.ended.has(group)) this.local.say(error(this.#end(group)));
@@ -87,8 +87,8 @@ export class Intents {
   }
 
   /**
-   * Answers an operator. A request that is impossible now is refused with the reason, not kept for later. `held`: why
-   * the group could not start again. `obstacle`: why it would not work on the target of a move.
+   * Accepts or refuses an operator's request. A request that is impossible now is refused with the reason, not queued.
+   * `held` is why the group could not start again, and `obstacle` why it would not work on the target of a move.
    */
   ask(
     request: Extract<OperatorRequest, { op: "start" | "stop" | "move" }>,
@@ -126,7 +126,7 @@ export class Intents {
     this.local.say(info({ kind: op === "start" ? "operator-starts" : "operator-stops", group, by }));
   }
 
-  /** Returns why nothing more can be asked of a group; undefined if something can. */
+  /** Returns a refusal if the group's version counter is exhausted; otherwise undefined. */
   spent(group: string): Why | undefined {
     return hasNext(this.of(group).version) ? undefined : this.#end(group);
   }

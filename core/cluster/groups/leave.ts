@@ -1,14 +1,15 @@
 /**
- * The leave of a server, and the final actions that end with it: it stops its groups, hands its vote over if the others
- * need it, says goodbye, and exits. If others leave too, it
- * goes on confirming them until their groups are down. Each part has a deadline. A server that can't finish in order leaves all the same,
- * and the others treat it like one that crashed.
+ * Shuts this server's agent down gracefully (the server *leaves*), on request or as a final action. The server stops
+ * its groups, transfers its vote if the others need it, announces that it has left, and exits. If other servers are
+ * leaving too, it keeps confirming their leases until their groups are down. Each stage has a deadline. A server that
+ * can't finish gracefully exits anyway, and the others treat it as crashed.
  *
  * ## The evacuation before a power action
  *
- * When a group is stuck and the machine has to end, the other groups are stopped gracefully first. That lasts only while
- * a majority confirms every stuck group, so no other server can have one (`votes/voter.ts`, `stopping/last_resort.ts`).
- * The machine ends before the first of these confirmations runs out, which is sooner than after an emergency stop.
+ * When a group is *stuck* (it failed to stop) and the machine must be shut down or rebooted, the other groups are first
+ * stopped gracefully. This evacuation lasts only while a majority confirms every stuck group, so that no other server
+ * can acquire one (`votes/voter.ts`, `stopping/last_resort.ts`). The power action happens before the first of these
+ * confirmations expires, which is sooner than after self-fencing.
  *
  * @module
  */
@@ -27,27 +28,27 @@ import type { Restarts } from "../freeze/restarts.ts";
 
 /** The longest evacuation, unless a group has a longer `stopTime`. The stuck group is down meanwhile. */
 const EVACUATION_MS = 60_000;
-/** After an evacuation the releases get so many heartbeat intervals to reach the other servers. */
+/** The time for the releases to reach the other servers after an evacuation, in heartbeat intervals. */
 const RELEASE_INTERVALS = 2;
 
-/** The fate of the machine. */
+/** A power action on this machine. */
 export interface Power {
   action: "shutdown" | "reboot";
   /** True if this is one of the final actions whose number is limited. */
   counts: boolean;
 }
 
-/** The progress of the leave. */
+/** The progress of the shutdown. */
 export interface LeaveState {
   /** Why the server leaves; null if it stays. */
   reason: Why | null;
-  /** Its reason may be a later one than that of the leave. */
+  /** The power action that follows; null if the machine stays on. Its reason may be more recent than `reason`. */
   power: (Power & { reason: Why }) | null;
   /** When the evacuation ends; null if none has begun. */
   evacuationEndsMs: number | null;
   /** True for a final action, which waits for nothing. */
   forced: boolean;
-  /** True if the agent must stay down, and not only until it is started again. */
+  /** True if the agent must stay down, instead of being restarted. */
   final: boolean;
   /** When all groups were down; null before. */
   downMs: number | null;
@@ -69,7 +70,7 @@ export function newLeave(): LeaveState {
   };
 }
 
-/** The leave of one server. */
+/** The graceful shutdown of one agent. */
 export class Leave {
   constructor(
     private readonly state: LeaveState,
@@ -88,17 +89,17 @@ export class Leave {
     return this.state.reason !== null;
   }
 
-  /** True if the machine ends too. */
+  /** True if the machine will also be shut down or rebooted. */
   get power(): boolean {
     return this.state.power !== null;
   }
 
-  /** True if all groups are down, apart from those that outlive the agent, and goodbye may be said. */
+  /** True if all groups are down, apart from those that outlive the agent, so that heartbeats may announce `left`. */
   get left(): boolean {
     return this.state.downMs !== null;
   }
 
-  /** `keep`: the groups that should keep running, because the agent restarts. */
+  /** Begins the shutdown. `keep` lists the groups that should keep running because the agent restarts. */
   begin(why: Why, keep: readonly string[] = []): void {
     if (this.state.reason !== null) return;
     this.restarts.ask(keep);
@@ -107,22 +108,20 @@ export class Leave {
     this.local.urgent = true;
   }
 
-  /**
-   * Leaves because of a final action. If `power` is null, the machine stays on. `final`: the agent stays down as well.
-   */
+  /** Leaves because of a final action. If `power` is null, the machine stays on. With `final`, the agent stays down. */
   force(why: Why, power: Power | null, final = false): void {
     if (power) this.state.power = { ...power, reason: why };
     this.state.final ||= final;
     this.state.forced = true;
     this.restarts.cancel();
-    // A group that can't be stopped will not get better by waiting. Turning the machine off ends it.
+    // Waiting does not help a group that can't be stopped. Powering the machine off stops it.
     if (this.groups.some(({ phase }) => phase === "stuck")) {
       this.state.reason ??= why;
       this.#evacuate();
     } else this.begin(why);
   }
 
-  /** Takes the next step of the leave. */
+  /** Advances the shutdown. */
   proceed(): void {
     if (this.state.reason === null || this.state.exited) return;
     const isStuck = this.groups.some((run) => run.phase === "stuck");
@@ -135,7 +134,7 @@ export class Leave {
       if (!waits) run.stop("stop", { kind: "leaves", server: this.local.me });
     }
     if (this.groups.some((run) => run.phase === "stuck")) return;
-    // The first sweep of a blocked group takes its other resources down.
+    // The first cleanup of a blocked group (`blocks.ts`) stops its other resources.
     if (!this.state.power && this.groups.some((run) => run.blocked && run.leftover === null)) return;
     if (this.groups.some((run) => (run.leased && !this.restarts.isReady(run)) || run.phase === "claiming")) return;
     if (this.state.downMs === null) {
@@ -147,13 +146,13 @@ export class Leave {
     if (!this.state.voteTransferDone && !this.voteTransfer.given && this.local.nowMs - this.state.downMs < waitMs) {
       return;
     }
-    // The server waits one more interval, so that the others hear the goodbye even if one packet is lost.
+    // Wait one more interval, so that the others receive the announcement even if one packet is lost.
     if (this.local.nowMs - this.state.downMs < this.local.spec.timing.intervalMs) return;
     if (!hurries && this.#anotherStops()) return;
     this.#end();
   }
 
-  /** Stops the groups that are not stuck, and ends as soon as waiting is useless or unsafe. */
+  /** Stops the groups that are not stuck, and exits as soon as waiting is useless or unsafe. */
   #evacuate(): void {
     const { state, local: { nowMs, me, spec: { timing: { intervalMs } } } } = this;
     if (state.exited) return;
@@ -180,8 +179,8 @@ export class Leave {
   }
 
   /**
-   * Returns whether a server that leaves too is still stopping a group, and so needs the votes. That stop has its own
-   * deadlines.
+   * Returns whether another leaving server is still stopping a group, and so needs this server's votes. That stop has
+   * its own deadlines.
    */
   #anotherStops(): boolean {
     return this.local.others.some((server) => {
@@ -199,7 +198,7 @@ export class Leave {
     return stays ? "server" : "cluster";
   }
 
-  /** Gives the vote away if the servers that stay would have no majority without it. */
+  /** Transfers this server's vote if the remaining servers would have no majority without it. */
   #handOver(): void {
     const stay = this.local.others.filter((server) => this.peers.fresh(server) && !this.peers.left(server));
     const votes = new Set(stay.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []));
@@ -209,8 +208,8 @@ export class Leave {
     const taker = [carrier, ...stay].find((server) =>
       server !== undefined && this.waits.isKeptBy(server) && this.editions.mayGetVote(server)
     );
-    // The server that stays says itself whether the third vote counts for it. One that has just started may reach it,
-    // but not have it yet.
+    // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
+    // just started may reach it without having its vote yet.
     const third = taker !== undefined && this.peers.heartbeat(taker)?.third ? 1 : 0;
     if (taker === undefined || votes.size + third >= this.local.majority) {
       this.state.voteTransferDone = true;

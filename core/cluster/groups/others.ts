@@ -1,5 +1,6 @@
 /**
- * The other servers as candidates: what each says of itself, and what this server knows of those that say nothing.
+ * Describes the other servers as candidates for a group (`placement.ts`): from their latest heartbeats if they are
+ * reachable, and otherwise by the reason for their absence.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import type { Absence } from "../votes/absence.ts";
 export class Others {
   constructor(private readonly local: Local, private readonly peers: Peers, private readonly absence: Absence) {}
 
-  /** Describes another server as a candidate for a group. `last`: it was the last to carry it. */
+  /** Describes another server as a candidate for a group. `last` is true if it was the last to run the group. */
   candidate(server: string, group: string, last: boolean): Candidate {
     const news = this.peers.news(server, group);
     const heard = this.peers.fresh(server) && !this.peers.left(server);
@@ -30,8 +31,8 @@ export class Others {
   }
 
   /**
-   * Returns another server that has the group, or something of it; undefined if none is known. It looks at
-   * the `holder` first. One that waives its lease is in nobody's way.
+   * Returns another server on which the group may be active; undefined if none is known. `holder` is checked first. A
+   * server that has waived its lease (`votes/waivers.ts`) is skipped, because it does not block a takeover.
    */
   carrier(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
     const held = holder === null ? undefined : this.status(holder, group);
@@ -48,17 +49,20 @@ export class Others {
     return this.peers.news(server, group)?.handsOver === true && this.peers.fresh(server);
   }
 
-  /** Returns whether the agent of a server is stopping. Its monitors say nothing any more. */
+  /** Returns whether a server's agent is shutting down. Its monitors then report nothing. */
   isLeaving(server: string): boolean {
     return this.peers.heartbeat(server)?.leaving === true;
   }
 
-  /** Returns the obstacles of another server; undefined if it is not heard, or its release reports none. */
+  /**
+   * Returns a server's known reasons why it might fail to run a group; undefined if it is unreachable, or its Baton
+   * release does not report them.
+   */
   obstacles(server: string): readonly Obstacle[] | undefined {
     return this.peers.fresh(server) && !this.peers.left(server) ? this.peers.heartbeat(server)?.obstacles : undefined;
   }
 
-  /** Returns the state of a group of which another server has something; undefined if that is not known. */
+  /** Returns the group's status on another server if it may be active there; otherwise undefined. */
   status(server: string, group: string): GroupStatus | undefined {
     const status = this.peers.fresh(server) ? this.peers.news(server, group)?.status : undefined;
     return status !== undefined && mayBeActive(status) ? status : undefined;

@@ -1,5 +1,6 @@
 /**
- * The phases of a group on one server, and the requests of a group to the engine around it.
+ * The phases of a group's state machine on one server (`group.ts`), and the hooks through which it calls the rest of
+ * the engine.
  *
  * @module
  */
@@ -10,25 +11,25 @@ import type { GroupStatus } from "./status.ts";
 
 /** A phase of a group on this server. */
 export type Phase =
-  /** The server removes what an earlier process may have left. */
+  /** Startup cleanup: the server stops whatever a previous agent may have left running. */
   | "sweeping"
-  /** The server looks whether a frozen group runs here that an earlier agent has left. */
+  /** The server checks whether a frozen group that a previous agent left is still running. */
   | "adopting"
   | "offline"
-  /** The server asks for votes. */
+  /** The server requests votes. */
   | "claiming"
   | "activating"
-  /** The resources are up. The group is called online once its monitors have passed (`recovery/grace.ts`). */
+  /** The resources are up. The group is reported online once its monitors have passed (`recovery/grace.ts`). */
   | "online"
   | "deactivating"
-  /** The lease is gone, so the group is fenced quickly. Then it stays paused, or is cleaned up. */
+  /** Self-fencing: the lease is lost, so the group is fenced quickly. Then it stays paused, or is cleaned up. */
   | "emergency-stop"
-  /** A paused group has its lease again, and the agent thaws it. */
+  /** A paused group has its lease again, and the agent lets its processes continue. */
   | "resuming"
-  /** A deactivation failed for good, so something may still be active. */
+  /** A stop has failed with no retries left, so something may still be active. */
   | "stuck";
 
-/** The guide's word for each phase. */
+/** The status that users see for each phase. The terms are those of NEC's EXPRESSCLUSTER guide. */
 export const STATUS: Readonly<Record<Phase, GroupStatus>> = {
   sweeping: "offline",
   adopting: "online-pending",
@@ -42,18 +43,18 @@ export const STATUS: Readonly<Record<Phase, GroupStatus>> = {
   stuck: "offline-failure",
 };
 
-/** The requests of a group to its engine. */
+/** The callbacks from a group's state machine to the engine. */
 export interface GroupHooks {
-  /** Blocks a group that is stuck at a new resource. Returns false if the final action has to follow. */
+  /** Blocks a group whose new resource failed to stop (`blocks.ts`). Returns false if the final action must follow. */
   block(group: string): boolean;
-  /** Carries out a final action. Returns false if there is none, or if it is only reported. */
+  /** Executes a final action. Returns false if there is none, or if it is only reported. */
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean;
   /**
-   * Returns why a group that did not stop after its lease ended gets another emergency stop. Undefined if the machine
-   * has to end.
+   * Returns why a group that failed to stop after its lease expired gets another attempt at self-fencing; undefined if
+   * the final action must follow.
    */
   emergencyStopAgain(group: string, tries: number): Again | undefined;
-  /** Carries out the final action of a group that did not stop after its lease ended. */
+  /** Executes the final action for a group that failed to stop after its lease expired. */
   emergencyStop(group: string, action: PowerAction, why: Why): void;
   /** Keeps the group down until an operator starts it. */
   giveUp(group: string, by: Asker): void;

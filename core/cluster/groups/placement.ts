@@ -1,14 +1,15 @@
 /**
- * Chooses the server that should carry a group: the guide's failover policy. The order of the criteria:
+ * Chooses the server that should run a group. This is the "failover policy" of NEC's EXPRESSCLUSTER guide. Among the
+ * eligible servers it prefers, in this order:
  *
- * 1. servers that don't make everybody wait for longer than a lease lasts;
- * 2. the server that an operator asked for, unless it is slow and another one that is not slow has no more recorded
+ * 1. servers that are not so slow that they delay the cluster for longer than a lease (`hangs`);
+ * 2. the server that an operator requested, unless it is slow and another one that is not slow has no more recorded
  *    errors;
- * 3. servers that are well;
- * 4. servers that no exclusion rule holds back;
+ * 3. healthy servers;
+ * 4. servers that no exclusion rule applies to;
  * 5. servers with the fewest errors;
  * 6. servers that are not slow at all;
- * 7. the group's policy.
+ * 7. the server that the group's `policy` selects.
  *
  * @module
  */
@@ -18,19 +19,19 @@ import type { Policy } from "../spec.ts";
 /** A server as placement sees it. */
 export interface Candidate {
   server: string;
-  /** True if it is this server, or was heard recently. */
+  /** True if it is this server, or is reachable. */
   alive: boolean;
-  /** True if it could carry the group now. */
+  /** True if it could run the group now. */
   ready: boolean;
-  /** True if it was the last to carry the group. */
+  /** True if it was the last to run the group. */
   last?: boolean;
   /** Why it is not alive or not ready. */
   why?: Condition;
-  /** The exclusion rule by which the group should rather run elsewhere. */
+  /** The exclusion rule or drain because of which the group should preferably run elsewhere. */
   crowded?: Condition;
-  /** The monitor that should be well there and is in error. */
+  /** A monitor from the group's `healthy` list that is in error there. */
   unwell?: Condition;
-  /** True if another server says that such a monitor has not passed there. Only a failback waits for it. */
+  /** True if that server reports that such a monitor has not passed yet. Only a failback waits for it. */
   unchecked?: true;
   /** Why its disk or its links are too slow to win a claim in good time. */
   slow?: Condition;
@@ -39,18 +40,18 @@ export interface Candidate {
   errors: number;
 }
 
-/** The server that should carry, and why. */
+/** The server that should run the group, and why. */
 export interface Placement {
   server: string | undefined;
   why: Why;
 }
 
-/** The wishes that placement takes into account. */
+/** The policy and the request that placement takes into account. */
 export interface Wish {
   policy?: Policy | undefined;
-  /** The server that an operator asked for. */
+  /** The server that an operator requested. */
   wanted?: string | undefined;
-  /** The operator, or the part of the cluster, that asked. */
+  /** The operator or component that made the request. */
   by?: Asker;
 }
 
@@ -80,18 +81,18 @@ export function place(candidates: readonly Candidate[], wish: Wish = {}): Placem
   return { server, why: { kind: "next", server, before: passed(before, best, fewest) } };
 }
 
-/** Returns whether another candidate is not slow and not worse. */
+/** Returns whether some candidate is not slow and has no more errors than this one. */
 function outrun({ errors }: Candidate, candidates: readonly Candidate[]): boolean {
   return candidates.some((other) => other.slow === undefined && other.errors <= errors);
 }
 
-/** Returns those that `are`, or all if none is. */
+/** Returns the candidates that match, or all of them if none does. */
 function prefer(candidates: readonly Candidate[], are: (candidate: Candidate) => boolean): readonly Candidate[] {
   const some = candidates.filter(are);
   return some.length > 0 ? some : candidates;
 }
 
-/** Returns what speaks against each of the servers except the `best`. */
+/** Returns, for each of `candidates`, why it was passed over in favour of `best`. */
 function passed(candidates: readonly Candidate[], best?: Candidate, fewestErrors = Infinity): Passed[] {
   return candidates.map(({ server, why, slow, unwell, crowded, errors }) => {
     if (why !== undefined) return { server, is: why };

@@ -1,6 +1,6 @@
 /**
- * Gives the servers that placement would prefer some time, before this server claims a group: they may have started at
- * the same moment, or may be back behind a network that has just healed.
+ * Delays this server's claim to a group briefly, in favour of servers that placement would prefer. They may have
+ * started at the same moment, or may be reconnecting after a network partition.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { Restraints } from "./restraints.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Voter } from "../votes/voter.ts";
 
-/** The servers that come before this one. */
+/** The waits of this server for preferred servers. */
 export class Precedence {
   constructor(
     private readonly local: Local,
@@ -29,7 +29,7 @@ export class Precedence {
     return this.#unheardBefore(run) ?? this.#unsettledBefore(run, chosenMs) ?? this.headStart.waitsFor(run);
   }
 
-  /** Returns the servers that placement would prefer to this one if they were well. */
+  /** Returns the servers that placement would prefer to this one if they were eligible. */
   #before(run: GroupRun): string[] {
     const { me } = this.local;
     const { crowded } = this.restraints.of(run);
@@ -40,10 +40,10 @@ export class Precedence {
     return run.spec.servers.filter((server, index) => index < mine || (last?.won && last.holder === server));
   }
 
-  /** Makes a server wait after its start, so that it can hear those that come before it. */
+  /** After this server's start, waits for preferred servers to become reachable and ready. */
   #unheardBefore(run: GroupRun): Why | undefined {
     const { startedMs, spec: { timing: { detectionMs } } } = this.local;
-    // This also applies to a group that a new file has brought, because others may take the file up a moment later.
+    // This also applies to a group that a new configuration has added, because others may apply it a moment later.
     const untilMs = run.bornMs + detectionMs;
     if (this.local.nowMs >= untilMs || this.intents.wanted(run.name) === this.local.me) return undefined;
     const before = this.#before(run);
@@ -65,8 +65,7 @@ export class Precedence {
   }
 
   /**
-   * Makes a server wait when a network heals: those that come before it need a heartbeat to say that they are ready
-   * again.
+   * After a network partition, waits one heartbeat interval for preferred servers to report that they are ready again.
    */
   #unsettledBefore(run: GroupRun, chosenMs: number): Why | undefined {
     if (this.local.nowMs - chosenMs >= this.local.spec.timing.intervalMs) return undefined;

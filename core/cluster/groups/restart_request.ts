@@ -20,7 +20,7 @@ interface RestartParts {
   freezeRequests: Pick<FreezeRequests, "refusal">;
 }
 
-/** Begins the restart. Returns why it can't. */
+/** Begins the restart. Returns the reason if it is refused. */
 export function restartInPlace(
   { local, groups, candidates, freezeRequests }: RestartParts,
   { target, by }: Extract<OperatorRequest, { op: "restart" }>,

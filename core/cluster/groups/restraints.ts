@@ -1,9 +1,10 @@
 /**
- * The reasons against a group on a server that could carry it: the exclusion rules of the file, and a drain.
+ * Applies the constraints that keep a group off a server that could otherwise run it: the configured exclusion rules,
+ * and a drain.
  *
- * A drained server takes no group from another one. It may start those that it had last, so that a drain never costs
- * the service: a group that no other server could take comes back after a restart, and so does one that failed to start
- * elsewhere. Once the server has heard that another one had the group, it leaves it there.
+ * A drained server takes over no group from another server. It may start the groups that it ran last, so that a drain
+ * never causes an outage: a group that no other server could take comes back after a restart, and so does one that
+ * failed to start elsewhere. Once the server knows that another one has run the group, it leaves the group there.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import type { StandingRequests } from "../standing_requests.ts";
 import type { Voter } from "../votes/voter.ts";
 import type { GroupRun } from "./group.ts";
 
-/** The restraints of one server. */
+/** The placement constraints on this server. */
 export class Restraints {
   constructor(
     private readonly local: Local,
@@ -25,7 +26,7 @@ export class Restraints {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Returns what forbids the group here, and why it should rather be elsewhere. */
+  /** Returns what forbids the group here, and why it should preferably run elsewhere. */
   of(run: GroupRun): Exclusion {
     const exclusion = exclusionOf(run, this.groups, this.local.spec.exclusions);
     const drain = this.standing.drain(this.local.me);
@@ -47,18 +48,18 @@ export class Restraints {
   }
 }
 
-// Exclusion rules, as in the guide's product: groups that should run on different servers (`normal`), or must
+// Exclusion rules, as in NEC's EXPRESSCLUSTER: groups that should run on different servers (`normal`), or must
 // (`absolute`). With a normal rule, two of them share a server only if no other server could take one.
 
-/** The rules that stand between a group and a server. */
+/** The constraints against running a group on a server. */
 interface Exclusion {
-  /** Why the group must not be carried there. */
+  /** Why the group must not run there. */
   forbidden?: Condition;
-  /** Why the group should rather be carried elsewhere. */
+  /** Why the group should preferably run elsewhere. */
   crowded?: Condition;
 }
 
-/** Returns what the groups on this server mean for `run`. A group that is on its way here counts. */
+/** Returns the exclusions that the other groups on this server impose on `run`, including groups that are starting. */
 function exclusionOf(
   run: GroupRun,
   groups: readonly GroupRun[],

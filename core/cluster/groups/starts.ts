@@ -1,21 +1,21 @@
 /**
- * Limits how many groups start at once on this server. Each activation starts programs, and the load of a server that
- * has just failed comes to the next one all at once. Without a limit this server would lose the leases of the groups
- * that it already carries, stop them all, and hand twice the load on.
+ * Limits how many groups start at once on this server. Each start launches programs, and the whole load of a failed
+ * server arrives at once. Without a limit, this server would lose the leases of the groups that it already runs, stop
+ * them all, and pass twice the load on to the next server.
  *
- * So only a few groups may be on their way up at a time, and one more for each that has just come up. The number
- * doubles with each round that goes well, like the slow start of TCP (RFC 5681, section 3.1). While this server is late
- * (with its own steps, or with the confirmations of what it carries), no further group begins. Both waits end: a group
- * that does not come up counts for at most the detection time, and a server that stays late begins one group in each
+ * So only a few groups may be starting at a time, plus one for each group that has just come online. The limit doubles
+ * with each successful round, like TCP slow start (RFC 5681, section 3.1). While this server is late, with its own
+ * engine steps or with the confirmations of its leases, no further group starts. Both waits are bounded: a group that
+ * does not come online counts for at most the detection time, and a server that stays late starts one group per
  * detection time. The first group never waits, because there is nothing yet that it could bring down.
  *
- * When a large cluster starts, all agents are busy with their startup cleanups, and a lease that is won meanwhile is soon
- * lost. So a new agent whose heartbeats were confirmed late within the detection time claims no group that it has never
- * seen running, and afterwards only a few at a time. This wait ends too, half a detection time per group after the
- * agent's start.
+ * When a large cluster starts (a cold start), all agents are busy with their startup cleanups, and a lease that is won
+ * meanwhile is soon lost. So a new agent whose heartbeats were confirmed late within the last detection time claims no
+ * group that it has never seen running, and afterwards only a few at a time. This wait is bounded too: it ends half a
+ * detection time per configured group after the agent's start.
  *
- * A lease that rests on the witness costs requests for each group, which share the processor with the starts. While an
- * overloaded server is slow with them, it starts one group at a time.
+ * A lease that depends on the witness needs requests for each group, which compete with the starts for the CPU. While
+ * overload slows these requests down, the server starts one group at a time.
  *
  * @module
  */
@@ -26,18 +26,18 @@ import type { Lateness } from "../protocol/lateness.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Leases } from "../votes/lease.ts";
 
-/** The number of groups that are claimed or activated on one server at the same time, at first. */
+/** The initial limit on the groups that one server claims or starts at the same time. */
 const STARTS_AT_ONCE = 4;
-/** Share of the longest pause after which a step counts as late. */
+/** The share of the tolerated stall (`pauseMs`) after which an engine step counts as late. */
 const LATE_SHARE = 0.5;
-/** A lease with less than this share of its time left is confirmed late. */
+/** A lease with less than this share of its time left counts as confirmed late. */
 const THIN_SHARE = 0.25;
-/** For each group, the start of the cluster may wait for this share of the detection time. */
+/** The longest wait at a cold start, per group, as a share of the detection time. */
 const COLD_SHARE = 0.5;
-/** After a lag at the start of the cluster, the number of starts at once does not grow for so many detection times. */
+/** After a lag at a cold start, the limit does not grow for this many detection times. */
 const CAREFUL_DETECTION_TIMES = 6;
 
-/** The facts that decide whether another group may begin. */
+/** The facts that decide whether another group may start. */
 export interface StartsState {
   /** When the next step is due at the latest; Infinity before the first. */
   dueMs: number;
@@ -64,7 +64,7 @@ export function newStarts(): StartsState {
   };
 }
 
-/** The starts of groups on one server. */
+/** The limit on concurrent group starts on one server. */
 export class Starts {
   constructor(
     private readonly state: StartsState,
@@ -74,7 +74,7 @@ export class Starts {
     private readonly lateness: Lateness,
   ) {}
 
-  /** Runs at the beginning of each step. */
+  /** Records whether this step is late. Runs at the beginning of each step. */
   stepped(): void {
     const { nowMs, spec: { timing } } = this.local;
     const byMs = nowMs - this.state.dueMs;
@@ -88,7 +88,7 @@ export class Starts {
     this.state.dueMs = wakeMs;
   }
 
-  /** True if a step was late within the time of a lease. */
+  /** True if a step was late within the last lease time. */
   get isLate(): boolean {
     return this.local.nowMs - this.state.lateMs < this.local.spec.timing.leaseMs;
   }
@@ -109,8 +109,8 @@ export class Starts {
   }
 
   /**
-   * Returns whether so many groups are on their way up that a claim has to wait although it could be won. One write may
-   * win several claims at once.
+   * Returns whether so many groups are starting that a claim has to wait although it could be won. One write may win
+   * several claims at once.
    */
   full(run: GroupRun): boolean {
     const { nowMs, spec: { timing: { detectionMs } } } = this.local;
@@ -123,12 +123,12 @@ export class Starts {
     const { nowMs, spec: { timing: { detectionMs, leaseMs } } } = this.local;
     if (nowMs - this.state.strainedMs < leaseMs) return 1;
     if (this.#coldLeftMs(run, CAREFUL_DETECTION_TIMES) > 0) return STARTS_AT_ONCE;
-    // A step that was late ends the growth.
+    // A late step resets the growth of the limit.
     const fromMs = Math.max(nowMs - detectionMs, this.state.lateMs, this.state.strainedMs + leaseMs);
     return STARTS_AT_ONCE + this.groups.filter(({ phase, sinceMs }) => phase === "online" && sinceMs > fromMs).length;
   }
 
-  /** Returns what a group waits for before it is claimed; undefined if it may begin. */
+  /** Returns what a group waits for before it is claimed; undefined if it may be claimed. */
   waitsFor(run: GroupRun): Why | undefined {
     const { nowMs, me, spec: { timing: { detectionMs } } } = this.local;
     const others = this.groups.filter((other) => other !== run);
@@ -145,8 +145,8 @@ export class Starts {
   }
 
   /**
-   * Returns for how much longer a group may be held back as part of the cluster's start, in milliseconds; 0 unless the
-   * confirmations have lagged within that many detection times.
+   * Returns how much longer a group may be held back because of a cold start, in milliseconds; 0 unless confirmations
+   * have lagged within the last `detectionTimes` detection times.
    */
   #coldLeftMs({ name }: GroupRun, detectionTimes: number): number {
     const { nowMs, startedMs, spec: { timing } } = this.local;

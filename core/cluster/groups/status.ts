@@ -1,4 +1,4 @@
-/** The guide's words for the state of a group or a resource on one server. */
+/** The status of a group or a resource on one server, in the terms of NEC's EXPRESSCLUSTER guide. */
 export type GroupStatus =
   | "online"
   | "offline"

@@ -1,6 +1,7 @@
 /**
- * Whether this server may take a group over from its former holder: the votes that agree, the fence that must have
- * stopped the holder, and what became of it.
+ * Decides whether this server could take a group over from its previous holder, before it requests any votes: enough
+ * votes must be ready to agree, and where fencing is required, the holder must have been fenced. It also explains what
+ * became of the holder.
  *
  * @module
  */
@@ -14,7 +15,7 @@ import type { Absence } from "../votes/absence.ts";
 import type { VoteRecord } from "../votes/vote_record.ts";
 import type { Votes } from "../votes/votes.ts";
 
-/** The successions of one server. */
+/** The preconditions for a takeover by this server. */
 export class Succession {
   constructor(
     private readonly local: Local,
@@ -27,10 +28,10 @@ export class Succession {
   waitsFor(run: GroupRun): Why | undefined {
     const pinned = this.#pinned(run);
     if (pinned !== undefined) return pinned;
-    // Only a server that would win fences others, and it then claims only with what is certain.
+    // Only a server that would win fences others. It then claims only with the votes that are certain.
     const presumed = this.votes.agreement(run.name, true);
     if (!presumed.enough) return presumed.missing;
-    // Where votes are sound, the fence is a second lock against a silent holder. A group that was released has none.
+    // With strong votes, fencing is only a second safeguard against a silent holder. A released group has no holder.
     const isFree = this.fencing.required && !this.fencing.contested &&
       this.votes.showsReleased(run.name, presumed.votes);
     const unfenced = isFree ? undefined : this.fencing.waitsFor(run);
@@ -40,8 +41,8 @@ export class Succession {
   }
 
   /**
-   * Returns why a group that was thawed is still pinned to a server that is away. Stops that server if there is a
-   * fence, and then ends the pin.
+   * Returns why a thawed group is still pinned to an unreachable server, that is, reserved for it (`freeze/pins.ts`).
+   * If a fence is configured, fences that server and then ends the pin.
    */
   #pinned({ name: group }: GroupRun): Why | undefined {
     const { pins } = this.local;
@@ -70,7 +71,7 @@ export class Succession {
     }
     if (released) return { kind: "released", server: holder, epoch };
     const is = this.absence.of(holder);
-    // A holder without quorum has waived its lease, and is not silent.
+    // This includes a holder without quorum, which has waived its lease (`votes/waivers.ts`) and is not silent.
     const said = placement.kind === "next" &&
       placement.before.some((passed) =>
         passed.server === holder && [is.kind, "sees-minority"].includes(passed.is.kind)
