@@ -1,20 +1,21 @@
 /**
- * Freezes and thaws the groups that this server carries, when an operator asks for it. `pins.ts` has the rule and its
- * proof.
+ * Freezes and thaws this server's groups at an operator's request (`baton freeze`, a group's maintenance mode). A
+ * freeze rests on a *pin*: a record, persisted by the voters, that reserves the group for one server. `pins.ts` has the
+ * rule and its proof.
  *
- * **Freeze.** The carrier writes a pin. When it is confirmed, and this is on the disk, the group needs no lease any
- * more. Only then the dead man's switch and the watchdog are taken off. Until then everything is as before, and a
- * freeze that can't be confirmed changes nothing.
+ * **Freeze.** The active server writes a pin. Once the pin is confirmed and the confirmation is on disk, the group no
+ * longer needs a lease. Only then are the dead man's switch and the watchdog disarmed. Until then the group runs as
+ * before, so a freeze that can't be confirmed changes nothing.
  *
- * **Frozen.** No monitor recovers the group, no policy moves it, and an agent that ends leaves it running. The next
- * agent must find it under the same definition. So no freeze begins while the server takes up another file, and the
- * server commits no file while it has a pin. Nor does one begin on a server that is about to be removed, because the
- * others would ignore its pin.
+ * **Frozen.** No monitor recovers the group, no policy moves it, and an agent that exits leaves it running. The next
+ * agent must find the group under the same definition. So no freeze begins while the server applies a new
+ * configuration, and the server commits no configuration while it has a pin. Nor does a freeze begin on a server that
+ * is about to be removed, because the others would ignore its pin.
  *
- * **Thaw.** Only the holder ends its pin. If the group is up, it first needs its lease, by the same rules as any
- * carrier, and its dead man's switch. Both come before the end of the pin, so at no moment is the group without one of
- * the two. If everything is down, there is nothing to wait for. If the holder is gone for good, somebody has to be
- * certain that it is off: a fence, or an operator (`baton confirm-stopped`).
+ * **Thaw.** Only the holder ends its own pin. If the group is up, it first regains its lease, by the usual rules, and
+ * rearms its dead man's switch. Both precede the end of the pin, so the group always has either the pin or the lease
+ * and switch. If all resources are down, there is nothing to wait for. If the holder is permanently gone, a fence or an
+ * operator (`baton confirm-stopped`) must confirm that it is off.
  *
  * @module
  */
@@ -34,22 +35,22 @@ import { FORGOTTEN_BOOT, isOn, isRestart, type Pin } from "./pin.ts";
 import type { PinVotes } from "./pin_votes.ts";
 import type { FrozenSince } from "./reminders.ts";
 
-/** The pause before another try, if the dead man's switch could not be armed, in milliseconds. */
+/** The delay before retrying to arm the dead man's switch, in milliseconds. */
 const AGAIN_MS = 2_000;
 
 /** The dead man's switch of a frozen group. */
 export interface Guard {
   is: "off" | "arming" | "armed";
-  /** The earliest time of the next try to arm it. */
+  /** The earliest time of the next attempt to arm it. */
   againMs: number;
 }
 
-/** The dead man's switches of the groups that are frozen here. */
+/** The state of the freezes on this server. */
 export interface FreezeState {
   guards: Map<string, Guard>;
-  /** The freezes for which somebody has said how long they should last (`reminders.ts`). */
+  /** Group -> when its freeze began, if the operator gave a planned duration (`reminders.ts`). */
   since: Map<string, FrozenSince>;
-  /** The span for which the lease has lasted without a break, while a freeze or a thaw waits for it. */
+  /** Group -> the period for which its lease has been valid without a gap, while a freeze or a thaw waits for it. */
   leased: Map<string, { sinceMs: number; untilMs: number }>;
 }
 
@@ -58,7 +59,7 @@ export function newFreeze(): FreezeState {
   return { guards: new Map(), since: new Map(), leased: new Map() };
 }
 
-/** Returns whether a frozen group may still run here that an earlier agent has left. */
+/** Returns whether a previous agent may have left the frozen group running on this server. */
 export function mayRun({ me, boot, remembers, durable }: Local, group: string): boolean {
   const pin = durable.pins[group]?.[me];
   const voteRecord = durable.voteRecords[group];
@@ -81,7 +82,7 @@ export class Freeze {
     private readonly ballot: Pick<Ballot, "reclaim">,
   ) {}
 
-  /** Handles the look at a group that an earlier agent may have left running. */
+  /** Handles the result of checking whether a frozen group that a previous agent left is still running. */
   adopted({ group, failure }: Extract<Event, { type: "adopted" }>): void {
     const run = this.groups.find(({ name }) => name === group);
     if (run?.phase !== "adopting") return;
@@ -94,7 +95,7 @@ export class Freeze {
     );
   }
 
-  /** Handles the answer to an order to arm the dead man's switch. */
+  /** Handles the result of the command to arm the dead man's switch. */
   guarded({ group, failure }: Extract<Event, { type: "guarded" }>): void {
     const guard = this.#guard(group);
     if (guard.is !== "arming") return;
@@ -104,7 +105,7 @@ export class Freeze {
     this.local.say(warning({ kind: "not-guarded", group, failure }));
   }
 
-  /** Takes the next step for each group. */
+  /** Advances the freeze or thaw of each group. */
   watch(leaving: boolean): void {
     for (const run of this.groups) {
       if (run.blocked) continue;
@@ -113,17 +114,17 @@ export class Freeze {
       if (isRestart(pin)) continue;
       this.#followLease(run, pin);
       if (isOn(pin)) this.#keep(run, pin, leaving);
-      // Somebody was certain that this server is off, and another one may have the group.
+      // The pin was ended because this server was confirmed off, so another server may be running the group.
       else if (run.frozen || run.phase === "adopting") this.#abandon(run);
       else if (run.active && this.#isLeased(run)) {
-        // This server could not have won the group if the pin to another one were in force.
+        // This server could not have won the group if a pin to another server were still in force.
         for (const server of this.local.pins.servers(run.name, me)) this.local.pins.end(run.name, server);
         if (!leaving && this.local.pins.wanted(run.name)) this.#begin(run);
       }
     }
   }
 
-  /** Stops a group that another server may have. If nobody has looked yet what runs, everything may. */
+  /** Self-fences a group that another server may run. If it has not been checked yet, all resources count as up. */
   #abandon(run: GroupRun): void {
     if (run.phase === "adopting") run.adopt(this.#epoch(run.name));
     run.emergencyStop({ kind: "pin-ended", group: run.name });
@@ -133,7 +134,7 @@ export class Freeze {
     return this.local.durable.voteRecords[group]?.epoch ?? 0;
   }
 
-  /** Returns why a freeze or a thaw of this server is not done yet; undefined if nothing is to be done here. */
+  /** Returns what a freeze or a thaw on this server is waiting for; undefined if none is pending. */
   waitsFor(run: GroupRun): Why | undefined {
     const { name: group } = run;
     const pin = this.local.pins.of(group, this.local.me);
@@ -153,7 +154,7 @@ export class Freeze {
   }
 
   #begin(run: GroupRun): void {
-    // The next agent calls the group online without a grace, so it is frozen only once it has served.
+    // The next agent reports an adopted group as online without a grace period, so it must be online already.
     if (run.status !== "online") return;
     const why = this.#obstacle(run);
     if (why === undefined) return this.local.pins.begin(run.name);
@@ -161,7 +162,7 @@ export class Freeze {
     this.local.say(warning({ kind: "freeze-refused", group: run.name, why }));
   }
 
-  /** Returns why another agent could not find the group as it is; undefined if it could. */
+  /** Returns why the next agent could not adopt the group in its current state; undefined if it could. */
   #obstacle({ raised, spec: { resources, unseen } }: GroupRun): Why | undefined {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
@@ -170,7 +171,7 @@ export class Freeze {
     return this.local.boot === undefined ? { kind: "needs-its-agent", server: this.local.me } : undefined;
   }
 
-  /** Looks after a pin of this server. */
+  /** Advances a pin that this server holds. */
   #keep(run: GroupRun, pin: Pin, leaving: boolean): void {
     if (this.#mayMissFreeze(run.name)) return;
     const wanted = this.local.pins.wanted(run.name);
@@ -178,10 +179,10 @@ export class Freeze {
       if (wanted || leaving) this.#disarm(run);
       else this.#thaw(run);
     } else if (run.phase === "offline") {
-      // Everything is down. A pin that was never confirmed keeps nobody away for long.
+      // All resources are down. An unconfirmed pin is ended, so that it does not hold up other servers for long.
       if (!wanted || pin.boot === undefined) this.#end(run);
     } else if (run.active && pin.boot === FORGOTTEN_BOOT) {
-      // The group runs here by a lease again. Only a new pin, with its own majority, can replace that.
+      // The group runs here under a lease again. Only a new pin, confirmed by its own majority, can replace that lease.
       this.local.pins.end(run.name, this.local.me);
     } else if (run.phase === "online") {
       if (pin.boot === undefined && !wanted) this.local.pins.end(run.name, this.local.me);
@@ -191,8 +192,9 @@ export class Freeze {
   }
 
   /**
-   * Returns whether this server has lost its state, and may know of its pin from the witness but not yet that an operator
-   * wants it. An order that a majority knows will do, since a freeze would keep a lost server from being removed.
+   * Returns whether this server has lost its state, and may have read its pin from the witness without having received
+   * the operator's freeze request yet. The request as known to a majority of the servers is enough, because a freeze
+   * would keep a lost server from being removed.
    */
   #mayMissFreeze(group: string): boolean {
     const { durable, me, others, spec, majority } = this.local;
@@ -207,7 +209,7 @@ export class Freeze {
     if (this.#isLeased(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
   }
 
-  /** The group needs no lease from now on. */
+  /** Completes the freeze: from now on the group needs no lease. */
   #freeze(run: GroupRun): void {
     run.freeze(true);
     this.#guard(run.name).is = "armed";
@@ -222,7 +224,7 @@ export class Freeze {
     this.local.order({ do: "guard", group, armed: false });
   }
 
-  /** Ends the pin of a group that is up, once it has its lease and its switch again. */
+  /** Ends the pin of a running group, once the group has its lease and its dead man's switch again. */
   #thaw(run: GroupRun): void {
     const { me } = this.local, peer = this.ballot.reclaim(run);
     if (peer !== undefined) this.local.say(info({ kind: "epoch-raised", group: run.name, epoch: run.epoch, me, peer }));
@@ -262,8 +264,9 @@ export class Freeze {
   }
 
   /**
-   * Returns whether this server has won the group, and can expect to keep its lease. On slow links half of the lease is
-   * never left, so one that has been renewed in time for its whole length counts too.
+   * Returns whether this server has won the group and can expect to keep its lease: more than half of the lease is
+   * left. On slow links that is never the case, so a lease that has been renewed in time for its full length also
+   * counts.
    */
   #isLeased({ name, lease }: GroupRun): boolean {
     if (lease === null || !isWon(lease)) return false;

@@ -1,5 +1,7 @@
 /**
- * Requests of operators to freeze or thaw a group. The carrier does it (`freeze.ts`), whichever server was asked.
+ * Validates and records operators' requests to freeze or thaw a group (`baton freeze`, maintenance mode). Any server
+ * accepts a request, and the group's active server executes it (`freeze.ts`). A *pin* is the voters' record that a
+ * group is frozen on a server (`pins.ts`).
  *
  * @module
  */
@@ -21,7 +23,7 @@ export class FreezeRequests {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** Answers an operator who wants to freeze or thaw a group. */
+  /** Accepts or refuses a request to freeze or thaw a group. */
   ask(request: Extract<OperatorRequest, { op: "freeze" | "thaw" }>): void {
     const { op, group, by } = request;
     const known = this.groups.some(({ name }) => name === group);
@@ -52,13 +54,13 @@ export class FreezeRequests {
     return this.local.pins.wanted(group) ? { kind: "is-frozen", group, server: null } : undefined;
   }
 
-  /** Ends the pins of a server that is off for certain, as `by` says. */
+  /** Ends the pins to a server that `by` has confirmed to be off. */
   isOff(server: string, by: string): void {
     for (const { name: group } of this.groups) {
       const pin = this.local.pins.of(group, server);
       if (!isOn(pin) || isRestart(pin)) continue;
       this.local.pins.end(group, server, OFF_BOOT);
-      // It may have gone on without any other copy of its data.
+      // That server may have written data that no other replica has.
       this.local.data.doubt(group);
       if (this.local.pins.wanted(group)) this.intents.want(group, { run: true }, by);
       this.local.say(warning({ kind: "pin-ended", group, peer: server, by }));

@@ -1,21 +1,23 @@
 /**
- * The memory of servers that a group is frozen. `pins.ts` has the rule and its proof.
+ * The data type of a *pin*: the record, persisted by every voter, that reserves a group for one server, so that no
+ * other server can take it over. Pins keep a frozen group on its server. They also block a group that failed to stop,
+ * and bridge a restart of the agent; special values of `boot` mark these uses. `pins.ts` has the rule and its proof.
  *
  * @module
  */
 
 /** The pin of a group to one server. */
 export interface Pin {
-  /** Odd: the group is pinned to the server. Even: the pin before has ended. */
+  /** A counter. Odd: the group is pinned to the server. Even: the previous pin has ended. */
   number: number;
   /**
-   * The boot of the server's machine in which the pin was confirmed. Left out: it is not confirmed, or has ended in
-   * order.
+   * The boot ID of the server's machine at the time when the pin was confirmed, or one of the special values below.
+   * Absent if the pin is unconfirmed, or has ended normally.
    */
   boot?: string;
 }
 
-/** Server -> the pin of a group to it. A server without an entry never had one. */
+/** Server -> the group's pin to that server. A server without an entry never had one. */
 export type GroupPins = Record<string, Pin>;
 
 /** The pin of a server that never had one. */
@@ -23,33 +25,33 @@ export const NO_PIN: Pin = Object.freeze({ number: 0 });
 /** The pins of a group that was never frozen. */
 export const NO_PINS: GroupPins = Object.freeze({});
 
-/** The boot of a pin whose server has forgotten whether it was confirmed. No machine has this boot. */
+/** The `boot` of a pin whose server has lost its state, and so does not know whether the pin was confirmed. */
 export const FORGOTTEN_BOOT = "forgotten";
 
-/** The boot of a pin that has ended because its server was off for certain. No machine has this boot. */
+/** The `boot` of a pin that was ended because its server was confirmed off. No special value is a real boot ID. */
 export const OFF_BOOT = "off";
 
 /**
- * The boot of a pin that blocks its group (`groups/blocks.ts`), and the one that its server writes once it is confirmed.
- * No machine has these boots, so no release adopts such a group.
+ * The `boot` of a pin that blocks its group (`groups/blocks.ts`), before and after its confirmation. Neither is a real
+ * boot ID, so no Baton release adopts such a group.
  */
 export const BLOCK_BOOT = "blocked";
 export const BLOCK_CONFIRMED_BOOT = "blocked-confirmed";
 
-/** Returns whether the pin blocks its group, and is no freeze. */
+/** Returns whether the pin blocks its group rather than freezing it. */
 export function isBlock({ boot }: Pin): boolean {
   return boot === BLOCK_BOOT || boot === BLOCK_CONFIRMED_BOOT;
 }
 
-/** The boot of a pin that expires (`restarts.ts`) is this word and its lifetime in milliseconds. */
+/** The `boot` of a pin that expires (`restarts.ts`) is this prefix, followed by the lifetime in milliseconds. */
 export const RESTART_BOOT = "restart ";
 
-/** Returns whether the pin only bridges a restart of the agent, and is no freeze. */
+/** Returns whether the pin bridges a restart of the agent rather than freezing the group. */
 export function isRestart(pin: Pin): boolean {
   return lifetimeMs(pin) < Infinity;
 }
 
-/** Returns how long a server keeps the pin after it has learned of it, in milliseconds. */
+/** Returns how long a server keeps the pin after first receiving it, in milliseconds. */
 export function lifetimeMs({ boot }: Pin): number {
   return boot?.startsWith(RESTART_BOOT) ? Number(boot.slice(RESTART_BOOT.length)) : Infinity;
 }
@@ -64,13 +66,13 @@ export function isOn({ number }: Pin): boolean {
   return number % 2 === 1;
 }
 
-/** Returns whether `theirs` says more than `mine`. */
+/** Returns whether `theirs` has a higher number than `mine`, or the same number and a `boot` that `mine` lacks. */
 function saysMore(theirs: Pin, mine: Pin): boolean {
   return theirs.number > mine.number ||
     (theirs.number === mine.number && theirs.boot !== undefined && mine.boot === undefined);
 }
 
-/** Returns what both know together, or `mine` itself if `theirs` says nothing more. */
+/** Merges two sets of pins. Returns `mine` itself if `theirs` adds nothing. */
 export function together(mine: GroupPins, theirs: GroupPins): GroupPins {
   const news = Object.entries(theirs).filter(([server, pin]) => saysMore(pin, mine[server] ?? NO_PIN));
   return news.length === 0 ? mine : { ...mine, ...Object.fromEntries(news) };

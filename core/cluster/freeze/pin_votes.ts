@@ -1,5 +1,6 @@
 /**
- * Finds out which votes remember a pin of this server. `pins.ts` says which of them count, and why.
+ * Counts the votes that have persisted a *pin* of this server, the record that reserves a group for it. A pin is
+ * confirmed once a majority has done so. `pins.ts` explains which votes count, and why.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { Disk } from "../votes/disk.ts";
 import type { WrittenVotes } from "../votes/written_votes.ts";
 import type { Pin } from "./pin.ts";
 
-/** The votes that remember the pins of one server. */
+/** The votes that have persisted this server's pins. */
 export class PinVotes {
   constructor(
     private readonly local: Local,
@@ -17,14 +18,14 @@ export class PinVotes {
     private readonly written: WrittenVotes,
   ) {}
 
-  /** Returns whether it is on the disk here that enough votes remember the present pin. */
+  /** Returns whether the confirmation of the current pin is on this server's disk. */
   isConfirmed(group: string): boolean {
     return this.disk.pins(group)[this.local.me]?.boot !== undefined;
   }
 
   /**
-   * Returns the votes that have written the pin beside a vote record with this server's name and epoch. `alone`: they
-   * are all on the disk of this server, and would be lost with it.
+   * Returns the votes that have persisted the pin together with a vote record that names this server and its epoch.
+   * `alone` is true if all of them are on this server's disk, and would be lost with it.
    */
   of(run: Pick<GroupRun, "name" | "epoch">, { number }: Pin): { votes: string[]; alone: boolean } {
     return this.written.of(run, ({ pins }) => pins?.[this.local.me]?.number === number);

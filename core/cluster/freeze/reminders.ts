@@ -1,10 +1,10 @@
 /**
- * Counts how long groups have been frozen, if somebody has said how long they should be. Nothing ends a freeze but a
- * thaw; but once the time is over, the freeze is a problem (`core/problems/groups.ts`).
+ * Measures how long a group has been frozen (`baton freeze`), if the operator gave a planned duration. Only a thaw ends
+ * a freeze, but one that outlasts its planned duration is reported as a problem (`core/problems/groups.ts`).
  *
- * No server reads the clock of another one. So each counts for itself and says in its heartbeats how long it was, and
- * the longest time counts. The disk has the time up to a minute ago. So only the time for which no agent runs is
- * missing.
+ * Servers never compare clocks. Each one measures the duration itself and reports it in its heartbeats, as part of the
+ * group's *intent* (the operator's latest request), and the longest duration wins. The persisted value is at most a
+ * minute old. So only the time during which no agent runs is missed.
  *
  * @module
  */
@@ -13,18 +13,18 @@ import { MAX_CLOCK_MS } from "../numbers.ts";
 import type { AdmittedHeartbeat, Intent } from "../protocol/message.ts";
 import type { Intents } from "../groups/intents.ts";
 
-/** The disk gets the time at least this often, in milliseconds. */
+/** The interval at which the duration is persisted, in milliseconds. */
 const NOTED_MS = 60_000;
 
 /** When a freeze began, as far as this server knows. */
 export interface FrozenSince {
   /** The version of the intent that froze the group. */
   version: number;
-  /** On the clock of this life, so it may be before its beginning. */
+  /** On this agent's clock. It may precede the agent's start. */
   sinceMs: number;
 }
 
-/** The times of the freezes for which somebody has said how long they should last. */
+/** The durations of the freezes that have a planned duration. */
 export class Reminders {
   constructor(
     /** Group -> its freeze. */
@@ -33,11 +33,12 @@ export class Reminders {
     private readonly intents: Intents,
   ) {}
 
-  /** Returns the intent of a group with how long its freeze has lasted up to now. */
+  /** Returns the intent of a group, updated with the current duration of its freeze. */
   intent(group: string): Intent {
     const intent = this.intents.of(group);
     const { frozen } = intent;
-    // A server that still has a removed group would store its default as a stop, and keep it down if it is added again.
+    // A server that still has a removed group in its configuration would persist the default as a stop request, which
+    // would keep the group down if it is added again.
     if (
       intent.version === 0 && !intent.run && this.local.spec.groups.some((one) => one.name === group && one.removed)
     ) {
@@ -50,15 +51,15 @@ export class Reminders {
   }
 
   /**
-   * Returns how long the freeze should still last, in milliseconds; negative if it should have ended; null if nobody
-   * said it.
+   * Returns the rest of the freeze's planned duration, in milliseconds; negative if it is overdue; null if no duration
+   * was given.
    */
   leftMs(group: string): number | null {
     const { forMs, lastedMs = 0 } = this.intent(group).frozen ?? {};
     return forMs === undefined ? null : forMs - lastedMs;
   }
 
-  /** Learns from a server that has counted longer. */
+  /** Adopts the sender's durations where they are longer. */
   receive({ groups }: AdmittedHeartbeat): void {
     for (const [group, since] of this.state) {
       const { version, frozen } = groups[group]?.intent ?? {};
@@ -67,7 +68,7 @@ export class Reminders {
     }
   }
 
-  /** Begins to count for new freezes, and notes the times from time to time. */
+  /** Starts timing new freezes, and periodically persists the durations. */
   watch(): void {
     const { nowMs, durable: { intents }, spec: { groups } } = this.local;
     for (const { name } of groups) {

@@ -1,22 +1,26 @@
 /**
- * A restart of the agent while its groups keep running. The active server extends each lease once, by a pin that
- * expires. The next agent inherits the lease. If none comes, the dead man's switch stops the group, and it fails over.
+ * Keeps groups running while their agent restarts. The active server extends each lease once, by means of a *restart
+ * pin*: a record at the voters that reserves the group for this server (`pins.ts`), and that expires. The next agent
+ * inherits the lease. If no agent starts in time, the dead man's switch stops the group, and the group fails over.
  *
- * ## Why there is one active server
+ * ## Why there is at most one active server
  *
- * At time t the holder A begins a pin that names its own lifetime T. It is confirmed like any other (`pins.ts`).
+ * At time t, holder A creates a pin that states its own lifetime T. It is confirmed like any other pin.
  *
- * 1. By the proof there, no other server wins the group before that pin has ended.
- * 2. Any server ends it when it has known it for T, on its own clock. Nobody knew it before t, so by then A's clock has
- *    reached t + T, less the drift. No fence and no operator ends it. A ends it sooner only if the group is down, or
- *    if ordinary confirmations reach as far. A later restart replaces it by a pin that expires later.
- * 3. The extended lease ends a pause and a stop time before that moment, so the group is fenced in time as under any
- *    lease (`timing.ts`). A switch guards it throughout: the next agent arms its own before it ends the old one.
+ * 1. By the proof in `pins.ts`, no other server wins the group before that pin has ended.
+ * 2. Any server ends the pin once it has known it for T, on its own clock. No server knew it before t, so by then A's
+ *    clock has reached t + T, less the drift. Neither a fence nor an operator ends it. A ends it sooner only if the
+ *    group is down, or if ordinary confirmations give a lease that lasts as long. A later restart replaces it with a
+ *    pin that expires later.
+ * 3. The extended lease ends `pauseMs + stopMs` before that moment, so the group is fenced in time, as under any lease
+ *    (`timing.ts`). A dead man's switch guards it throughout: the next agent arms its own before it ends the old one.
  *
- * The next agent may renew the lease where the others don't hear it. So once the pin has ended, A counts as silent and
- * not as having left (`Peers.left`): a tie-breaker waits for it, and a fence stops it, as after a crash.
+ * The next agent may renew the lease while the others can't receive its heartbeats. So once the pin has ended, A counts
+ * as silent rather than as having left gracefully (`Peers.left`): as after a crash, a tie-breaker waits for it and a
+ * fence stops it.
  *
- * Earlier releases keep the pin, but never let it expire. Beside one of them the groups move as at any other stop.
+ * Earlier Baton releases persist the pin but never let it expire. If one of them is in the cluster, the groups move as
+ * at any other stop of the agent.
  *
  * @module
  */
@@ -40,11 +44,11 @@ export const RESTART_MS = 9_000;
 
 /** The restarts that one server knows of. */
 export interface RestartsState {
-  /** The groups that outlive this agent. */
+  /** The groups that keep running after this agent exits. */
   kept: string[];
-  /** When their pins began; null before that. */
+  /** When their pins were created; null before that. */
   pinnedMs: number | null;
-  /** Group and server -> the pin of a restart, and when it expires here. */
+  /** "group server" -> the number of the restart pin, and when it expires on this server's clock. */
   expiries: Map<string, { number: number; untilMs: number }>;
 }
 
@@ -53,12 +57,12 @@ export function newRestarts(): RestartsState {
   return { kept: [], pinnedMs: null, expiries: new Map() };
 }
 
-/** Returns when a switch stops waiting for the next agent. The rest of the lease is for a graceful stop. */
+/** Returns how long a dead man's switch waits for the next agent. The rest of the lease is for a graceful stop. */
 export function switchWaitsMs(leaseLeftMs: number, { leaseMs = 0 }: { leaseMs?: number | undefined }): number {
   return leaseLeftMs - leaseMs / 2;
 }
 
-/** The restarts of this server's agent, and those of others. */
+/** The agent restarts of this server and of others. */
 export class Restarts {
   constructor(
     private readonly state: RestartsState,
@@ -71,22 +75,22 @@ export class Restarts {
     private readonly editions: Pick<Editions, "isChanging">,
   ) {}
 
-  /** True if a group is to outlive this agent. */
+  /** True if any group is to keep running after this agent exits. */
   get keepsAny(): boolean {
     return this.state.kept.length > 0;
   }
 
-  /** Returns whether the group is to outlive this agent. */
+  /** Returns whether the group is to keep running after this agent exits. */
   keeps(run: GroupRun): boolean {
     return this.state.kept.includes(run.name) && isSteady(run);
   }
 
-  /** Returns whether it also has the extended lease for that. */
+  /** Returns whether the group is to keep running, and its lease has been extended for that. */
   isReady(run: GroupRun): boolean {
     return this.keeps(run) && run.lease?.extension?.sinceMs === this.state.pinnedMs;
   }
 
-  /** Keeps these groups running through the leave that begins now, as far as possible. */
+  /** Keeps `groups` running through the shutdown that begins now, where possible. */
   ask(groups: readonly string[]): void {
     const { pins, me, others } = this.local;
     this.state.kept = this.groups.filter((run) => {
@@ -94,14 +98,15 @@ export class Restarts {
       const canPin = (!isOn(pin) || isRestart(pin)) && hasNext(pin.number + 2) && !pins.wanted(run.name);
       return groups.includes(run.name) && isSteady(run) && canPin;
     }).map(({ name }) => name);
-    // The next agent must know the groups as they run, so a leaving agent commits no file either.
+    // The next agent must find the groups defined as they run. For the same reason, a leaving agent commits no
+    // configuration.
     if (this.editions.isChanging) this.#giveUp("configuration");
     if (others.some((server) => this.peers.everHeard(server) && !this.peers.heartbeat(server)?.waivers)) {
       this.#giveUp("earlier-release");
     }
   }
 
-  /** Lets the leave stop all groups. */
+  /** Lets the shutdown stop all groups. */
   cancel(): void {
     this.state.kept = [];
   }
@@ -116,7 +121,7 @@ export class Restarts {
     this.local.say(info({ kind: "inherited", group, epoch: run.epoch }));
   }
 
-  /** Returns the server whose agent is restarting under the group, and how long the others still wait for it. */
+  /** Returns the server whose agent is restarting while it runs the group, and how much longer the others wait. */
   of(group: string): { server: string; leftMs: number } | undefined {
     const { pins, nowMs } = this.local;
     const server = pins.servers(group).find((one) => isRestart(pins.of(group, one)));
@@ -131,7 +136,7 @@ export class Restarts {
     return wakeMs;
   }
 
-  /** Runs in every step. */
+  /** Extends leases, ends extensions and expires restart pins. Runs in every step. */
   watch(leaving: boolean): void {
     if (this.keepsAny) this.#extend();
     for (const run of this.groups) {
@@ -143,7 +148,7 @@ export class Restarts {
     }
   }
 
-  /** Begins the pins once all other groups are down, so that their stops use none of the time. */
+  /** Creates the pins once all other groups are down, so that their stops don't use up the pins' lifetime. */
   #extend(): void {
     const { pins, me, nowMs, majority, spec: { timing } } = this.local;
     const kept = this.groups.filter((run) => this.keeps(run));
@@ -176,7 +181,7 @@ export class Restarts {
   #settle({ name, lease }: GroupRun): void {
     const { pins, me } = this.local;
     if (!lease?.extension) return;
-    // The switch already has the deadline of the extension, and a deadline never goes back.
+    // The dead man's switch already has the extended deadline, and a deadline never moves earlier.
     const confirmedUntilMs = this.leases.majority(lease).confirmedMs + lease.timing.leaseMs;
     if (confirmedUntilMs < extendedUntilMs(lease.extension, lease.timing)) return;
     delete lease.extension;
@@ -198,13 +203,13 @@ export class Restarts {
   }
 }
 
-/** Returns how long after the beginning of a pin the switch fires. Only the history uses this. */
+/** Returns how long after a pin's creation the dead man's switch fires. It is used only for the history. */
 function firesAfterMs(pinMs: number, timing: GroupRun["timing"]): number {
   const extension = { sinceMs: 0, fencedMs: pinMs * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT) };
   return switchWaitsMs(extendedUntilMs(extension, timing), timing);
 }
 
-/** Returns whether the group serves with all of its resources, under a lease whose times are not changing. */
+/** Returns whether the group is online with all of its resources, under a lease whose timing is not changing. */
 function isSteady({ status, leased, raised, spec, lease }: GroupRun): boolean {
   return status === "online" && leased && raised === spec.resources.length && !lease?.isStale && !lease?.bridge;
 }
