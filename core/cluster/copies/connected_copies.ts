@@ -1,13 +1,14 @@
 /**
- * The proof that a connection to the copy of another server gives.
+ * Decides when a connection between two replicas of mirrored data proves that the local replica is current.
  *
- * A mirror makes connected copies equal. If one of them has every confirmed write, both have. But a volume that was
- * replaced, or restored from a snapshot, gets its data from the copy here. The former volume may have been the only one
- * with the latest writes. So a connection is a proof only if that server is heard, and still has the volume that the
- * record names. A server that is not heard may have another one, and may also know a later record.
+ * A mirror synchronizes connected replicas, so if one of them has every acknowledged write, both do. However, a peer's
+ * volume that was replaced, or restored from a snapshot, gets its data from the local replica, and the former volume
+ * may have been the only one with the latest writes. A connection is therefore proof only if the peer is reachable and
+ * still has the volume that the data record (`data_record.ts`) lists. An unreachable peer may have a different volume,
+ * and may also know a later record.
  *
- * If the record names no volume of that server, its copy lacked something when the record was made. Since then only a
- * later record, or an operator, can have made it count.
+ * If the record lists no volume for the peer, its replica was missing writes when the record was made. Since then, only
+ * a later record or an operator can have made that replica count as current.
  *
  * @module
  */
@@ -15,12 +16,12 @@ import type { Peers } from "../protocol/peers.ts";
 import type { Copy } from "./copy.ts";
 import type { DataRecord } from "./data_record.ts";
 
-/** Returns the volume of another server, as that one says; undefined if it is not heard now. */
+/** Returns the volume that a peer reports in its heartbeats; undefined if the peer is unreachable. */
 export function volumeOf(server: string, group: string, peers: Peers): string | undefined {
   return peers.fresh(server) ? peers.news(server, group)?.copy?.volume : undefined;
 }
 
-/** Returns whether `copy` is connected to that of `server`, which is not replaced as far as `record` knows. */
+/** Returns whether the local replica is connected to that of `server`, whose volume does not contradict `record`. */
 export function hasMet(
   server: string,
   { group, copy, record, peers }: {

@@ -1,38 +1,44 @@
 /**
- * Mirrored data: which copies have every confirmed write, and which servers may therefore carry the group.
+ * Tracks which replicas of a group's mirrored data have every acknowledged write, and so which servers may run the
+ * group.
  *
- * Votes say who *may* carry a group. With mirrored data that is not enough: a server that was off while another one
- * went on alone would get the votes, and serve old data. So the voters also remember which copies are **current**.
+ * Votes alone are not enough for mirrored data: a server that was off while another continued alone would win the votes
+ * and serve stale data. The voters therefore also persist a *data record* (`data_record.ts`), which lists the
+ * **current** replicas.
  *
  * ## The rules
  *
- * 1. **Shrink first.** When the carrier loses the copy of another server, its mirror confirms no write any more
- *    (`Copy.held`). The carrier makes a record without that copy. When a majority of votes has written this record
- *    *beside a vote record that names the carrier and its epoch* (`written_votes.ts`), the mirror goes on.
- * 2. **Only a current server claims.** A voter refuses the group to a server that its record does not name, and to one
- *    whose volume is another one by now.
- * 3. **Grow late.** The carrier adds a copy after it was seen connected and up to date. The answer to a loss counts
- *    only votes that have written the latest record of the carrier, so no growth that is still in flight can undo it.
+ * 1. **Shrink first.** When the active server loses the connection to another replica, its mirror stops acknowledging
+ *    writes (`Replica.held`). The active server creates a record without that replica. Writes resume when a majority of
+ *    votes has persisted this record *together with a vote record that names the active server and its epoch*
+ *    (`written_votes.ts`).
+ * 2. **Only a server with a current replica wins a claim.** A voter refuses a server that its data record does not
+ *    list, or whose volume has changed since.
+ * 3. **Grow late.** The active server adds a replica only after it has seen it connected and up to date. After a loss,
+ *    only votes that have persisted the active server's latest record count, so an addition that is still in flight
+ *    can't undo the removal.
  *
- * ## Why no confirmed write is lost
+ * ## Why no acknowledged write is lost
  *
- * Assume that carrier A has confirmed a write that the copy of C lacks, and that C carries the group later.
+ * Assume that active server A has acknowledged a write that C's replica lacks, and that C runs the group later.
  *
- * 1. The mirror of A had lost C when it confirmed the write. By rule 1 a majority W had written a record without C by
- *    then, beside a vote record that names A and its epoch.
- * 2. C won a later epoch. So a vote v of W has said yes to C after it wrote that record, because epochs only grow.
- * 3. By rule 2, v had a later record by then, which names C. Each carrier makes a record of its own epoch when it has
- *    won, and records are ordered by epoch, then by generation. So a later record was made later, by A or by a later
- *    carrier, and that one has seen the copy of C up to date since. A later carrier had the write itself, by the same
- *    argument for its epoch. So had C.
+ * 1. A's mirror had lost C when it acknowledged the write. By rule 1, a majority W had by then persisted a record
+ *    without C, together with a vote record that names A and its epoch.
+ * 2. C won a later epoch. So some vote v in W was granted to C, and since epochs only grow, this was after v persisted
+ *    that record.
+ * 3. By rule 2, v had a later record by then, which lists C. Each active server creates a record under its own epoch
+ *    when it wins, and records are ordered by epoch, then by generation. So the later record was also created later in
+ *    time, by A or by a later active server, which has since seen C's replica up to date. A later active server had the
+ *    write itself, by the same argument for its epoch. So C had the write too, which contradicts the assumption.
  *
- * A copy that lacks something although the record names it, because its disk failed while the mirror was connected,
- * disqualifies itself (`DurableState.lacking`), until a carrier has seen it whole and made a record that counts this
- * failure (`DataRecord.failures`). To be later is not enough for that: a record from before the failure may arrive
- * after it.
+ * A listed replica can still miss writes if its disk fails while the mirror is connected. It then disqualifies itself
+ * (`DurableState.lacking`) until an active server has seen it up to date and has created a record that counts this
+ * failure (`DataRecord.failures`). A record that is merely later is not enough, because a record from before the
+ * failure may arrive after it.
  *
- * Step 2 needs votes that remember. `copy_fitness.ts` says what a server does where they may not: it has to have met
- * the copies of the others, and `connected_copies.ts` says when a connection proves that.
+ * Step 2 requires votes that keep their records. `copy_fitness.ts` covers the cases in which they may not: the server's
+ * replica must then have been synchronized with the others, and `connected_copies.ts` says when a connection proves
+ * that.
  *
  * @module
  */
@@ -52,31 +58,33 @@ import type { Copy } from "./copy.ts";
 import type { DataRecord, Moment, OwnCopy } from "./data_record.ts";
 import { hasMet, volumeOf } from "./connected_copies.ts";
 
-/** The data that an operator has given up, so that this server can carry the group. */
+/** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
 interface Discard extends Moment {
   server: string;
-  /** When it was last certain that `server` can't go on without the votes here, on this server's clock. */
+  /** When it was last certain that `server` can't continue without the votes visible here, on this server's clock. */
   certainMs: number;
 }
 
-/** The copies of one server. */
+/** The in-memory state of this server's replicas. */
 export interface CopiesState {
-  /** Group -> the copy here, as the mirror last saw it. */
+  /** Group -> the mirror's latest report on the local replica. */
   seen: Map<string, Copy>;
-  /** Group -> the number of the latest loss after which its mirror was told to go on. */
+  /** Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes. */
   resumed: Map<string, number>;
   discards: Map<string, Discard>;
-  /** Groups whose copy was ordered to be marked as outdated since the mirror last looked. */
+  /** Groups for which the command `outdate` was issued since the mirror's latest report. */
   outdated: Set<string>;
-  /** Groups that are active here, and whose record names this copy because an operator has chosen it. */
+  /**
+   * Groups that are active here, and whose record lists the local replica because an operator discarded other writes.
+   */
   chosen: Set<string>;
-  /** Groups whose latest record is not in the journal yet. */
+  /** Groups whose latest record has not been logged yet. */
   untold: Set<string>;
-  /** Group -> when this server last had the lease of it. */
+  /** Group -> when this server last held its lease. */
   carriedMs: Map<string, number>;
 }
 
-/** Returns the state before the first look. */
+/** Returns the state before the mirror's first report. */
 export function newCopies(): CopiesState {
   return {
     seen: new Map(),
@@ -89,7 +97,7 @@ export function newCopies(): CopiesState {
   };
 }
 
-/** The copies of the data on one server. */
+/** Maintains the data records of the groups that run on this server, and controls their mirrors. */
 export class Copies {
   constructor(
     private readonly state: CopiesState,
@@ -99,21 +107,21 @@ export class Copies {
     private readonly fencing: Fencing,
   ) {}
 
-  /** Takes in what the mirror has seen. */
+  /** Stores the mirror's report on the local replica, and persists the fact if the replica has failed. */
   observe({ group, copy }: Extract<Event, { type: "copy" }>): void {
     const before = this.state.seen.get(group);
     this.state.seen.set(group, copy);
     this.state.outdated.delete(group);
     const { me, durable } = this.local;
     const record = this.local.data.of(group);
-    // While a mirror starts, its disk is not there yet, and has not failed.
+    // A mirror that is starting has no disk yet, which is not a failure.
     if (copy.state === "up-to-date" || copy.state === "unknown" || before?.state !== "up-to-date") return;
-    // A record that names this copy may still be in flight. Only a failed disk can come back as if it were whole.
+    // A record that lists this replica may still be in flight. Only a failed disk can return looking up to date.
     if (record?.current[me] !== copy.volume && copy.state !== "diskless") return;
-    // If it is the only copy, nobody else can have confirmed anything meanwhile.
+    // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
     if (others.length + copy.together.length === 0) return;
-    // If it still lacks the writes of an earlier failure, only the volumes that were there both times have everything.
+    // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
     const earlier = this.local.data.lacks(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
@@ -126,7 +134,7 @@ export class Copies {
     this.local.remember();
   }
 
-  /** Returns what a heartbeat says of the copy here; undefined if nobody has looked at it yet. */
+  /** Returns the local replica's state for the heartbeat; undefined before the mirror's first report. */
   news(group: string): OwnCopy | undefined {
     const copy = this.state.seen.get(group);
     if (copy === undefined) return undefined;
@@ -140,7 +148,9 @@ export class Copies {
     };
   }
 
-  /** Runs in every step: keeps the record of the groups that this server carries, and marks copies that are old. */
+  /**
+   * Runs in every step: maintains the records of the groups that run here, and marks stale local replicas as outdated.
+   */
   watch(groups: readonly GroupRun[], leases: Leases, written: WrittenVotes): void {
     for (const run of groups) {
       const copy = run.spec.mirrored ? this.state.seen.get(run.name) : undefined;
@@ -148,7 +158,7 @@ export class Copies {
       this.#complete(run.name, copy);
       if (run.frozen || (run.lease && isWon(run.lease) && leases.untilMs(run.lease) > this.local.nowMs)) {
         this.state.carriedMs.set(run.name, this.local.nowMs);
-        // A restarted agent only cleans up, and has not checked that its copy is fit to vouch for others.
+        // A restarted agent that is only cleaning up has not verified its replica, so it can't vouch for others.
         const onlyCleansUp = run.phase === "sweeping" && copy.held === undefined;
         if (onlyCleansUp || this.#mayBeOvertaken(run)) continue;
         this.#record(run, copy);
@@ -166,8 +176,8 @@ export class Copies {
   }
 
   /**
-   * Returns whether another server may have gone on alone since the lease ended, and forgotten it. It then confirms the
-   * old epoch, and a tie-breaker remembers nothing.
+   * Returns whether another server may have run the group alone since the lease ended, and then lost its state. That
+   * server would confirm the old epoch, and a tie-breaker keeps no state that contradicts it.
    */
   #mayBeOvertaken({ name, lease, frozen }: GroupRun): boolean {
     const { spec, others } = this.local;
@@ -176,9 +186,9 @@ export class Copies {
   }
 
   /**
-   * Forgets that the copy here lacked something. One of the others in the record has everything, and the mirror has
-   * made them equal. If the record names no other, the writes went to the copies that were connected when this one
-   * failed. These prove nothing if their volume was replaced.
+   * Clears the local replica's `lacking` mark once the mirror has synchronized it with a complete replica. If the
+   * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
+   * connected when this one failed, and these prove nothing if their volume has been replaced.
    */
   #complete(group: string, copy: Copy): void {
     const { me, durable: { lacking } } = this.local;
@@ -196,7 +206,7 @@ export class Copies {
     this.local.remember();
   }
 
-  /** Makes a new record if the present one is not true any more. */
+  /** Creates a new data record if the present one is out of date. */
   #record(run: GroupRun, copy: Copy): void {
     const { name: group, epoch } = run;
     const record = this.local.data.of(group);
@@ -209,7 +219,7 @@ export class Copies {
     const generation = (record?.generation ?? 0) + 1;
     if (!hasNext(generation)) return;
     const since = isSame ? record.since : copy.lostAt;
-    // With a tie-breaker an epoch can be earlier than one that is over.
+    // With a tie-breaker, the current epoch can be lower than a past one.
     this.local.data.write(group, {
       epoch: Math.max(epoch, record?.epoch ?? 0),
       generation,
@@ -221,7 +231,7 @@ export class Copies {
     if (!isSame) this.state.untold.add(group);
   }
 
-  /** Tells the journal of a new record. While writes are held, it is only a proposal that may never find a majority. */
+  /** Logs a new record, but not while writes are held: until then it is a proposal that may never reach a majority. */
   #tell(run: GroupRun, { held }: Copy): void {
     const { name: group, epoch } = run;
     if ((held !== undefined && this.state.resumed.get(group) !== held) || !this.state.untold.delete(group)) return;
@@ -232,14 +242,14 @@ export class Copies {
   }
 
   /**
-   * Returns whether an operator wants to go on with this copy, and has given up what the others have more. That counts
-   * once for each time that the group is active here: the others may have more again later.
+   * Returns whether an operator has chosen this replica and discarded the other replicas' additional writes. The choice
+   * applies only once per activation of the group here, because the others may get ahead again later.
    */
   #isChosen({ name, discards }: GroupRun, { state, held }: Copy): boolean {
     return discards.length > 0 && !this.state.chosen.has(name) && state !== "diskless" && held !== undefined;
   }
 
-  /** Returns the copies that have every confirmed write at this moment. */
+  /** Returns the replicas that have every acknowledged write right now, as server -> volume. */
   #current(run: GroupRun, copy: Copy, record: DataRecord | undefined): Readonly<Record<string, string>> {
     const { name: group, phase } = run;
     const { me } = this.local;
@@ -247,22 +257,22 @@ export class Copies {
     if (copy.state === "unknown") return known;
     if (!this.#isCurrent(group, copy, record)) {
       if (this.#isChosen(run, copy)) return { [me]: copy.volume };
-      // The data is on the others now. If there are none, nothing better than this copy is known.
+      // The other replicas have the data now. If there are none, no better replica than this one is known.
       const { [me]: _mine, ...others } = known;
       return Object.keys(others).length > 0 ? others : known;
     }
     const current: Record<string, string> = { [me]: copy.volume };
-    // Before the mirror is in use here, the others still have everything, although they are not connected.
+    // Until the mirror is in use here, the other replicas stay current even if they are not connected.
     if (phase !== "online" && copy.held === undefined && known[me] === copy.volume) Object.assign(current, known);
     for (const server of copy.together) {
-      // The mirror may be connected while the agent there is away.
+      // The mirror may be connected although the peer's agent is unreachable.
       const volume = volumeOf(server, group, this.peers) ?? known[server];
       if (volume !== undefined) current[server] = volume;
     }
     return current;
   }
 
-  /** Returns whether the copy here has everything: it always had, or it is connected to one that has. */
+  /** Returns whether the local replica is current: it has missed no write, or it is connected to a current replica. */
   #isCurrent(group: string, { state, volume, together }: Copy, record: DataRecord | undefined): boolean {
     if (state !== "up-to-date") return false;
     if (record === undefined) return true;
@@ -274,7 +284,7 @@ export class Copies {
     return record.current[this.local.me] === volume && !this.local.data.lacks(group);
   }
 
-  /** Returns the failures of the copies in `current` since which each was seen whole. */
+  /** Returns, for each replica in `current`, how many of its failures it is known to have recovered from. */
   #failures(
     run: GroupRun,
     copy: Copy,
@@ -294,7 +304,7 @@ export class Copies {
     return Object.fromEntries(all.filter(([, failures]) => failures > 0));
   }
 
-  /** Lets the mirror go on without the copies that it has lost, when a majority remembers that they are old. */
+  /** Lets the mirror resume writes without the lost replicas, once a majority has persisted that they are stale. */
   #resume(run: GroupRun, copy: Copy, written: WrittenVotes): void {
     const { name: group } = run;
     const record = this.local.data.of(group);
@@ -307,7 +317,7 @@ export class Copies {
     const off = this.local.others.filter((server) => this.fencing.stopped(server));
     const all = new Set(this.fencing.countsVotes ? [...votes, ...off] : votes);
     if (this.local.spec.tieBreaker && this.#isTieBroken(servers, off)) all.add(TIE_BREAKER_VOTE);
-    // Nobody else gets a frozen group, unless somebody is certain that this server is off. That one then doubts its
+    // No other server gets a frozen group unless this server is confirmed off, and that server then doubts its own
     // data.
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
     this.state.resumed.set(group, copy.held);
@@ -317,8 +327,8 @@ export class Copies {
   }
 
   /**
-   * Returns whether the tie-breaker stands in for the servers that have not written the record. If there is a fence,
-   * both sides may reach the tie-breaker, so these servers have to be off.
+   * Returns whether the tie-breaker stands in for the servers that have not persisted the record. If a fence is
+   * configured, both sides of a partition may reach the tie-breaker, so these servers must be confirmed off.
    */
   #isTieBroken(written: ReadonlySet<string>, off: readonly string[]): boolean {
     if (!this.fencing.contested) return this.tieBreaker.refusal(written) === undefined;
@@ -326,8 +336,8 @@ export class Copies {
   }
 
   /**
-   * Marks a copy that is old, so that it stays unused even without Baton. Only if a server with the data is heard:
-   * otherwise there may be a later record that names this copy.
+   * Marks a stale local replica as outdated, so that it stays unused even without Baton. This requires that a server
+   * with a current replica is reachable; otherwise a later record may exist that lists the local replica.
    */
   #outdate(group: string, copy: Copy): void {
     const { current = {} } = this.local.data.of(group) ?? {};

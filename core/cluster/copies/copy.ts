@@ -1,34 +1,34 @@
 /**
- * The state of a server's own copy of a group's data.
+ * The state of this server's replica of a group's mirrored data, as the mirror (DRBD) reports it.
  *
  * @module
  */
 
-/** The state of a copy, in the words of DRBD. */
+/** The state of a replica, in DRBD's terms. */
 export type CopyState =
-  /** It has every write, as far as this copy knows. */
+  /** It has every write, as far as this replica knows. */
   | "up-to-date"
-  /** It is whole, but other copies have later writes. */
+  /** It is consistent, but other replicas have later writes. */
   | "outdated"
-  /** It is being copied, or was never created, so parts of it are missing. */
+  /** It is being synchronized, or was never initialized, so parts of it are missing. */
   | "inconsistent"
   /** Its disk has failed. */
   | "diskless"
-  /** The mirror does not run, or did not answer. */
+  /** The mirror is not running, or did not respond. */
   | "unknown";
 
-/** The copy of a group's data on one server, as its mirror saw it at one moment. */
+/** One report of the mirror on the local replica of a group's data. */
 export interface Copy {
-  /** Names the volume. A volume that was replaced, or restored from a snapshot, has another name. */
+  /** Identifies the volume. The value changes when the volume is replaced or restored from a snapshot. */
   volume: string;
   state: CopyState;
-  /** The other servers whose copies were connected and up to date at that moment. */
+  /** The other servers whose replicas were connected and up to date at the time of the report. */
   together: readonly string[];
   /**
-   * The mirror has lost the copy of another server, and confirms no write until `resume-writes` with this number. Each
-   * loss has a higher number. Left out: it holds nothing back.
+   * Present if the mirror has lost another replica and holds writes. It acknowledges none until it gets the command
+   * `resume-writes` with this number. Each loss has a higher number.
    */
   held?: number;
-  /** The date and time of that loss, as people read it. Nothing is decided by it. */
+  /** The date and time of that loss, for display only. */
   lostAt?: string;
 }

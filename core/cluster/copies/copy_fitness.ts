@@ -1,23 +1,28 @@
 /**
- * Whether the copy on this server is fit to be carried.
+ * Decides whether this server's replica of mirrored data is current enough to run the group. The proof in `copies.ts`
+ * needs a vote that has kept the data record, the list of current replicas. This file covers the cases in which there
+ * may be no such vote.
  *
- * ## Votes that have forgotten
+ * ## Votes that have lost their records
  *
- * The proof in `copies.ts` needs a vote that remembers the loss of a copy. So a server that has not met the other
- * copies (`connected_copies.ts`) claims the group only if enough votes remember. Not among them are servers that have lost their
- * disk, or that got a vote from one that has (`DurableState.forgot`), until a carrier has seen all copies up to date.
+ * A server whose replica is not synchronized with the others (`connected_copies.ts`) claims the group only if enough
+ * votes have kept their records. A server that has lost its disk, or has received a vote from one that has, is not
+ * counted (`DurableState.forgot`) until an active server has seen all replicas up to date.
  *
- * ## Votes that remember nothing
+ * ## Votes that keep no records
  *
- * With a tie-breaker, or if fencing replaces the vote of the other server, two majorities need not share a vote that
- * remembers. Then a server could not know that the other one went on alone. So it carries the group only if, for each
- * server that it does not hear, both are true: the two have heard each other in this life of its agent, and it has not
- * been without the tie-breaker since. To go on alone, the other server needs the tie-breaker for the whole detection
- * time, or must have stopped this one. If this server had the lease itself meanwhile, it knows that the other one did
- * not.
+ * With a tie-breaker, or if fencing replaces the other server's vote, two majorities need not share a vote that keeps
+ * records. A server could then not know that the other one continued alone. So it runs the group only if two conditions
+ * hold for each unreachable server:
  *
- * Otherwise the group waits until the other server is heard, or until an operator gives up what only that one may have
- * (`discards.ts`).
+ * - The two servers have exchanged heartbeats since this agent started.
+ * - This server has reached the tie-breaker without interruption since then.
+ *
+ * That suffices because, to continue alone, the other server needs the tie-breaker for the whole detection time, or
+ * must have fenced this one. If this server has held the lease itself meanwhile, it knows that the other one did not.
+ *
+ * Otherwise the group waits until the other server is reachable, or until an operator discards the writes that only
+ * that server may have (`discards.ts`).
  *
  * @module
  */
@@ -34,14 +39,14 @@ import { hasMet, volumeOf } from "./connected_copies.ts";
 import type { CopiesState } from "./copies.ts";
 
 /**
- * Returns whether a tie-breaker decides in such a way that no vote has to remember a record. Two majorities with the
- * tie-breaker share a server's vote if each has more than half of them.
+ * Returns whether the tie-breaker allows two majorities that share no vote with a data record. Two majorities that
+ * include the tie-breaker do share a server's vote if each contains more than half of the servers.
  */
 export function forgetsRecords({ spec, majority }: Pick<Local, "spec" | "majority">): boolean {
   return spec.tieBreaker && 2 * (majority - 1) <= spec.servers.length;
 }
 
-/** The fitness of the copies of one server. */
+/** Decides whether this server's replicas allow it to run their groups. */
 export class CopyFitness {
   constructor(
     private readonly state: Pick<CopiesState, "seen" | "discards" | "carriedMs">,
@@ -53,7 +58,9 @@ export class CopyFitness {
     private readonly voteTransfer: VoteTransfer,
   ) {}
 
-  /** Returns why the copy here is not fit to be carried; undefined if it is, or if the group has none. */
+  /**
+   * Returns why the local replica can't be used to run the group; undefined if it can, or if the group is not mirrored.
+   */
   unready({ name, spec }: GroupRun): Condition | undefined {
     if (!spec.mirrored) return undefined;
     const copy = this.state.seen.get(name);
@@ -73,36 +80,36 @@ export class CopyFitness {
     if (behind !== undefined) return behind;
     if (this.local.data.lacks(name)) return { kind: "copy-lacks" };
     if (unmet === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
-    // A server that lost its memory has also forgotten whether its disk had failed, so the other copy may have more. If
-    // that volume was replaced, only an operator can give this up.
+    // A server that lost its state no longer knows whether its disk had failed, so the other replica may be ahead. If
+    // that volume was replaced, only an operator can discard the difference.
     return this.local.durable.forgot[name] ? { kind: "copy-doubted" } : this.#unsure(name, spec.servers);
   }
 
-  /** Returns whether the voters would refuse this server the group, because its copy lacks confirmed writes. */
+  /** Returns whether the voters would refuse this server's claim because its replica lacks acknowledged writes. */
   isBehind({ name }: GroupRun): boolean {
     return this.local.data.behind(name, this.local.me, this.state.seen.get(name)) !== undefined;
   }
 
-  /** Returns why the data of a group that is active here can't be used any more; undefined if it can. */
+  /** Returns why the data of a group that is active here has become unusable; undefined if it is usable. */
   broken({ name }: GroupRun): Condition | undefined {
     const copy = this.state.seen.get(name);
     if (copy === undefined) return undefined;
     if (copy.state === "diskless") return { kind: "copy", state: copy.state };
-    // If it holds writes back, its disk failed and is back, without what the others have by now. The mirror copies
-    // nothing over data in use.
+    // If the mirror holds writes, the local disk has failed and returned without the writes that the others have by
+    // now. The mirror does not resynchronize data that is in use.
     if (copy.held === undefined && !this.#isGone(name)) return undefined;
     const lacks = this.local.data.lacks(name) ? { kind: "copy-lacks" } as const : undefined;
     return this.local.data.behind(name, this.local.me, copy) ?? lacks;
   }
 
-  /** Returns whether a server has lost its memory and its volume. Then nothing there shows that it went on alone. */
+  /** Returns whether a peer has lost both its state and its volume, and with them any sign that it continued alone. */
   #isRebuilt(server: string, group: string): boolean {
     const known = this.local.durable.volumes[group]?.[server];
     const news = this.peers.news(server, group);
     return known !== undefined && news?.forgot === true && news.copy?.volume !== known;
   }
 
-  /** Returns whether no copy has the latest data any more: each has lacked something, or its volume was replaced. */
+  /** Returns whether the latest data is lost: each listed replica has missed writes, or its volume was replaced. */
   #isGone(group: string): boolean {
     const { me } = this.local;
     const current = Object.entries(this.local.data.of(group)?.current ?? {});
@@ -113,7 +120,7 @@ export class CopyFitness {
     });
   }
 
-  /** Returns why another server may have later data without a vote here that would remember it. */
+  /** Returns why another server may have later data that no reachable vote has a record of. */
   #unsure(group: string, servers: readonly string[]): Condition | undefined {
     const { spec, majority } = this.local;
     const forgets = forgetsRecords(this.local);
@@ -134,11 +141,11 @@ export class CopyFitness {
     if (this.peers.mutual(server) && !this.peers.left(server)) return false;
     const metMs = Math.max(this.peers.confirmedMs(server), this.state.carriedMs.get(group) ?? -Infinity);
     if (metMs === -Infinity) return true;
-    // With a fence, the other server would have stopped this one first.
+    // With a fence, the other server would have fenced this one first.
     return forgets && !this.fencing.contested && !this.tieBreaker.isReachedSince(metMs);
   }
 
-  /** Returns the votes in reach that can't have forgotten a record of the group's data. */
+  /** Returns the reachable votes that can't have lost a data record of the group. */
   #remembering(group: string): string[] {
     const votes = this.local.durable.forgot[group] ? [] : [...this.voteTransfer.votes];
     for (const server of this.local.others) {
@@ -160,7 +167,7 @@ const KINDS: ReadonlySet<Condition["kind"]> = new Set([
   "copy-forgotten",
 ]);
 
-/** Returns whether a server with this condition can't carry a group because its copy of the data lacks something. */
+/** Returns whether a condition means that a server can't run a group because its replica may be missing writes. */
 export function lacksData({ kind }: Condition): boolean {
   return KINDS.has(kind);
 }

@@ -1,36 +1,39 @@
 /**
- * The memory of a voter about the data of a group (`copies.ts` has the rules and their proof).
+ * The data record: what a voter persists about the replicas of a group's mirrored data, namely which of them have every
+ * acknowledged write. `copies.ts` has the rules and their proof.
  *
  * @module
  */
 
-/** The place of a record in the order of all records of a group. */
+/** A record's position in the order of all records of a group. */
 export interface Moment {
-  /** The epoch of the carrier that made the record. */
+  /** The epoch of the active server that created the record. */
   epoch: number;
-  /** Grows with each record, of any server. */
+  /** Increases with each record, whichever server creates it. */
   generation: number;
 }
 
-/** The servers that have all data of a group. */
+/** The list of a group's current replicas. */
 export interface DataRecord extends Moment {
-  /** Server -> its volume. These copies have every write that was confirmed up to now. */
+  /** Server -> its volume. These replicas have every write acknowledged so far. */
   current: Readonly<Record<string, string>>;
-  /** Server -> how often its copy had failed when a carrier last saw it whole. Left out: never. */
+  /** Server -> how often its replica had failed when an active server last saw it up to date. Absent if never. */
   failures?: Readonly<Record<string, number>>;
-  /** Since when a copy is missing in `current`, as in `Copy.lostAt`. Left out: none is, or nobody has noted it. */
+  /**
+   * Since when a replica is missing from `current` (`Replica.lostAt`). Absent if none is, or if the time is unknown.
+   */
   since?: string;
 }
 
-/** The state of its own copy that a server sends when it claims a group. */
+/** The state of its own replica that a server sends when it claims a group. */
 export interface OwnCopy {
-  /** Names its volume. */
+  /** Identifies its volume. */
   volume: string;
   /**
-   * How often it has failed. Only said while it is up to date again, and no record counts all of these failures yet.
+   * How often the replica has failed. Sent only while it is up to date again and no record counts all these failures.
    */
   failures?: number;
-  /** The latest record that an operator has given up, so that this server can carry the group all the same. */
+  /** The latest record that an operator has overridden by discarding writes, so that this server can run the group. */
   discards?: Moment;
 }
 
@@ -40,8 +43,8 @@ export function isLater(a: Moment, b: Moment): boolean {
 }
 
 /**
- * Returns the later of two records, or `mine` itself if `theirs` says nothing new. With a tie-breaker two servers may
- * have made different records of the same moment. Then only the copies that both name are certain.
+ * Returns the later of two records; `mine` itself if `theirs` adds nothing. With a tie-breaker, two servers may have
+ * created different records at the same position. Then only the replicas that both list are certainly current.
  */
 export function latest(mine: DataRecord | undefined, theirs: DataRecord | undefined): DataRecord | undefined {
   if (theirs === undefined || mine === undefined || isLater(mine, theirs)) return mine ?? theirs;

@@ -1,5 +1,6 @@
 /**
- * The data records that this server knows, as a voter and as a candidate. `copies.ts` has the rules and their proof.
+ * Stores the data records that this server knows, as a voter and as a candidate, and merges in those of its peers. A
+ * data record lists the current replicas of a mirrored group. `copies.ts` has the rules and their proof.
  *
  * @module
  */
@@ -11,12 +12,12 @@ import type { ClusterSpec } from "../spec.ts";
 import type { DurableState } from "../votes/durable.ts";
 import { type DataRecord, isLater, latest, type OwnCopy } from "./data_record.ts";
 
-/** The data of a server that its records depend on. */
+/** The part of `Local` that `DataRecords` needs. */
 export interface DataOwner {
   readonly spec: Pick<ClusterSpec, "groups">;
   readonly me: string;
   readonly durable: Pick<DurableState, "data" | "lacking" | "volumes" | "failures" | "forgot">;
-  /** Notes that the durable memory has changed. */
+  /** Marks the durable state as changed. */
   remember(): void;
 }
 
@@ -24,12 +25,12 @@ export interface DataOwner {
 export class DataRecords {
   constructor(private readonly local: DataOwner) {}
 
-  /** Returns the latest record of a group, on the disk or not yet; undefined if its data was never recorded. */
+  /** Returns a group's latest record, persisted or not; undefined if it has none. */
   of(group: string): DataRecord | undefined {
     return this.local.durable.data[group];
   }
 
-  /** Learns from a heartbeat. */
+  /** Merges in the records from a peer's heartbeat. */
   receive({ groups }: AdmittedHeartbeat): void {
     for (const { name, mirrored, servers } of this.local.spec.groups) {
       const news = mirrored ? groups[name] : undefined;
@@ -40,14 +41,14 @@ export class DataRecords {
     }
   }
 
-  /** Learns the record that another server, or the witness, has written. */
+  /** Adopts a record from a peer or the witness, if it is later than the known one. */
   learn(group: string, theirs: DataRecord | undefined): void {
     const mine = this.of(group);
     const known = latest(mine, theirs);
     if (known !== undefined && known !== mine) this.write(group, known);
   }
 
-  /** Notes that this server may have forgotten a record of the group, or of all groups. */
+  /** Notes that this server may have lost a record of `group`, or by default of every group. */
   doubt(group?: string): void {
     for (const { name, mirrored } of this.local.spec.groups) {
       if (!mirrored || (group !== undefined && name !== group)) continue;
@@ -57,8 +58,8 @@ export class DataRecords {
   }
 
   /**
-   * Doubts the data of groups that are frozen on the sender if that one has lost its memory. Only it could know whether
-   * it went on alone (`copies.ts`).
+   * If the sender has lost its state, doubts the records of the groups that are frozen there. Only the sender could
+   * have known whether it continued alone (`copies.ts`).
    */
   doubtFrozen({ from, groups }: AdmittedHeartbeat, pins: Pins): void {
     for (const { name, mirrored } of this.local.spec.groups) {
@@ -67,14 +68,14 @@ export class DataRecords {
     }
   }
 
-  /** Notes that all copies have everything now. So it does not matter what was forgotten. */
+  /** Ends the doubt: all replicas are current now, so lost records no longer matter. */
   trust(group: string): void {
     if (!this.local.durable.forgot[group]) return;
     delete this.local.durable.forgot[group];
     this.local.remember();
   }
 
-  /** Writes a record. Only a carrier makes new ones. */
+  /** Stores a record. Only the active server creates new ones. */
   write(group: string, record: DataRecord): void {
     const { data, volumes } = this.local.durable;
     data[group] = record;
@@ -82,7 +83,7 @@ export class DataRecords {
     this.local.remember();
   }
 
-  /** Returns whether the copy here has failed, and the latest record does not count this failure yet. */
+  /** Returns whether the local replica has had a failure that the latest record does not count yet. */
   lacks(group: string): boolean {
     const { lacking, failures } = this.local.durable;
     const record = this.of(group);
@@ -90,10 +91,10 @@ export class DataRecords {
       (record.failures?.[this.local.me] ?? 0) < failures[group]!;
   }
 
-  /** Returns why the copy of `server` lacks confirmed writes, as far as is known here; undefined if it has them all. */
+  /** Returns why the replica on `server` is known to lack acknowledged writes; undefined if it is not. */
   behind(group: string, server: string, copy: OwnCopy | undefined): Condition | undefined {
     const record = this.of(group);
-    // A record that names nobody says as little as none. Then the copies have to meet (`copy_fitness.ts`).
+    // An empty record is treated like no record: the replicas must then connect first (`copy_fitness.ts`).
     if (record === undefined || Object.keys(record.current).length === 0) return undefined;
     if (copy?.discards !== undefined && !isLater(record, copy.discards)) return undefined;
     const volume = record.current[server];

@@ -1,12 +1,14 @@
 /**
- * The writes that an operator has given up, because only the copy of a lost server has them. Such a request belongs to
- * one claim. It ends with any later record, and when a server is heard that has everything.
+ * Handles an operator's request to discard the writes that only a lost server's replica has, so that this server can
+ * run a mirrored group. The request applies to one claim. It expires with any later data record (`copies.ts`), and when
+ * a server with a current replica becomes reachable.
  *
- * An operator gives up what the other server has now, and nothing that it confirms later. So this server has to be able
- * to win the group: then the other one can't have it, also not as a frozen group. The request ends if that is over for
- * a lease's time, because to go on alone takes the other server longer. A later record alone would not do: a
- * tie-breaker remembers none, and a carrier that is alone already makes none. Where a fence decides, a carrier
- * goes on until it is off, so the other server has to be heard, or off for certain.
+ * The operator discards what the other server has now, but no write that it acknowledges later. This server must
+ * therefore be able to win the group, which rules out that the other server runs it, even as a frozen group. The
+ * request expires once this has not been true for one lease time, because the other server needs longer than that to
+ * continue alone. Expiry on a later record would not suffice: a tie-breaker keeps no records, and an active server that
+ * is already alone creates none. Where fencing decides between the servers, an active server continues until it is off,
+ * so the other server must be reachable or confirmed off.
  *
  * @module
  */
@@ -24,7 +26,7 @@ import type { CopiesState } from "./copies.ts";
 import { isLater } from "./data_record.ts";
 import { lacksData } from "./copy_fitness.ts";
 
-/** The writes that operators have given up at one server. */
+/** The pending requests to discard writes on this server. */
 export class Discards {
   constructor(
     private readonly state: Pick<CopiesState, "discards">,
@@ -35,13 +37,13 @@ export class Discards {
     private readonly votes: Votes,
   ) {}
 
-  /** Returns the servers whose writes an operator has given up for the next activation of the group. */
+  /** Returns the servers whose writes an operator has discarded for the next activation of the group. */
   of(group: string): string[] {
     const discard = this.state.discards.get(group);
     return discard === undefined ? [] : [discard.server];
   }
 
-  /** Gives up the writes that only the copy of another server has. Returns why not, or undefined if it does. */
+  /** Handles a request to discard writes. Returns why it is refused; undefined if it is accepted. */
   ask({ group, server, by }: Extract<OperatorRequest, { op: "discard" }>, run: GroupRun | undefined): Why | undefined {
     const { me, spec } = this.local;
     if (!run) return { kind: "no-group", group, groups: spec.groups.map(({ name }) => name) };
@@ -54,7 +56,7 @@ export class Discards {
     if (carrier !== undefined) return { kind: "discards-nothing", group, server: carrier };
     const able = this.#able(run);
     if (able !== undefined) return { kind: "has-all-data", group, server: able };
-    // It may still carry the group, and confirm more.
+    // A server whose packets arrive but are unusable may still run the group and acknowledge writes.
     const unclear = this.presence.there(server);
     if (unclear !== undefined) return { kind: "is-there", server, unclear };
     const why = this.#unfenced(server) ?? this.#mayGoOn(group);
@@ -66,7 +68,7 @@ export class Discards {
     return undefined;
   }
 
-  /** Runs in every step. */
+  /** Runs in every step, and drops the requests that have expired. */
   watch(groups: readonly GroupRun[]): void {
     if (this.state.discards.size === 0) return;
     for (const run of groups) {
@@ -85,8 +87,8 @@ export class Discards {
   }
 
   /**
-   * Returns why another server may carry the group and confirm more; undefined if none can, or if a fence stops it
-   * first.
+   * Returns why another server may still run the group and acknowledge writes; undefined if none can, or if it will be
+   * fenced first.
    */
   #mayGoOn(group: string): Why | undefined {
     if (this.fencing.contested) return undefined;
@@ -106,7 +108,7 @@ export class Discards {
     });
   }
 
-  /** Returns another server that is heard and has everything. */
+  /** Returns a reachable peer whose replica is current. */
   #able({ name, spec }: GroupRun): string | undefined {
     const current = this.local.data.of(name)?.current ?? {};
     return spec.servers.find((server) => {

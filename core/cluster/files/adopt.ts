@@ -1,15 +1,16 @@
 /**
- * Lets a running engine go on with another file.
+ * Decides which configuration changes a running engine can reload without a restart.
  *
- * A server keeps what it has promised. So the kind of its further vote and of its fence, and its last resort, stay for
- * as long as the engine lives. The rest may change from one step to the next:
+ * A server must keep its promises. So its kind of extra vote (witness or tie-breaker), its fence, and its action after
+ * failed self-fencing are fixed for the lifetime of the engine. The rest may change between two steps:
  *
- * - **What this server wants**: monitors, preferences, what waits for what.
- * - **The resources of a group, and whether it exists**, while nothing of it is up here. It then begins like all groups
- *   of an engine that starts: the server first removes what may be left of it.
- * - **The servers**, by one (`votes/voter_set.ts`). A lease lasts as long as the former votes have confirmed it; in
- *   that time the new ones do. A holder that the file no longer has counts as heard just now.
- * - **The times**, which reach the leases step by step (`retiming.ts`).
+ * - **Policies**: monitors, preferences and dependencies.
+ * - **A group's resources, and whether it exists**, while no part of it is up here. The group then begins as it would
+ *   in a new engine, with a startup cleanup.
+ * - **The servers**, one at a time (`votes/voter_set.ts`). A lease lasts as long as the former votes have confirmed it,
+ *   and the new votes confirm it within that time. A holder that is no longer configured is treated as if it had just
+ *   sent a heartbeat.
+ * - **The timing**, which reaches the leases in stages (`retiming.ts`).
  *
  * @module
  */
@@ -17,7 +18,7 @@ import type { ClusterSpec, GroupSpec } from "../spec.ts";
 import { type EditionRecord, isUncleared } from "./edition.ts";
 import { timesInUse } from "./retiming.ts";
 
-/** Returns whether an engine that runs with `before` can go on with `after`. */
+/** Returns whether an engine that runs with `before` can reload `after`. */
 export function adoptable(before: ClusterSpec, after: ClusterSpec): boolean {
   const promised = ({ tieBreaker, witness, fence, survivor, emergencyStop }: ClusterSpec) =>
     text({ tieBreaker, witness, fence, survivor, emergencyStop });
@@ -28,7 +29,7 @@ export function adoptable(before: ClusterSpec, after: ClusterSpec): boolean {
   });
 }
 
-/** Returns the groups of `before` that `after` does not have, or makes of other resources. They must be down. */
+/** Returns the groups of `before` that `after` removes, or gives other resources. They must be down for a reload. */
 export function rebuilt(before: ClusterSpec, after: ClusterSpec): string[] {
   const parts = (group: GroupSpec | undefined) => text(group?.resources.map(({ name, address }) => [name, address]));
   return before.groups.filter((group) => parts(group) !== parts(after.groups.find(({ name }) => name === group.name)))
@@ -36,8 +37,8 @@ export function rebuilt(before: ClusterSpec, after: ClusterSpec): string[] {
 }
 
 /**
- * Returns the file as the engine uses it now: with the times of the present stage, and with the removed groups that
- * have yet to be seen down.
+ * Returns the configuration as the engine uses it now: with the timing of the current stage (`retiming.ts`), and with
+ * placeholders for the removed groups that are not yet confirmed down.
  */
 export function specInUse(file: ClusterSpec, record: EditionRecord): ClusterSpec {
   const { killStopMs: _, ...rest } = file;

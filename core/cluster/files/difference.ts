@@ -1,31 +1,32 @@
 /**
- * The difference between two files, as far as it decides who may run what.
+ * Compares two configurations, as far as the differences affect which server may run which resource. The result goes
+ * into the next configuration revision (`edition.ts`).
  *
  * @module
  */
 import type { ClusterTimes } from "../timing.ts";
 
-/** A resource, apart from its name. */
+/** A resource, without its name. */
 export interface ResourceOutline {
   type: string;
   address: boolean;
-  /** The things that it takes, such as a unit or an address. Empty: its type does not say. */
+  /** What it occupies, such as a unit or an address. Empty if its type does not declare that. */
   claims: readonly string[];
-  /** The command that it starts. Of a type without claims, Baton knows no more. */
+  /** Its start command. For a type without `claims`, this is all that identifies the resource. */
   start: string;
 }
 
-/** A group. `definition` is the same text for the same servers and resources. */
+/** A group. Two groups with the same servers and resources have the same `definition`. */
 export interface GroupOutline {
   name: string;
   definition: string;
   resources: readonly ResourceOutline[];
 }
 
-/** A file. */
+/** The parts of a configuration that are compared. */
 export interface Outline {
   votes: readonly string[];
-  /** The place of the witness's records; undefined without a witness. */
+  /** Where the witness stores its records; undefined without a witness. */
   witness: string | undefined;
   /** Server -> its addresses. */
   addresses: Readonly<Record<string, readonly string[]>>;
@@ -33,31 +34,31 @@ export interface Outline {
   groups: readonly GroupOutline[];
 }
 
-/** The difference. The lists have names of groups. */
+/** The difference between two configurations. The lists contain group names, except for `replaced`. */
 export interface Difference {
-  /** True if other votes count, also those of another witness. */
+  /** True if the set of votes changes. A different witness counts as a change. */
   votes: boolean;
-  /** True if one witness takes the place of another. */
+  /** True if one witness replaces another. */
   witness: boolean;
-  /** True if majorities of the two files need not share a vote: with another witness, or if several votes change. */
+  /** True if old and new majorities need not share a vote: the witness is replaced, or several votes change. */
   disjoint: boolean;
   /** Servers that have none of their former addresses. */
   replaced: string[];
-  /** The times of the earlier file; undefined if they stay. */
+  /** The previous timing; undefined if the timing is unchanged. */
   times: ClusterTimes | undefined;
   added: string[];
   removed: string[];
-  /** Those with other servers or resources. */
+  /** Groups whose servers or resources change. */
   changed: string[];
-  /** Those that no longer have one of their resources, and those that have one more. */
+  /** Groups that lose a resource, and groups that gain one. */
   losers: string[];
   gainers: string[];
-  /** The losers and gainers among which a resource may have changed its group. */
+  /** The losers that a resource may have moved from, and the gainers that it may have moved to. */
   givers: string[];
   heirs: string[];
 }
 
-/** Compares two files. */
+/** Compares two configurations. */
 export function differenceOf(before: Outline, after: Outline): Difference {
   const [old, next] = [byName(before), byName(after)];
   const [lost, gained] = [missingIn(next, before), missingIn(old, after)];
@@ -95,7 +96,7 @@ function groupsOf(resources: readonly Owned[]): string[] {
   return [...new Set(resources.map(({ group }) => group))];
 }
 
-/** Returns the resources of `file` that the group of the same name in `other` does not have. */
+/** Returns the resources of `config` that are missing from the group of the same name in `other`. */
 function missingIn(other: ReadonlyMap<string, GroupOutline>, file: Outline): Owned[] {
   const identity = ({ type, claims, start }: ResourceOutline) => JSON.stringify([type, claims.length ? claims : start]);
   return file.groups.flatMap(({ name: group, resources }) => {
@@ -104,7 +105,9 @@ function missingIn(other: ReadonlyMap<string, GroupOutline>, file: Outline): Own
   });
 }
 
-/** Two resources are certainly different only if both say what they take. A program may still start any unit. */
+/**
+ * Two resources are certainly different only if both declare what they occupy. Even then, a program may start any unit.
+ */
 function mayBeSame(a: ResourceOutline, b: ResourceOutline): boolean {
   if (a.claims.length === 0 || b.claims.length === 0 || a.claims.some((claim) => b.claims.includes(claim))) return true;
   return a.type !== b.type && !a.address && !b.address;

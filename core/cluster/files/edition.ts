@@ -1,83 +1,93 @@
 /**
- * The edition: what all files that were applied so far mean for a server that does not run the latest one. Each
- * `baton apply` makes the next edition of the one before. `editions.ts` and `regrouping.ts` have the rules.
+ * The configuration revision: a summary of all configuration changes so far, from which a server with an outdated
+ * configuration learns what it may no longer do. Each `baton apply` increments the *generation*, and derives the next
+ * revision from the previous one. `editions.ts` and `regrouping.ts` have the rules.
+ *
+ * Some changes *close* a group: its old definition may still run somewhere, and must be confirmed down. After that, the
+ * group is *cleared*. A *stamp* is the note of a revision in a record of the witness.
  *
  * @module
  */
 import type { ClusterTimes } from "../timing.ts";
 import type { Difference } from "./difference.ts";
 
-/** A generation of the file for each group: its own entry, or `all` if that is later. */
+/** A generation for each group: its own entry in `of`, or `all` if that is later. */
 export interface Marks {
   all: number;
   of: Record<string, number>;
 }
 
-/** The edition. */
+/** A configuration revision. */
 export interface Edition {
-  /** The number of files that were applied. */
+  /** The number of configurations applied so far. */
   generation: number;
-  /** The digest of the latest one. */
+  /** The digest of the latest configuration. */
   digest: string;
   servers: readonly string[];
-  /** A server needs a file of this generation to claim the group. */
+  /** A server needs a configuration of at least this generation on its disk to claim the group. */
   changed: Marks;
-  /** A server must also run it, and the group has to be seen down under all earlier ones. */
+  /** A server must also run at least this generation, and the group must be confirmed down under all earlier ones. */
   closed: Marks;
-  /** Groups that have lost a resource which no other group has got so far. */
+  /** Groups that have lost a resource which no other group has gained so far. */
   losers: readonly string[];
-  /** The `heirs` may have resources of the `givers`, and wait until these have been seen down. */
+  /**
+   * Resources may have moved from the `givers` to the `heirs`, so the heirs wait until the givers are confirmed down.
+   */
   givers: readonly string[];
   heirs: readonly string[];
-  /** Groups that the file does not have any more, and that have yet to be seen down. */
+  /** Groups that are no longer configured, and are not yet confirmed down. */
   removed: readonly string[];
-  /** The generation that has brought another witness, or changed several votes. Left out: none has, or all servers run it. */
+  /**
+   * The generation that replaced the witness or changed several votes. Absent if there is none, or all servers run it.
+   */
   witness?: number;
-  /** The generation that has brought other times, and those before it. Left out: all servers use the file's. */
+  /**
+   * The generation that changed the timing, and the timing before it. Absent if all servers use the configured timing.
+   */
   times?: { generation: number; before: ClusterTimes };
 }
 
-/** The edition, and how far the cluster has come with it. Servers pass it on in their heartbeats. */
+/** A revision and the cluster's progress with it. Servers pass this on in their heartbeats. */
 export interface EditionRecord {
   edition: Edition;
-  /** The group has been seen down under all generations before this one. */
+  /** The group is confirmed down under all generations before this one. */
   cleared: Marks;
-  /** All servers have been heard running this generation. */
+  /** All servers have reported that they run at least this generation. */
   met: number;
-  /** Stamps in the witness whose file never counted (`keyOf`). */
+  /** The keys (`stampKey`) of the stamps whose configuration was never committed. */
   voided: readonly string[];
-  /** How far this server has come with the other times (`retiming.ts`). */
+  /** This server's stage in a change of timing (`retiming.ts`). */
   stage: number;
 }
 
-/** The note of the file in a record of the witness. */
+/** The note of a revision in a group's witness record. */
 export interface Stamp {
   generation: number;
   /** The generation that a server needs to claim the group. */
   changed: number;
   servers: readonly string[];
-  /** The servers that took part in the change; the one that applied the file first. */
+  /** The servers that took part in the change, with the coordinator first. */
   asked: readonly string[];
 }
 
-/** A file that a server is about to commit. */
+/** A configuration that a server is about to commit. */
 export interface Proposal {
   edition: Edition;
-  /** The servers that take part, that one first. */
+  /** The servers that take part, with the coordinator first. */
   asked: readonly string[];
-  /** True if another server does not take part, so that every record needs its stamp. */
+  /** True if some server does not take part, so that every witness record must be stamped before the commit. */
   strict: boolean;
-  /** The stamps of unknown files that may be replaced (`keyOf`). */
+  /** The keys (`stampKey`) of the stamps of unknown configurations that this proposal may overwrite. */
   over: readonly string[];
 }
 
-/** A file that a server has prepared, as the stamps of its proposal would name it. */
+/** A configuration that a server has prepared, identified as in the stamps of its proposal. */
 export type PreparedFile = Pick<Stamp, "generation" | "servers" | "asked"> & Pick<Proposal, "strict">;
 
-/** The last stage of a change of the times. */
+/** The last stage of a change of timing. */
 export const RETIMED = 3;
 
-/** The record of a cluster that has had no edition. */
+/** The record of a cluster that has no revision yet. */
 export const NO_EDITION: EditionRecord = {
   edition: {
     generation: 0,
@@ -115,17 +125,17 @@ export function marked(marks: Marks, groups: readonly string[] | "all", generati
   return later(marks, { all: 0, of: Object.fromEntries(groups.map((group) => [group, generation])) });
 }
 
-/** Returns whether the group may still run somewhere as an earlier file had it. */
+/** Returns whether the group may still run somewhere under an earlier configuration. */
 export function isUncleared({ edition, cleared }: EditionRecord, group: string): boolean {
   return markOf(cleared, group) < markOf(edition.closed, group);
 }
 
-/** Returns the name of a stamp. It begins with the generation. */
+/** Returns the key that identifies a stamp: its generation, followed by its coordinator. */
 export function keyOf({ generation, asked }: Pick<Stamp, "generation" | "asked">): string {
   return `${generation} ${asked[0]}`;
 }
 
-/** Returns the edition of a file that follows the file of `record` with this difference. */
+/** Returns the revision that follows the one in `record`, for a change with the given difference. */
 export function nextEdition(
   record: EditionRecord,
   difference: Difference,
@@ -135,14 +145,14 @@ export function nextEdition(
   const { votes, added, removed, gainers } = difference;
   const uncleared = (groups: readonly string[]) => groups.filter((group) => isUncleared(record, group));
   const waiting = uncleared(edition.givers);
-  // Nothing is known of what earlier files have taken from their groups, so any new resource may be one of those.
+  // The revision does not record which resources earlier changes removed, so any new resource may be one of them.
   const earlier = gainers.length === 0 ? [] : [...edition.losers, ...uncleared(edition.removed)];
   const givers = joined(difference.givers, earlier);
   const closing = joined(givers, removed);
   const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
   const witness = difference.disjoint ? generation : record.met < (edition.witness ?? 0) ? edition.witness : undefined;
   const unfinished = record.stage < RETIMED ? edition.times : undefined;
-  // A file that has not run here has given nobody more than the bridge to its times.
+  // A configuration that has not run here has given no lease more than the bridge to its timing (`retiming.ts`).
   const before = unfinished?.before ?? difference.times;
   const times = difference.times && before ? { generation, before } : unfinished;
   return {

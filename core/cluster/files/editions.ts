@@ -1,55 +1,66 @@
 /**
- * The edition of the file (`edition.ts`) as one server knows it, and the stamps that keep it in the witness.
+ * Keeps a server with an outdated configuration from acquiring a group that has changed. This component holds the
+ * latest configuration revision that this server knows (`edition.ts`), and manages the *stamps*: the notes of a
+ * revision in the witness's per-group records. The *coordinator* of a change is the server that runs `baton apply`; the
+ * others first *prepare* the configuration, and then commit it.
  *
- * ## Why a server with an old file wins no claim
+ * ## Why a server with an old configuration wins no claim
  *
- * Let group G have changed with generation n, and let X have an earlier file.
+ * Let group G have changed in generation n, and let server X have an earlier configuration.
  *
- * 1. A server that knows the edition, and lacks the file, claims nothing that has changed. It withdraws such a claim in
- *    the step in which it hears of the edition.
- * 2. A voter that knows the edition says yes only to a claimant that names it in its heartbeats. So 1 holds for it.
- * 3. The record of G in the witness has a *stamp* with n. A server that knows no such edition does not replace that
- *    record, and 0.1.0 can't read it. Every write keeps the stamp, so the compare-and-swap covers it too.
- * 4. If X does not take part in `baton apply`, the file counts only after *all* records have their stamp, and the
- *    servers that take part are a majority with the witness. So X finds no majority that does not know.
+ * 1. A server that knows the revision but lacks its configuration claims no group that has changed. It withdraws such a
+ *    claim in the step in which it receives the revision.
+ * 2. A voter that knows the revision grants its vote only to a candidate whose heartbeats show that revision. So 1
+ *    applies to that candidate.
+ * 3. G's record in the witness has a stamp with n. A server that knows no such revision does not replace that record,
+ *    and release 0.1.0 can't read it. Every write preserves the stamp, so the compare-and-swap covers it too.
+ * 4. If X does not take part in `baton apply`, the configuration is committed only after *all* records are stamped, and
+ *    the participants form a majority together with the witness. So every majority that X could find includes a vote
+ *    that knows the revision.
  *
- * None of this ends a lease: a vote goes on confirming the holder that it names. A tie-breaker remembers nothing, so
- * with one, 4 does not hold.
+ * None of this ends a lease: a vote keeps confirming the holder that it names. A tie-breaker keeps no state, so with a
+ * tie-breaker, 4 does not hold.
  *
- * ## One file for each generation
+ * ## One configuration per generation
  *
- * Both sides of a partition may reach the witness, and apply a file without the other. But a server puts its stamp over
- * no other one whose edition it does not know. One that hears of an edition with the generation of its own file gives up. So
- * at most one of them stamps all records, unless somebody deletes stamped records during the partition. A stamp is known by
- * its generation and coordinator, so a coordinator never reuses a generation that it may have stamped. A server that
- * misses the record of a group that has run leaves no server out.
+ * Both sides of a partition may reach the witness, and each may apply a configuration without the other. But a server
+ * never overwrites a stamp whose revision it does not know, and a coordinator gives up when it receives a revision with
+ * the generation of its own proposal. So at most one side stamps all records, unless somebody deletes stamped records
+ * during the partition. A stamp is identified by its generation and coordinator, so a coordinator never reuses a
+ * generation that it may have stamped. A server that finds no record for a group that has run leaves no server out of a
+ * change.
  *
- * A file counts without a stamp if there is no witness, or if all servers take part and the witness is not reached. Its
- * coordinator commits it first then, and a majority has prepared it. Those servers are *in doubt* while they don't hear
- * the coordinator, and prepare no other file unless an operator says that it never returns, nor fetch an earlier one.
- * Every majority has one of them. While they hear it, they hold the file for longer than an apply takes, also after a
- * restart (`hold.ts`). One that leaves gives its vote only to another of them, and a leaving server prepares no file
- * that leaves a server out.
+ * A configuration is committed without a stamp if there is no witness, or if all servers take part and the witness is
+ * unreachable. In that case the coordinator commits first, after a majority has prepared the configuration. Every
+ * majority includes one of those servers, and none of them lets a different configuration through:
  *
- * A server that still uses the first cluster version commits a harmless change without an edition, and so without a
- * stamp. If such a server is left out of the first edition, that edition skips a thousand generations. Whatever the server
- * has committed meanwhile then counts as an old file, and it commits nothing more once it has read a stamp.
+ * - While the coordinator is unreachable, they are *in doubt*. They prepare no other configuration, unless an operator
+ *   declares that the coordinator will never return, and they fetch no earlier one.
+ * - While the coordinator is reachable, they hold the prepared configuration for longer than an apply takes, even
+ *   across a restart (`hold.ts`).
+ * - One that shuts down transfers its vote only to another of them, and a server that is shutting down prepares no
+ *   configuration that leaves a server out.
  *
- * ## A stamp without a file
+ * A server that still uses the first cluster version commits a harmless change without a revision, and so without a
+ * stamp. If such a server is left out of the first revision, that revision skips a thousand generations. Whatever the
+ * server has committed meanwhile then counts as outdated, and it commits nothing more once it has read a stamp.
  *
- * The coordinator may fail between its stamps and the commit, and its stamps must not block the failover.
+ * ## A stamp without a commit
  *
- * - **If all servers take part, the first stamp decides.** It is written only after all of them have prepared the file,
- *   so each one that still has it commits it on reading the stamp. No other file has that generation: one without some
- *   server is overtaken by the stamp, and one with all servers has replaced what they had prepared. The coordinator
- *   can't take such a stamp back.
- * - **Otherwise only the coordinator's commit decides.** So it may take its stamps back, also after a restart.
+ * The coordinator may fail between stamping and committing, and its stamps must not block a failover.
  *
- * A stamp is *void* if it is taken back, or if all servers, and all that took part, say for the detection time that
- * they run the same file, and neither have the edition nor apply one. A server that could still commit a prepared file
- * says that it applies one, and names its generation. That file has replaced all earlier ones, so it keeps no earlier
- * stamp alive. The same rule frees a cluster that was rebuilt with empty disks. If the stamped records were deleted
- * before that server read them, it never commits. The others then forget the stamp, as they would at a restart.
+ * - **If all servers take part, the first stamp decides.** It is written only after all of them have prepared the
+ *   configuration, so each server that still has the configuration commits it on reading the stamp. No other
+ *   configuration has that generation: one that leaves a server out is overtaken by the stamp, and one with all servers
+ *   has replaced what they had prepared. The coordinator can't revoke such a stamp.
+ * - **Otherwise only the coordinator's commit decides.** So it may revoke its stamps, even after a restart.
+ *
+ * A stamp is *void* if it is revoked, or if all servers, and all participants of its change, report for the detection
+ * time that they run the same configuration, lack the stamp's revision, and are not applying one. A server that could
+ * still commit a prepared configuration reports that it is applying one, with its generation. That configuration has
+ * replaced all earlier ones, so it keeps no earlier stamp valid. The same rule unblocks a cluster that was rebuilt with
+ * empty disks. If the stamped records were deleted before the prepared server read them, it never commits. The others
+ * then forget the stamp, as they would at a restart.
  *
  * @module
  */
@@ -74,26 +85,26 @@ import {
   type Stamp,
 } from "./edition.ts";
 
-/** The facts of one life. The edition itself is in the durable memory. */
+/** The state that is lost when the agent restarts. The revision itself is in the durable state. */
 export interface EditionsState {
-  /** The generation of the file on the disk, and of the one that runs. */
+  /** The generation of the configuration on the disk, and of the running one. */
   has: number;
   runs: number;
-  /** The digest of the file that runs, as heartbeats name it; null if nobody has said it. */
+  /** The digest of the running configuration, as it appears in heartbeats; null until the agent reports it. */
   digest: string | null;
   proposal: Proposal | null;
   prepared: PreparedFile | null;
-  /** The generation of a file that this server has proposed and left prepared. A later draft replaces that file. */
+  /** The generation of a configuration that this server proposed and left prepared. A later draft replaces it. */
   abandoned?: number;
-  /** True while the agent puts another file in place. */
+  /** True while the agent is committing a configuration. */
   commits?: true;
-  /** Stamps of editions that this server does not know, and when it first read them. */
+  /** Stamps of revisions that this server does not know, and when it first read them. */
   unknown: Map<string, { stamp: Stamp; sinceMs: number }>;
-  /** Groups that stay down here until the next file runs. */
+  /** Groups that stay down here until the next configuration runs. */
   vacated: readonly string[];
 }
 
-/** A prepared file of which only its coordinator knows whether it counts. */
+/** A prepared configuration of which only its coordinator knows whether it was committed. */
 export interface Doubt {
   generation: number;
   coordinator: string;
@@ -101,17 +112,17 @@ export interface Doubt {
 
 type Applying = Pick<EditionNews, "applies" | "prepared">;
 
-/** Returns whether a server that says this may yet commit the file of a stamp. */
+/** Returns whether a server that reports this state may still commit the configuration of a stamp. */
 function mayCommit({ applies, prepared = 0 }: Applying, stamp: Stamp): boolean {
   return applies === true && prepared <= stamp.generation;
 }
 
-/** Returns the state before the agent has named its generation. */
+/** Returns the state before the agent has reported its generations. */
 export function newEditions(): EditionsState {
   return { has: 0, runs: 0, digest: null, proposal: null, prepared: null, unknown: new Map(), vacated: [] };
 }
 
-/** The edition, as one server knows it. */
+/** The latest configuration revision that this server knows, and the stamps that it has read. */
 export class Editions {
   constructor(
     private readonly state: EditionsState,
@@ -125,17 +136,17 @@ export class Editions {
     return this.local.durable.editions ?? NO_EDITION;
   }
 
-  /** The generation of the file on the disk. */
+  /** The generation of the configuration on the disk. */
   get has(): number {
     return this.state.has;
   }
 
-  /** The generation of the file that runs. */
+  /** The generation of the running configuration. */
   get runs(): number {
     return this.state.runs;
   }
 
-  /** True if an agent that started now might run another file than this one. */
+  /** True if an agent that started now might run a different configuration than this agent does. */
   get isChanging(): boolean {
     return this.state.commits === true || this.state.has !== this.state.runs;
   }
@@ -155,12 +166,14 @@ export class Editions {
       proposal.edition.digest === digest;
   }
 
-  /** True if this server has heard of another file with the generation of its proposal. */
+  /** True if this server has received a revision with the generation of its proposal, or a later one. */
   get isOutdone(): boolean {
     return this.record.edition.generation >= (this.state.proposal?.edition.generation ?? Infinity);
   }
 
-  /** Whether the witness shows that the prepared file counts, or that it never will. */
+  /**
+   * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   */
   get preparedFate(): "counts" | "superseded" | undefined {
     const { prepared } = this.state;
     if (prepared === null) return undefined;
@@ -170,7 +183,7 @@ export class Editions {
     return stamps.length > 0 && isNext && !prepared.strict ? "counts" : undefined;
   }
 
-  /** The prepared file, if its coordinator is not heard and may have committed it without a stamp. */
+  /** The prepared configuration, if its coordinator is unreachable and may have committed it without a stamp. */
   get doubt(): Doubt | undefined {
     const { prepared } = this.state, { me, spec } = this.local;
     if (prepared === null || prepared.generation <= this.record.edition.generation) return undefined;
@@ -180,7 +193,7 @@ export class Editions {
     return isKnown ? undefined : { generation, coordinator };
   }
 
-  /** The stamps of files that this server knows nothing of. */
+  /** The stamps of revisions that this server does not know. */
   get unknown(): Stamp[] {
     return [...this.state.unknown.values()].map(({ stamp }) => stamp);
   }
@@ -190,7 +203,7 @@ export class Editions {
     return [...new Set([...asked, ...servers.filter((server) => !this.local.spec.servers.includes(server))])];
   }
 
-  /** The generation of a file that does not have this server; undefined if none is known. */
+  /** The generation of a configuration that removes this server; undefined if none is known. */
   get removedBy(): number | undefined {
     if (this.local.durable.editions === undefined && this.state.unknown.size === 0) return undefined;
     const latest = this.unknown.reduce<Stamp | Edition>(
@@ -208,8 +221,8 @@ export class Editions {
   }
 
   /**
-   * Returns whether a server may get this one's vote. One that is removed would end with it. One that was left out of an
-   * undecided change could use it to commit another.
+   * Returns whether this server may transfer its vote to `server`. A server that is being removed would take the vote
+   * with it. One that was left out of an undecided change could use the vote to commit a different change.
    */
   mayGetVote(server: string): boolean {
     const { prepared } = this.state;
@@ -225,11 +238,11 @@ export class Editions {
     return later.some(({ generation, servers }) => generation > this.runs && !servers.includes(server));
   }
 
-  /** Notes the generations of the files here, and the edition that came with the one on the disk. */
+  /** Stores the generations that the agent reports, and the revision that came with the configuration on the disk. */
   told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
-    // Only this server's commit could have decided it, and the agent that proposed it has ended or given up.
+    // Only this server's commit could have decided the change, and the agent that proposed it has exited or given up.
     const isGivenUp = prepared?.strict && prepared.asked[0] === this.local.me && prepared.generation > has && !commits;
     if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(keyOf(prepared));
     if (commits) this.state.commits = true;
@@ -239,7 +252,7 @@ export class Editions {
     this.local.urgent = true;
   }
 
-  /** Begins to stamp the records for a file; null gives up, and takes back the stamps if it may. */
+  /** Begins to stamp the witness's records for a proposal. Null gives up, and revokes the stamps if that is allowed. */
   propose(proposal: Proposal | null): void {
     const before = this.state.proposal;
     this.state.proposal = proposal;
@@ -257,7 +270,7 @@ export class Editions {
     return this.state.vacated.includes(group);
   }
 
-  /** Returns why the file here does not let this server claim the group; undefined if it does. */
+  /** Returns why this server's configuration does not allow it to claim the group; undefined if it does. */
   unready(group: string): Condition | undefined {
     const removedBy = this.removedBy;
     if (removedBy !== undefined) return { kind: "removed", generation: removedBy };
@@ -267,13 +280,15 @@ export class Editions {
     return this.runs < markOf(closed, group) ? { kind: "old-file", generation: markOf(closed, group) } : undefined;
   }
 
-  /** Returns the generation of the edition that `server` has on its disk, as far as was heard. */
+  /** Returns the generation of the revision that `server` is known to have persisted. */
   echoOf(server: string): number {
     const { editions } = server === this.local.me ? this.disk.written : this.peers.heartbeat(server) ?? {};
     return editions?.edition.generation ?? 0;
   }
 
-  /** Returns what the heartbeat says; undefined if there is nothing to say. Only what is on the disk is echoed. */
+  /**
+   * Returns the revision state for the heartbeat; undefined if there is none. Only a persisted revision is reported.
+   */
   news(): EditionNews | undefined {
     const written = this.disk.written.editions;
     const applying = this.echoOf(this.local.me) < this.record.edition.generation
@@ -287,12 +302,12 @@ export class Editions {
     if (editions) this.#learn(editions);
   }
 
-  /** Notes how far the cluster has come. */
+  /** Updates the cluster's progress with the revision. */
   advance(progress: Partial<EditionRecord>): void {
     this.#write({ ...this.record, ...progress });
   }
 
-  /** Notes the stamp of a record that was read. */
+  /** Notes the stamp of a witness record that was just read. */
   seen(stamp: Stamp | null): void {
     if (stamp === null || !this.#isUnknown(stamp)) return;
     const known = this.state.unknown.get(keyOf(stamp));
@@ -308,19 +323,19 @@ export class Editions {
     return stamp !== null && stamp.changed > this.record.edition.generation && !this.#isVoid(stamp);
   }
 
-  /** Returns whether this is the stamp of the file that this server is about to commit. */
+  /** Returns whether the stamp belongs to this server's proposal. */
   isProposed(stamp: Stamp | null): boolean {
     const { proposal } = this.state;
     return stamp !== null && proposal !== null &&
       keyOf(stamp) === keyOf({ ...proposal.edition, asked: proposal.asked });
   }
 
-  /** Returns whether another server has stamped a record for a file of its own. */
+  /** Returns whether the stamp belongs to another server's competing change. */
   isOvertakenBy(stamp: Stamp | null): boolean {
     return stamp !== null && this.#isUnknown(stamp) && !this.state.proposal?.over.includes(keyOf(stamp));
   }
 
-  /** Returns the stamp that the record of a group should have; `present` itself if that is right. */
+  /** Returns the stamp that a group's record should have; `present` itself if no change is needed. */
   stampFor(group: string, present: Stamp | null): Stamp | null {
     const proposal = this.isOutdone ? null : this.state.proposal;
     const { generation, servers, changed: marks } = (proposal ?? this.record).edition;
@@ -337,7 +352,9 @@ export class Editions {
     };
   }
 
-  /** Finds the stamps whose file never counted. `isShown` tells whether a record still has a stamp. */
+  /**
+   * Voids the stamps whose configuration was never committed. `isShown` returns whether any record still has a stamp.
+   */
   watch(isShown: (key: string) => boolean): void {
     const { me, nowMs, spec: { timing, servers } } = this.local;
     for (const [key, { stamp, sinceMs }] of this.state.unknown) {
@@ -370,9 +387,10 @@ export class Editions {
   }
 
   /**
-   * Returns whether a stamp says nothing about the prepared file. A server that has committed that file stamps the
-   * remaining records, but no longer knows who took part, and names all servers. So does the first server for a file of
-   * its own, which is what remains once all that took part were heard without the edition.
+   * Returns whether a stamp proves nothing about the prepared configuration. A server that has committed that
+   * configuration stamps the remaining records, but no longer knows the participants, and lists all servers. A
+   * competing change that the first server coordinates has an identical stamp. That is the only explanation left once
+   * all participants have sent heartbeats without the revision.
    */
   #isSilent(stamp: Stamp): boolean {
     const { generation, asked, servers } = stamp;

@@ -1,22 +1,23 @@
 /**
- * The memory of the machine on which a server runs. `replacements.ts` has the rule.
+ * The identity of the machine on which a server runs, as its peers persist it. `replacements.ts` uses it to recognize a
+ * replacement machine.
  *
  * @module
  */
 
 /** The machine of a server. */
 export interface KnownMachine {
-  /** Of two entries, that with the higher number counts. */
+  /** The entry's version. Of two entries for a server, the one with the higher number wins. */
   number: number;
-  /** Its names, as `kind:value`, the most reliable first. */
+  /** The machine's identifiers, as `kind:value`, the most reliable first. */
   names: readonly string[];
-  /** True if it is proven gone, so that another one may take its place. */
+  /** True if the machine is proven gone, so that another one may replace it. */
   gone?: true;
 }
 
 /**
- * Returns whether two machines differ: in the most reliable name that both have, or, if the second `isNew` and so has
- * no memory, in all of their addresses.
+ * Returns whether two lists of identifiers belong to different machines. They do if the most reliable kind of
+ * identifier that both have differs, or if the second machine has no state (`isNew`) and all of their addresses differ.
  */
 export function differ(a: readonly string[], b: readonly string[], isNew: boolean): boolean {
   const kindOf = (name: string) => name.split(":", 1)[0];

@@ -1,6 +1,6 @@
 /**
- * Decides whether this server may give the cluster another file now, and with which edition. The dry run of
- * `baton apply` and the real one both ask here.
+ * Decides whether this server may apply a new configuration to the cluster now, and with which revision. Both `baton
+ * apply` and its dry run use this. `editions.ts` explains revisions, and their stamps in the witness.
  *
  * @module
  */
@@ -16,14 +16,14 @@ import type { Editions } from "./editions.ts";
 import type { Regrouping } from "./regrouping.ts";
 import type { Retiming } from "./retiming.ts";
 
-/** The file that an operator wants. */
+/** The configuration that an operator wants to apply. */
 export interface WantedFile {
   digest: string;
   difference: Difference;
   servers: readonly string[];
   /** The servers that do not take part. */
   absent: readonly string[];
-  /** The servers that never return, by the word of the operator: absent ones, or ones that only a stamp names. */
+  /** The servers that the operator declares will never return: absent ones, or ones that only a stamp lists. */
   gone: readonly string[];
   /** The latest generation that a server is known to have. */
   generation: number;
@@ -31,29 +31,31 @@ export interface WantedFile {
   behind?: readonly string[];
   /** True if a group has a `stopTime`. */
   hasStopTime?: boolean;
-  /** True if all servers have started with the file. No operator sees a plan then. */
+  /**
+   * True if all servers were started with this configuration instead of `baton apply`. No operator sees a plan then.
+   */
   presented?: boolean;
 }
 
-/** The answer. */
+/** The result of `Proposals.decide`. */
 export interface FileDecision {
   generation: number;
-  /** Null: the cluster has an earlier version, whose rules hold for this file. */
+  /** Null if the change is applied without a revision, under the rules of the earlier cluster version. */
   proposal: Proposal | null;
-  /** The servers that keep the cluster from the version that this file would need, or that this agent never heard. */
+  /** The servers that don't support the cluster version that this change needs, or whose version is unknown here. */
   old: string[];
-  /** The cluster version to which the file raises the cluster; null if it does not. */
+  /** The cluster version to which the change raises the cluster; null if it does not. */
   raisesTo: number | null;
   obstacles: FileObstacle[];
 }
 
-/** The progress of the stamps of a proposal. `overtaken`: another server has stamped a record for a file of its own. */
+/** The progress of stamping a proposal. `overtaken`: another server has stamped a record for a competing change. */
 export type Stamping = "done" | "waits" | "overtaken";
 
 /** More generations than an absent server can have committed unnoticed (`editions.ts`). */
 const SKIPPED_GENERATIONS = 1_000;
 
-/** The proposals of one server. */
+/** Evaluates configuration changes on the server that coordinates them. */
 export class Proposals {
   constructor(
     private readonly local: Local,
@@ -65,7 +67,7 @@ export class Proposals {
     private readonly witness: Witness,
   ) {}
 
-  /** Returns what would come of a file. Nothing changes. */
+  /** Returns what applying a configuration would involve. Has no side effects. */
   decide(wanted: WantedFile): FileDecision {
     const { difference, servers, absent } = wanted;
     const { record, unknown } = this.editions;
@@ -86,11 +88,11 @@ export class Proposals {
     const { uses, couldUse } = this.version.view();
     const raises = uses < EDITIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
     const obstacles = this.#obstacles(wanted, isUsed);
-    // Without an edition, nothing keeps a server with the old file from starting what has changed, or replaces a stamp.
+    // Without a revision, nothing keeps an outdated server from starting a changed group, and nothing replaces a stamp.
     if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
       obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
     }
-    // 0.1.0 does not notice that a new resource is one that it still runs in another group.
+    // Release 0.1.0 does not notice that a new resource is one that it still runs in another group.
     const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < EDITIONS_VERSION);
     if (!isUsed && difference.gainers.length > 0 && behind.length > 0) {
       obstacles.push({ kind: "still-applies", servers: behind });
@@ -99,12 +101,14 @@ export class Proposals {
     return { generation, proposal, old, raisesTo: raises ? EDITIONS_VERSION : null, obstacles };
   }
 
-  /** Whether the witness shows that the prepared file counts, or that it never will. */
+  /**
+   * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
+   */
   get preparedFate(): Editions["preparedFate"] {
     return this.editions.preparedFate;
   }
 
-  /** Returns why this server must keep the file that it has prepared. `gone`: the servers that never return. */
+  /** Returns why this server must keep its prepared configuration. `gone`: the servers that will never return. */
   keepsPrepared(gone: readonly string[]): FileObstacle | undefined {
     const { doubt } = this.editions;
     if (doubt === undefined || gone.includes(doubt.coordinator)) return undefined;
@@ -119,7 +123,7 @@ export class Proposals {
 
   /**
    * A group that has meanwhile been frozen on an absent server which the proposal removes. The others would ignore that
-   * pin, so the proposal must be given up.
+   * freeze, so the proposal must be given up.
    */
   get frozenMeanwhile(): string | undefined {
     const { proposal } = this.editions, { spec, pins } = this.local;
@@ -133,7 +137,9 @@ export class Proposals {
       absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < EDITIONS_VERSION);
   }
 
-  /** Returns whether the rules of the first version would be unsafe for the file, or would stop a service for it. */
+  /**
+   * Returns whether the rules of the first cluster version would be unsafe for this change, or would stop a service.
+   */
   #needsEdition({ difference, absent, gone, servers, presented }: WantedFile): boolean {
     const { givers, times, votes, disjoint, replaced, changed, removed } = difference;
     if (givers.length + gone.length > 0 || times !== undefined) return true;
@@ -147,7 +153,7 @@ export class Proposals {
     const { record: { edition, stage }, has, unknown } = this.editions;
     const { spec } = this.local;
     const found: FileObstacle[] = [];
-    // The next edition follows from the difference to the latest file.
+    // The next revision is derived from the difference to the latest configuration, so this server must have that one.
     const latest = Math.max(generation, mayReturn(wanted) ? edition.generation : 0);
     if (isUsed && has < latest) found.push({ kind: "file-behind", generation: latest });
     for (const stamp of unknown) {
@@ -169,13 +175,13 @@ export class Proposals {
     for (const server of spec.witness ? [] : unproven) {
       if (!servers.includes(server)) found.push({ kind: "may-return", server });
     }
-    // An absent server fetches the configuration only from a server that its own one lists.
+    // An absent server fetches the configuration only from a server that its own configuration lists.
     const { me, durable } = this.local, left = absent.filter((server) => servers.includes(server));
     const removes = spec.servers.some((server) => !servers.includes(server));
     if (removes && left.length > 0 && durable.voteTransfer.closed[me] === undefined) {
       found.push({ kind: "unacquainted", servers: left });
     }
-    // The new machine waits only for an old one that this server remembers (`replacements.ts`).
+    // A replacement machine is held back only if this server has recorded the old machine (`replacements.ts`).
     for (const server of difference.replaced.filter((one) => unproven.includes(one))) {
       if (this.local.durable.machines?.[server] === undefined) found.push({ kind: "machine-unknown", server });
     }

@@ -1,30 +1,32 @@
 /**
- * Groups that have to be seen down under an earlier file: because another group may have got one of their resources,
- * because they were removed, or because other votes count now.
+ * Confirms that a group no longer runs under an earlier configuration. That is needed if one of its resources may have
+ * moved to another group, if the group was removed, or if the set of votes has changed.
  *
  * ## Why a resource never runs twice
  *
- * Generation n *closes* such a group P: a server that knows the edition claims P only if it runs n (`editions.ts`).
- * The groups that may have got a resource of P are its *heirs*. Nobody claims an heir before P is **cleared**. P is
- * cleared when a server S that runs n has a lease for P, from a majority of votes that all have the edition on their
- * disks.
+ * Generation n *closes* such a group P: a server that knows the revision claims P only if it runs n (`editions.ts`). If
+ * resources of P may have moved, P is a *giver*, and the groups that may have received them are its *heirs*. No server
+ * claims an heir before P is **cleared**. P is cleared when a server S that runs n has a lease for P from a majority of
+ * votes that have all persisted the revision.
  *
- * 1. S runs nothing of the earlier P. A running agent takes a file up only while the groups that change are down, and
- *    one that starts has waited for the switch of its predecessor.
- * 2. By the proof in `voter.ts`, no other server has anything of P up while S has its lease.
- * 3. A later claim of P needs a vote of that majority, which gives it only to a server that runs n.
+ * 1. S runs no part of the old P. A running agent reloads a configuration only while the changed groups are down, and a
+ *    starting agent has waited for its predecessor's dead man's switch.
+ * 2. By the proof in `voter.ts`, no other server has any part of P up while S has its lease.
+ * 3. A later claim of P needs a vote from that majority, and such a vote is granted only to a server that runs n.
  *
- * So from then on the earlier P runs nowhere, wherever it ran and whichever server was away. The votes of two files
- * share a majority only if they differ by one (`voter_set.ts`). So a change of the votes closes all groups, and the
- * next such change waits until they are cleared.
+ * So from then on the old P runs nowhere, wherever it ran and whichever server was down. Majorities of two
+ * configurations are certain to overlap only if their votes differ by at most one (`voter_set.ts`). A change of the
+ * votes therefore closes all groups, and the next such change waits until they are cleared.
  *
- * The carrier clears a group as it goes. If nobody is about to carry it, a server claims it only to clear it, and
- * starts nothing. For this the engine keeps a removed group, without resources, until it is cleared.
+ * The active server clears a group while it runs it. If no server is about to run the group, a server claims it only to
+ * clear it, and starts nothing. For this purpose the engine keeps a removed group, without resources, until it is
+ * cleared.
  *
- * ## Another witness, or several votes at once
+ * ## A different witness, or several votes at once
  *
- * Then majorities of the two files need not share a vote. So nobody claims anything before it has heard that every
- * server runs the new one. Such a file removes no server, because nobody would wait for that one.
+ * Majorities of the two configurations then need not share a vote. So no server claims anything until it has seen every
+ * server report that it runs the new configuration. Such a change removes no server, because the others would not wait
+ * for a removed one.
  *
  * @module
  */
@@ -42,7 +44,7 @@ import type { Witness } from "../votes/witness.ts";
 import { isUncleared, marked, markOf } from "./edition.ts";
 import type { Editions } from "./editions.ts";
 
-/** The groups that have to be seen down, as one server knows them. */
+/** Clears closed groups, and holds back the groups that wait for that. */
 export class Regrouping {
   constructor(
     private readonly local: Local,
@@ -55,13 +57,13 @@ export class Regrouping {
     private readonly groups: readonly GroupRun[],
   ) {}
 
-  /** The groups that may still run somewhere as an earlier file had them. */
+  /** The groups that may still run somewhere under an earlier configuration. */
   get uncleared(): string[] {
     const { record } = this.editions;
     return this.groups.map(({ name }) => name).filter((name) => isUncleared(record, name));
   }
 
-  /** Returns why nobody may start the group yet; undefined if the files allow it. */
+  /** Returns why a configuration change keeps every server from starting the group; undefined if it does not. */
   waitsFor(group: string): Why | undefined {
     const { record } = this.editions;
     const servers = this.#behind();
@@ -76,12 +78,12 @@ export class Regrouping {
     const { record } = this.editions;
     if (!isUncleared(record, name) || this.editions.unready(name) || this.#behind().length > 0) return false;
     if (this.local.pins.holder(name) !== undefined) return false;
-    // Only a group that waits is worth the end of another machine.
+    // The claim could fence another server, which is justified only if an heir waits for this group.
     return !this.fencing.required || record.edition.givers.includes(name) ||
       this.local.others.every((server) => this.peers.mutual(server));
   }
 
-  /** Notes that a group is cleared if its lease here shows that. Returns whether it is. */
+  /** Marks a group as cleared if this server's lease proves it. Returns whether the group is cleared. */
   clear(run: GroupRun): boolean {
     const { record, runs } = this.editions;
     if (!isUncleared(record, run.name)) return true;
@@ -92,7 +94,7 @@ export class Regrouping {
     return true;
   }
 
-  /** Clears the groups that are up here, and notes what the whole cluster has reached. */
+  /** Clears the groups that are up here, and records the cluster's overall progress. */
   watch(): void {
     if (this.local.durable.editions === undefined) return;
     const { record: { edition, cleared, met }, runs } = this.editions;
@@ -104,7 +106,9 @@ export class Regrouping {
     if (this.uncleared.length === 0) this.editions.advance({ cleared: marked(cleared, "all", edition.generation) });
   }
 
-  /** Returns the servers that may still count votes that share no majority with the present ones. */
+  /**
+   * Returns the servers that may still count an old set of votes, whose majorities need not overlap with the new ones.
+   */
   #behind(): readonly string[] {
     const { record: { edition: { witness = 0 }, met }, runs } = this.editions;
     if (met >= witness) return [];
@@ -112,12 +116,15 @@ export class Regrouping {
     return servers.filter((one) => (one === me ? runs : this.peers.heartbeat(one)?.editions?.runs ?? 0) < witness);
   }
 
-  /** Returns whether the lease has a majority of votes that will refuse the group to files before `closed`. */
+  /**
+   * Returns whether a majority confirms the lease with votes that will refuse the group to generations before `closed`.
+   */
   #isConfirmed({ name, epoch, lease }: GroupRun, closed: number): boolean {
     const { me, others, majority, spec } = this.local;
     const knows = (server: string) => this.editions.echoOf(server) >= closed;
     const stamped = this.witness.stampOf(name) >= closed;
-    // A server that is left out later must not find a record without a stamp, unless it knows the edition itself.
+    // A server that is later left out of a change must not find an unstamped record, unless it knows the revision
+    // itself.
     if (lease === null || !knows(me) || (spec.witness && !stamped && !others.every(knows))) return false;
     const knowing = [TIE_BREAKER_VOTE, ...stamped ? [WITNESS_VOTE] : [], ...this.voteTransfer.votes];
     for (const server of others) {

@@ -1,14 +1,15 @@
 /**
- * A new instance with the name of a server.
+ * Prevents split brain when a new machine takes over a server's name.
  *
- * Such an instance has no memory. It would hear that its name holds a group, take that for an earlier life of its own,
- * and release the group. But the old instance may only be cut off, and go on through the witness, whose record names
- * the same holder for both. Then both would carry for good.
+ * Such a machine has no state. It would learn from its peers that its name holds a group, attribute that to an earlier
+ * incarnation of its own, and release the group. But the old machine may only be partitioned, and keep its lease
+ * through the witness, whose record names the same holder for both. Both would then run the group indefinitely.
  *
- * So every server remembers on which machine each other one runs, and hears no other machine with that name until the
- * old one is **proven gone**: EC2 has terminated it, a fence has stopped it, or an operator has said so. Silence is no
- * proof. A server without memory does nothing before all others hear it (`votes/forgetful.ts`), so one that remembers
- * is enough. The word that a machine is gone ends when that machine is heard again.
+ * So every server records the machine on which each peer runs, and ignores heartbeats from any other machine with that
+ * name until the old one is **proven gone**: EC2 has terminated it, it was fenced, or an operator has declared it gone.
+ * Silence is no proof. A server without state does nothing until all others accept its heartbeats
+ * (`votes/forgetful.ts`), so one peer that knows the old machine is enough. A machine no longer counts as gone once its
+ * heartbeats arrive again.
  *
  * @module
  */
@@ -20,20 +21,20 @@ import type { FencingState } from "../stopping/fence_target.ts";
 import { EDITIONS_VERSION } from "../votes/durable.ts";
 import { differ, type KnownMachine } from "./known_machine.ts";
 
-/** The facts of one life. The machines of the others are in the durable memory. */
+/** The state that is lost when the agent restarts. The peers' machines are in the durable state. */
 export interface ReplacementsState {
-  /** The names of this machine, as `kind:value`, the most reliable first. Empty: it has none. */
+  /** This machine's identifiers, as `kind:value`, the most reliable first. May be empty. */
   machine: readonly string[];
-  /** Server -> when a machine that waits to replace it was last heard. This server may be that machine. */
+  /** Server -> when its waiting replacement machine was last noticed. This machine may itself be that replacement. */
   waitingMs: Map<string, number>;
 }
 
-/** Returns the state at a start. */
+/** Returns the initial state. */
 export function newReplacements(machine: readonly string[] = []): ReplacementsState {
   return { machine, waitingMs: new Map() };
 }
 
-/** The machines of all servers, as one of them knows them. */
+/** Tracks the machine on which each server runs. */
 export class Replacements {
   constructor(
     private readonly state: ReplacementsState,
@@ -42,7 +43,7 @@ export class Replacements {
     private readonly fencing: Pick<FencingState, "targets">,
   ) {}
 
-  /** Returns what the heartbeat says. */
+  /** Returns this component's fields of the heartbeat. */
   news(): Pick<Heartbeat, "machine" | "machines"> {
     const { machine } = this.state, { machines } = this.local.durable;
     return { ...(machine.length > 0 ? { machine } : {}), ...(machines ? { machines } : {}) };
@@ -59,7 +60,7 @@ export class Replacements {
       (this.fencing.targets.get(server)?.stoppedMs ?? -Infinity) !== -Infinity;
   }
 
-  /** Returns whether a heartbeat may be heard. */
+  /** Returns whether a heartbeat may be processed: false if it comes from a replacement that must still wait. */
   admits({ from, machine = [], machines, voteTransfer }: Heartbeat): boolean {
     const { me, durable } = this.local;
     const mine = machines?.[me];
@@ -81,7 +82,7 @@ export class Replacements {
     }
     const known = this.#known(from);
     const isOther = known !== undefined && differ(known.names, machine, voteTransfer.closed[from] === undefined);
-    // A name that can't be read now and then is kept.
+    // An identifier that is occasionally unreadable stays on record.
     const isKnown = known && !isOther && !known.gone && machine.every((name) => known.names.includes(name));
     if (machine.length === 0 || isKnown) return;
     if (isOther && !this.isGone(from)) return;
@@ -96,7 +97,7 @@ export class Replacements {
     if (!known?.gone) this.#write(server, { number: (known?.number ?? -1) + 1, names: known?.names ?? [], gone: true });
   }
 
-  /** Forgets the machines of servers that the file does not have. Their names may be given to others. */
+  /** Forgets the machines of servers that are no longer configured, because their names may be reused. */
   watch(): void {
     const { durable: { machines }, spec: { servers } } = this.local;
     for (const server in machines) {
@@ -110,7 +111,7 @@ export class Replacements {
     return this.local.durable.machines?.[server];
   }
 
-  /** Notes that a new machine with the name of `server` is there. */
+  /** Notes that a new machine with the name of `server` is waiting to join. */
   knocks(server: string): void {
     if (!this.waits(server)) this.local.say(warning({ kind: "replacement-waits", peer: server }));
     this.state.waitingMs.set(server, this.local.nowMs);

@@ -1,31 +1,34 @@
 /**
- * Brings other times to a cluster whose groups run.
+ * Changes the cluster's timing (`timing.ts`) while its groups keep running.
  *
- * ## A lease changes its times
+ * ## Changing the timing of one lease
  *
- * A lease keeps the times with which it was claimed, and only votes that wait long enough for these confirm it
- * (`protocol/group_waits.ts`). To change them, the holder goes through three steps:
+ * A lease keeps the timing under which it was claimed, and only votes that wait long enough for that timing confirm it
+ * (`protocol/group_waits.ts`). The holder changes it in three steps:
  *
- * 1. It collects confirmations for a *bridge*: the shorter of both leases, with the new pause and stop. The bridge owes
- *    the longer of both waits, so only voters that have promised that confirm it.
- * 2. When a majority has, the bridge takes the place of the lease, and the agent arms a switch with the new times.
- *    Whichever switch acts, the shorter lease and its stop end within the wait that was promised.
- * 3. When the agent has answered, the lease has the new times, and the holder names no more than their wait.
+ * 1. It collects confirmations for a *bridge*: an interim lease with the shorter of both lease times, and the new
+ *    `pauseMs` and `stopMs`. The bridge requires the longer of both waits, so only voters that have promised that wait
+ *    confirm it.
+ * 2. Once a majority has confirmed it, the bridge replaces the lease, and the agent arms a dead man's switch with the
+ *    new timing. Whether the old or the new switch fires, the shorter lease and its stop end within the promised wait.
+ * 3. Once the agent has answered, the lease has the new timing, and the holder announces only the wait that this timing
+ *    requires.
  *
- * So longer times are used only after a majority has promised them, and shorter ones are named only after the switch
- * uses them. The watchdog follows the lease in every step.
+ * So longer times are used only after a majority has promised to wait for them, and shorter ones are announced only
+ * after the switch uses them. The watchdog follows the lease in every step.
  *
- * ## The cluster changes its timing
+ * ## Changing the timing of the cluster
  *
- * That is safe in any order. But a server that sends heartbeats rarely would cost another one its short lease, and one
- * that waits briefly does not confirm a long one. So the servers go through stages, each when all have reached the one
- * before. In 1 and 2 they have the shorter interval and the longer detection time of both files.
+ * This is safe in any order. But a server with a long heartbeat interval would cost a peer its short lease, and a
+ * server with a short detection time does not confirm a long lease. So the servers go through stages, and enter each
+ * one when all have reached the previous one. In stages 1 and 2, they use the shorter interval and the longer detection
+ * time of the two configurations.
  *
- * | stage | leases           | a server says so when                  |
- * | ----- | ---------------- | -------------------------------------- |
- * | 1     | of the old file  | its promise to wait is on its disk     |
- * | 2     | of the new file  | all of its leases have the new times   |
- * | 3     | the new file's times alone                               ||
+ * | stage | leases                       | a server reports the stage when       |
+ * | ----- | ---------------------------- | ------------------------------------- |
+ * | 1     | old timing                   | it has persisted its promise to wait  |
+ * | 2     | new timing                   | all of its leases have the new timing |
+ * | 3     | only the new timing applies  |                                       |
  *
  * @module
  */
@@ -41,7 +44,7 @@ import { type Lease, newLease } from "../votes/lease_record.ts";
 import { type EditionRecord, RETIMED } from "./edition.ts";
 import type { Editions } from "./editions.ts";
 
-/** Returns the times that a server with this file uses now. */
+/** Returns the timing that a server with this configuration uses in its current stage. */
 export function timesInUse(file: ClusterTimes, { edition: { times }, stage }: EditionRecord): ClusterTimes {
   if (times === undefined || stage === RETIMED) return file;
   const { before } = times;
@@ -52,7 +55,7 @@ export function timesInUse(file: ClusterTimes, { edition: { times }, stage }: Ed
   return { timing: { ...timing, intervalMs, detectionMs }, ...(killStopMs === undefined ? {} : { killStopMs }) };
 }
 
-/** The changes of the times, on one server. */
+/** Executes a change of timing on this server. */
 export class Retiming {
   constructor(
     private readonly local: Local,
@@ -70,25 +73,25 @@ export class Retiming {
     return this.local.spec.servers.filter((server) => this.#stageOf(server) < Math.max(1, stage));
   }
 
-  /** The stage that this server says it has reached. */
+  /** The stage that this server reports. */
   get stage(): number {
     const stage = this.disk.written.editions?.stage ?? 0;
     return stage === 2 && this.groups.some(({ lease }) => lease?.isStale || lease?.bridge) ? 1 : stage;
   }
 
-  /** Goes on to the next stage if all servers allow it. */
+  /** Enters the next stage if all servers allow it. */
   advance(): void {
     const { record: { edition: { times }, stage }, runs } = this.editions;
     if (times === undefined || stage === RETIMED) return;
     const stages = this.local.spec.servers.map((server) => this.#stageOf(server));
-    // A server that is further has heard all the others.
+    // A server that is a stage ahead has already seen all the others reach the previous stage.
     const next = Math.max(...stages, Math.min(...stages) + 1);
     if (next <= stage || (runs < times.generation && next < RETIMED)) return;
     this.editions.advance({ stage: next });
     if (next === RETIMED) this.local.say(info({ kind: "timing-changed", generation: times.generation }));
   }
 
-  /** Takes the next step for each lease whose times are not those of the file. */
+  /** Takes the next step for each lease whose timing differs from the configuration. */
   watch(): void {
     const { nowMs, spec: { timing } } = this.local;
     for (const run of this.groups) {
@@ -103,7 +106,7 @@ export class Retiming {
     }
   }
 
-  /** Takes the agent's word that the switch of a group has the new times. After a failure it is asked again. */
+  /** Handles the agent's answer to `retime`. After a failure, the command is repeated later. */
   answered({ name: group, lease }: GroupRun, request: number, failure: Failure | undefined): void {
     if (lease?.bridge?.request !== request || lease.isStale || lease.endedMs !== null) return;
     if (failure) return this.local.say(warning({ kind: "not-retimed", group, failure }));

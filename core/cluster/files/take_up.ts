@@ -1,5 +1,5 @@
 /**
- * Decides when a running agent may go on with a new configuration.
+ * Decides when a running agent may reload a committed configuration, or what it has to wait for first.
  *
  * @module
  */
@@ -10,9 +10,10 @@ import type { View } from "../view.ts";
 import { voterSetOf } from "../votes/voter_set.ts";
 
 /**
- * Waits for groups that give a resource to another one in a change without an edition. They were stopped when it was
- * prepared, but the stop may outlast a killed agent, and an operator may have started one again.
- * `behind`: the servers that still run the previous configuration.
+ * Returns a wait while a group from which a resource moves to another group (one of `givers`) may still run elsewhere.
+ * This applies to a change without a revision (`edition.ts`). The groups were stopped when the change was prepared, but
+ * the stop may outlast a killed agent, and an operator may have started one again. `behind`: the servers that still run
+ * the previous configuration.
  */
 export function waitsForGivers(view: View, givers: readonly string[], behind: readonly string[]): FileWait | undefined {
   const groups = view.groups.filter(({ name, servers, intent, carrier }) =>
@@ -26,11 +27,11 @@ export function waitsForGivers(view: View, givers: readonly string[], behind: re
 }
 
 /**
- * Waits until the servers of the configuration can be counted without stopping a group. Safety does not depend on this.
- * `heard`: the new servers whose heartbeats arrive.
+ * Returns a wait while switching to the new list of servers would stop a group. Safety does not depend on this.
+ * `reachable`: the new servers whose heartbeats arrive.
  */
 export function waitsForServers(view: View, file: ClusterSpec, heard: readonly string[]): FileWait | undefined {
-  // Nobody would confirm the stop of a server that is not in the file.
+  // No server would confirm the stop on a server that is no longer configured.
   for (const { name, status } of view.groups.flatMap(({ servers }) => servers)) {
     const leaves = !file.servers.includes(name);
     if (leaves && status !== "unknown" && mayBeActive(status)) return { kind: "leaver-carries", server: name };

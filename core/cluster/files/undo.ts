@@ -1,17 +1,19 @@
 /**
- * Decides when a committed change is undone, because a group that served before it does not start with it.
+ * Decides when a committed configuration change is undone, because a group that served before the change fails to start
+ * after it.
  *
- * Each server that commits the change *watches* those groups, and names them in its heartbeats.
+ * Each server that commits the change *watches* those groups, and lists them in its heartbeats.
  *
- * - **The failure must be due to the change.** A failure on a standby may be the standby's own. So it counts only on the
- *   server where the group served before, where nothing else differs, or if what fails is new.
- * - **Nothing is undone once the group has served.** A server stops watching a group in the step in which it serves
- *   there, before any heartbeat can release it, and a server that hears that stops too. A server that fetched the change,
- *   crashed or runs an earlier release watches nothing, which ends the watch everywhere. An undo needs all servers that
- *   took part in the change to be heard with its generation. That news may be old, so each of them also refuses to
- *   prepare the undo unless it still watches the group.
- * - **Changed storage that has started may hold new data.** Its server bars the undo in the same way. No undo begins
- *   while a server could still start that storage.
+ * - **The failure must be due to the change.** A failure on a standby may have a local cause. So a failure counts only
+ *   on the server where the group served before, where nothing else differs, or if the failing resource or monitor is
+ *   new.
+ * - **Nothing is undone once the group has served.** A server stops watching a group in the step in which the group
+ *   serves there, before any heartbeat can release it, and so does each server that receives that heartbeat. A server
+ *   that fetched the change, crashed or runs an earlier release watches nothing, which ends the watch everywhere. An
+ *   undo requires heartbeats with the change's generation from all servers that took part in it. These may be stale, so
+ *   each of those servers also refuses to prepare the undo unless it still watches the group.
+ * - **Changed storage that has started may hold new data.** Its server blocks the undo in the same way (`bar`). No undo
+ *   begins while a server could still start that storage.
  *
  * The undo itself is an ordinary change that names the generation it follows, so it never replaces a later one.
  *
@@ -37,9 +39,9 @@ export interface WatchedGroup {
   added: readonly string[];
 }
 
-/** The work that a change leaves to watch. */
+/** What a server still watches after a change. */
 export interface Watch {
-  /** The groups that have not served with the change. */
+  /** The groups that have not served since the change. */
   groups: readonly WatchedGroup[];
   /** The first changed storage resource of each group. */
   storage: readonly { group: string; index: number }[];
@@ -64,7 +66,7 @@ export function afterStep(watch: Watch, me: string, state: Observed): Watch {
   return narrowed({ ...watch, failure, bar: watch.bar ?? (hasStarted ? "storage" : undefined) }, groups);
 }
 
-/** Returns the watch after a heartbeat of a server that has the same generation. */
+/** Returns the watch after a heartbeat from a server that has the same generation. */
 export function afterNews(watch: Watch, news: WatchNews | undefined): Watch {
   const groups = watch.groups.filter(({ group }) => news?.groups.includes(group));
   return narrowed({ ...watch, bar: watch.bar ?? news?.bar, failure: watch.failure ?? news?.failure }, groups);
@@ -92,17 +94,19 @@ type Next = { without: string[] } | { waits: Rollback };
 
 /** Decides about the rollback of a change that does not work. */
 export function rollbackOf({ back, order }: Omit<Change, "generation">, view: View): Next {
-  // Two servers that each can't start with the other's file would go on for ever.
+  // Otherwise two servers that each can't start with the other's configuration would roll back forever.
   if (back) return { waits: { kind: "not-twice" } };
   const silent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
-  // A server that was dead when the file was applied, or that the file takes out, does not keep the others from going
-  // back.
+  // A server that was down when the change was applied, or that the change removes, does not block the rollback.
   const missed = silent.find((name) => order.includes(name));
   if (missed !== undefined) return { waits: { kind: "unheard", server: missed } };
   return view.votes.quorum ? { without: silent } : { waits: { kind: "no-majority" } };
 }
 
-/** The same for a watched change that has a failure. `files`: the latest news of all servers, this one included. */
+/**
+ * Like {@linkcode rollbackOf}, for a watched change with a failure. `configs`: each server's latest report, including
+ * this one's.
+ */
 export function undoOf(
   watch: Watch,
   change: Change,
@@ -127,7 +131,7 @@ function mayStartStorage({ storage }: Watch, { groups }: View, changed: readonly
   );
 }
 
-/** Returns whether a group is online with all of its resources, and none of these monitors fails. */
+/** Returns whether a group is online with all of its resources, and none of the `affected` monitors is failing. */
 export function serves(
   { group, size, affected }: Pick<WatchedGroup, "group" | "size" | "affected">,
   { groups, monitors }: Observed,
