@@ -1,5 +1,6 @@
 /**
- * The alternatives to a final action: another server that could carry the groups, or votes that let this one stay on.
+ * Determines the two facts on which a final action, such as a shutdown, depends: whether another server could run the
+ * groups, and whether a majority still confirms this server, so that it may stay on.
  *
  * @module
  */
@@ -11,7 +12,7 @@ import type { Why } from "../reasons/why.ts";
 import type { Backing } from "../stopping/last_resort.ts";
 import type { Leases } from "../votes/lease.ts";
 
-/** The alternatives as one server knows them. */
+/** What this server knows about standbys that could take over, and about the votes that still back it. */
 export class Alternatives {
   constructor(
     private readonly local: Local,
@@ -22,8 +23,8 @@ export class Alternatives {
   ) {}
 
   /**
-   * Returns why this server is the last that could carry `group`, or without it the groups that are active here;
-   * undefined if another server could.
+   * Returns why no other server could run `group`, or by default the groups that are active here; undefined if one
+   * could.
    */
   lastServer(group?: string): Why | undefined {
     const { me, others } = this.local;
@@ -38,7 +39,7 @@ export class Alternatives {
     return stranded.length === 0 ? undefined : { kind: "no-other-could", groups: stranded.map(({ name }) => name) };
   }
 
-  /** Returns the votes for a group whose lease has ended (`last_resort.ts`). */
+  /** Returns the confirmations and the standbys of a group whose lease has ended (`last_resort.ts`). */
   backing(run: GroupRun): Backing {
     return {
       confirmedUntilMs: this.leases.renewedUntilMs(run.lease),
@@ -47,7 +48,8 @@ export class Alternatives {
   }
 
   /**
-   * Returns the same, but believes a server that said it is ready until it counts as down. A slow one hears it late.
+   * Like `backing`, but a server that last reported itself ready counts as ready until the detection time has passed,
+   * because a slow server receives its heartbeats late.
    */
   lateBacking(run: GroupRun): Backing {
     const { peers, local: { spec: { timing } } } = this;
@@ -57,7 +59,7 @@ export class Alternatives {
     return { ...backing, othersReady: backing.othersReady || run.spec.servers.some(wasReady) };
   }
 
-  /** Returns whether another server has the group, or may take it as far as is known here. */
+  /** Returns whether another server may be running the group, or may take it over, as far as is known here. */
   mayRunElsewhere(run: GroupRun): boolean {
     const unheard = (server: string) => !this.peers.fresh(server) && !this.peers.left(server);
     return this.lastServer(run.name) === undefined ||

@@ -1,9 +1,10 @@
 /**
- * The guide's recovery action for a monitor in error. Each further failure takes one step: the recovery script up to
- * its count, the reactivation of the target up to its count, the failover up to its count, and at last the final
- * action, once. A step may first wait for a script of its own; the result of that script does not stop the step. A step
- * that fails counts as taken. But a failover that had nowhere to go is made up for at the first failure after another
- * server has become fit.
+ * Escalates the recovery of a monitor that is in error, in the order that NEC EXPRESSCLUSTER uses. Each further failure
+ * takes one step: the recovery script, then a restart of the target ("reactivation"), then a failover, each up to its
+ * configured count, and then the final action, once.
+ *
+ * A step may first wait for a script of its own, whose result does not affect the step. A step that fails counts as
+ * taken. However, a failover that found no standby is repeated at the first failure after one has become eligible.
  *
  * @module
  */
@@ -14,33 +15,35 @@ import type { Happening } from "../reasons/happening.ts";
 import type { Step, Why } from "../reasons/why.ts";
 import type { FinalAction, MonitorSpec, RecoveryStep, RecoveryTarget } from "../spec.ts";
 
-/** The error for which there is something to recover. */
+/** The monitor error that triggers a recovery. */
 export type MonitorError = Extract<Why, { kind: "monitor-error" }>;
 
-/** The actions of recovery on groups. */
+/** The queries and actions through which a recovery reaches the groups. `monitors.ts` implements them. */
 export interface RecoveryHands {
   /** Returns whether the target is online here, so that it can be recovered. */
   targetActive(target: RecoveryTarget): boolean;
-  /** Returns whether the start command of the resource has succeeded here, and its group is not on its way down. */
+  /** Returns whether the resource's start command has succeeded here, and its group is not stopping. */
   hasStarted(resource: { group: string; resource: string }): boolean;
-  /** Returns whether the target is paused here. Then its checks would fail, and mean nothing. */
+  /** Returns whether the target is paused here. Its checks would then fail without meaning anything. */
   targetPaused(target: RecoveryTarget): boolean;
   /** Returns a group of the target that is frozen here. Then nothing is recovered. */
   frozen(target: RecoveryTarget): string | undefined;
-  /** Returns whether the target is on its way up or down. Then recovery waits. */
+  /** Returns whether the target is starting or stopping. Then recovery waits. */
   targetMoving(target: RecoveryTarget): boolean;
   /** Returns another monitor whose step for the same target is in progress. */
   sharedWith(monitor: string, target: RecoveryTarget): string | undefined;
   /** Returns whether an operator has suspended the monitor. Then it recovers nothing. */
   suspended(monitor: string): boolean;
-  /** Returns whether the server leaves. Then there is nothing to recover any more. */
+  /** Returns whether the agent is shutting down. Then nothing is recovered. */
   leaving(): boolean;
   reactivate(target: RecoveryTarget, why: Why): void;
   /** Returns whether a standby is ready for a group of the target that is online or starts here. */
   canFailOver(target: RecoveryTarget, monitor: string): boolean;
   /** Returns whether another monitor shows that the group is stopped, or has the wrong role or storage here. */
   isUnfit(monitor: MonitorSpec): boolean;
-  /** Returns whether a resource after this one has failed at its latest start here, or has a final action for that. */
+  /**
+   * Returns whether a later resource of the group failed its latest start here, or has an action for a failed start.
+   */
   hasFragileDependent(resource: { group: string; resource: string }): boolean;
   /** Returns where each group goes. */
   failOver(target: RecoveryTarget, why: Why, monitor: string): Failover[];
@@ -50,12 +53,12 @@ export interface RecoveryHands {
 /** The destination of a group that fails over. */
 export interface Failover {
   group: string;
-  /** The new server; undefined if the group goes nowhere, because of `why`. */
+  /** The new server; undefined if the group stays, because of `why`. */
   to: string | undefined;
   why: Why;
 }
 
-/** This many recoveries within an hour (in milliseconds) are a loop. No more than the largest number is counted. */
+/** This many recoveries within an hour are reported as a loop. At most `MAX_TRACKED_RECOVERIES` are counted. */
 const LOOP = 5;
 const HOUR_MS = 3_600_000;
 const MAX_BEGUN = 99;
@@ -63,23 +66,23 @@ const MAX_BEGUN = 99;
 /** The steps that may be taken for an error. */
 export type Steps = "all" | "no-reactivation" | "script-only";
 
-/** A step that is being taken. */
+/** A step in progress. */
 export interface Taken {
   step: Step;
-  /** The error that the step answers. */
+  /** The error that triggered the step. */
   why: MonitorError;
 }
 
-/** The steps that were taken. */
+/** The progress of a monitor's recovery. */
 export interface EscalationState {
   scripts: number;
   reactivations: number;
   failovers: number;
-  /** True if the latest failover had nowhere to go. */
+  /** True if the latest failover found no standby. */
   stranded: boolean;
   /** True if the final action was taken. */
   finished: boolean;
-  /** The step that waits for a script, or the script that is a step. */
+  /** The step whose script is running: the recovery script itself, or a step that waits for its own script. */
   waiting: (Taken & { request: number; cancelled: boolean }) | null;
   /** The number of scripts that were run so far. */
   requests: number;
@@ -88,7 +91,7 @@ export interface EscalationState {
   /** When the recoveries of the last hour began. */
   begunMs: number[];
   loopToldMs: number;
-  /** Why nothing is recovered, as the journal knows it. A monitor that goes on failing does not repeat it. */
+  /** The last logged reason for skipping the recovery, so that a monitor that keeps failing does not repeat it. */
   toldSkipped: Happening["kind"] | null;
 }
 
@@ -123,7 +126,7 @@ export class Escalation {
     return this.state.waiting !== null;
   }
 
-  /** True if the failover is still to come, and has somewhere to go. */
+  /** True if a failover step is left, and a standby is available for it. */
   get mayFailOver(): boolean {
     const { name, recovery: { target, maxFailovers } } = this.spec;
     return (this.state.failovers < maxFailovers || this.state.stranded) && this.hands.canFailOver(target, name);
@@ -142,14 +145,17 @@ export class Escalation {
     if (this.state.waiting) this.state.waiting.cancelled = true;
   }
 
-  /** Notes that the service answers but refuses the check. That runs the script, which must not repeat without end. */
+  /**
+   * Like `clear`, for a service that answers but refuses the check. That runs the script, which must not repeat
+   * forever.
+   */
   clearExceptScripts(): void {
     const { scripts, toldSkipped } = this.state;
     this.clear();
     Object.assign(this.state, { scripts, toldSkipped });
   }
 
-  /** Forgets all steps and recoveries so far. A step that is in flight goes on. */
+  /** Forgets all steps and recoveries so far. A step that is in flight continues. */
   reset(): void {
     this.#startOver();
     this.state.begunMs = [];
@@ -165,10 +171,7 @@ export class Escalation {
     this.state.toldSkipped = null;
   }
 
-  /**
-   * Takes exactly one step. Takes none while the one before is in flight, or another monitor's step for the same
-   * target.
-   */
+  /** Takes one step, unless the previous step, or another monitor's step for the same target, is still in flight. */
   escalate(why: MonitorError, steps: Steps = "all"): void {
     const { target, before } = this.spec.recovery;
     if (this.state.waiting || this.hands.leaving() || this.#frozen()) return;
@@ -202,8 +205,8 @@ export class Escalation {
   }
 
   /**
-   * Counts the recoveries. Each one that ends well resets the steps, so one that never cures would otherwise go on for
-   * ever without a report.
+   * Counts a recovery, and reports a loop. Each successful recovery resets the steps, so a fault that keeps returning
+   * would otherwise be recovered forever without a report.
    */
   #begin(): void {
     const { nowMs } = this.local;
@@ -237,7 +240,7 @@ export class Escalation {
     this.#takeStep(taken);
   }
 
-  /** `first`: the script before the step. */
+  /** `first`: the step's script runs first, and the step itself follows. */
   #say({ step }: Taken, first = false): void {
     this.local.say(warning({ kind: "recovery", monitor: this.spec.name, taken: step, first }));
   }
@@ -253,7 +256,7 @@ export class Escalation {
     return target.kind === "local-server" || this.hands.targetActive(target);
   }
 
-  /** Returns the next step, which counts from now on; undefined if all have been taken. */
+  /** Returns the next step and counts it as taken; undefined if none is left. */
   #next(steps: Steps): RecoveryStep | undefined {
     const { target, maxScripts = 0, maxReactivations, maxFailovers } = this.spec.recovery;
     if (this.state.scripts < maxScripts) {

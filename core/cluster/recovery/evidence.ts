@@ -1,11 +1,12 @@
 /**
- * The conclusions that the recovery draws from a failed check.
+ * Classifies the result of a check by its symptom, so that the recovery (`monitor_run.ts`) can decide which steps could
+ * help.
  *
  * @module
  */
 import type { EngineVerdict } from "../events.ts";
 
-/** A verdict, or the state that it has left. */
+/** A check result, or the monitor state that it has left. */
 export type Symptomatic = { symptom?: string | undefined; stopped?: boolean };
 
 const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
@@ -23,7 +24,10 @@ const CONCLUSIVE: ReadonlySet<string | undefined> = new Set([
   "write-stuck",
 ]);
 
-/** Returns whether the service is stopped, or its role or storage is wrong or unconfirmed. It is never kept then. */
+/**
+ * Returns whether the service is stopped, or its role or storage is wrong or unconfirmed. Such a failure can't be
+ * blamed on the check, so the service is never left running in spite of it.
+ */
 export function isConclusive({ symptom, stopped }: Symptomatic): boolean {
   return stopped === true || CONCLUSIVE.has(symptom);
 }
@@ -34,19 +38,19 @@ export function isPass({ status, symptom }: EngineVerdict): boolean {
 }
 
 /**
- * Returns whether a check outside the schedule has failed. That does not count: a service that is starting, and the
- * later steps of a recovery, have the whole interval.
+ * Returns whether an unscheduled check has failed. Such a failure does not count, because a starting service, and the
+ * later steps of a recovery, get the whole check interval.
  */
 export function isFailedExtra({ isExtra, status }: EngineVerdict): boolean {
   return isExtra === true && (status === "error" || status === "unknown");
 }
 
-/** Returns whether the check failed only for its own credentials or trust. */
+/** Returns whether the check failed only because of its own credentials or certificate trust. */
 export function isRefusal({ symptom }: Symptomatic): boolean {
   return symptom === "login-refused" || symptom === "certificate-invalid" || symptom === "role-unknown";
 }
 
-/** Returns whether suspended I/O could explain the failure. A script with its own timeout reports any symptom. */
+/** Returns whether stalled I/O could explain the failure. A script with its own timeout may report any symptom. */
 export function mayBeStall(verdict: Symptomatic): boolean {
   return !isConclusive(verdict) && !isRefusal(verdict) && verdict.symptom !== "connection-refused";
 }
@@ -56,12 +60,14 @@ export function showsProgress({ symptom, activity }: EngineVerdict): boolean {
   return symptom === "starting" || isWorking(activity);
 }
 
-/** Returns whether a service is at work, and only too slow for its check. A restart would add to its load. */
+/** Returns whether a service is working, and merely too slow for its check. A restart would add to its load. */
 export function isOverloaded({ symptom, timedOut, activity }: EngineVerdict): boolean {
   return isWorking(activity) && (timedOut === true || symptom === "silent" || symptom === "too-slow");
 }
 
-/** Returns whether a crash recovery could explain the failure. An answer that is wrong comes from a service that is up. */
+/**
+ * Returns whether a crash recovery could explain the failure. A wrong answer can't be explained so: that service is up.
+ */
 export function mayBeRecovery({ symptom, stopped }: Symptomatic): boolean {
   return !stopped && (symptom === undefined || symptom === "program-failed" || symptom === "connection-refused");
 }

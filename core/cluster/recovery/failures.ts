@@ -10,7 +10,7 @@ export interface FailuresState {
   /** The failure of the latest start of each resource, and of its latest stop. A success removes it. */
   starts: Map<string, Failure>;
   stops: Map<string, Failure>;
-  /** Resources whose start has failed for good, with all retries. */
+  /** Resources whose start has failed with no retries left. */
   final: Set<string>;
 }
 
@@ -37,7 +37,7 @@ export class Failures {
     this.state.final.add(resource);
   }
 
-  /** Forgets the failures of resources that start anew. */
+  /** Clears the final failures of resources that are about to start again. */
   forget(resources: readonly string[]): void {
     for (const resource of resources) this.state.final.delete(resource);
   }

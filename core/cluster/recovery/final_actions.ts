@@ -1,19 +1,20 @@
 /**
- * Final actions are the last resort if nothing else has helped. These rules keep them from doing more harm than good:
+ * Executes final actions: the last step when a recovery, a start or a stop has failed, such as stopping the group or
+ * rebooting the machine. These rules keep them from doing more harm than good:
  *
- * - On the last server that could carry the group, the action may only be reported (`lastServer`).
- * - Shutdowns and reboots that follow each other too quickly come to an end (`maxPowerActions`). A fault that a restart
- *   does not repair must not restart a server for ever.
- * - If no other server could carry, a shutdown becomes a reboot.
+ * - On the last server that could run the group, the action may only be logged (`lastServer`).
+ * - The number of shutdowns and reboots per hour is limited (`maxPowerActions`), so that a fault that a reboot does not
+ *   fix can't reboot a server forever.
+ * - If no other server could run the groups, a shutdown becomes a reboot.
  * - While a group is frozen here, the machine stays on.
  * - A resource that has never been online only blocks its group (`groups/blocks.ts`).
  *
- * The final action for groups that did not stop after their lease ended can't be held back, because another server
- * counts on it. `last_resort.ts` decides whether it is really necessary.
+ * The action after failed self-fencing can't be suppressed, because another server relies on it. `last_resort.ts`
+ * decides whether it is really necessary.
  *
- * With `--no-power`, Baton only reports what would end the machine, including that action. It pretends nothing: groups
- * that are up are still reported, nothing is released, and a failed emergency stop is tried again for as long as the
- * agent runs. If the agent must end, it ends, and the dead man's switch goes on trying.
+ * With `--no-power`, Baton only logs shutdowns and reboots, including that one. It does not pretend that they happened:
+ * groups that are up are still reported, nothing is released, and failed self-fencing is retried for as long as the
+ * agent runs. If the agent must exit, it does, and the dead man's switch keeps trying.
  *
  * @module
  */
@@ -61,7 +62,7 @@ export class FinalActions implements GroupHooks {
     private readonly blocks: Blocks,
   ) {}
 
-  /** Takes a new count from the driver. */
+  /** Takes the driver's updated count of power actions within the last hour. */
   counted(powerActions: number): void {
     if (this.#limited && powerActions < this.#limit) {
       this.local.say(warning({ kind: "power-allowed" }));
@@ -70,8 +71,8 @@ export class FinalActions implements GroupHooks {
   }
 
   /**
-   * Carries out a final action; `facts` name the group and the resource that the first two actions stop. Returns false
-   * if there is nothing to do, or if the action is only reported.
+   * Executes a final action. `facts` names the group and the resource for `stop-group` and `stop-resource`. Returns
+   * false if there is nothing to do, or if the action is only logged.
    */
   carryOut(action: FinalAction, cause: FinalCause, why: Why, facts: Facts = {}): boolean {
     if (action === "none") return false;
@@ -103,7 +104,7 @@ export class FinalActions implements GroupHooks {
   }
 
   resourceFailed(group: string, action: GroupFinalAction, cause: FinalCause, why: Why): boolean {
-    // A clean-up does not say which resource has failed, and is repeated anyway.
+    // A failed cleanup does not identify the resource that failed, and is retried anyway.
     const run = this.groups.find(({ name }) => name === group);
     if (why.kind === "cleanup-failed" && run && this.blocks.hasNew(run)) return false;
     return this.carryOut(action, cause, why, { group });
@@ -111,13 +112,13 @@ export class FinalActions implements GroupHooks {
 
   block(group: string): boolean {
     const run = this.groups.find(({ name }) => name === group);
-    // If the machine ends anyway, a block would only keep the group from the others.
+    // If the machine is going down anyway, a block would only keep the group from the other servers.
     if (!run || this.leave.power || !this.blocks.isHeldUpByNew(run)) return false;
     this.blocks.block(run);
     return true;
   }
 
-  /** A server that waits for the group is no reason to give up on the stop of a new resource. */
+  /** Ignores ready standbys while a new resource holds up the stop: they are no reason to give up on it. */
   #patient(run: GroupRun, backing: Backing): Backing {
     return this.blocks.isHeldUpByNew(run) ? { ...backing, othersReady: false } : backing;
   }
@@ -126,7 +127,7 @@ export class FinalActions implements GroupHooks {
     this.intents.want(group, { run: false }, by);
   }
 
-  /** Gives a group that is on its way down more time, or ends its time (`last_resort.ts`). */
+  /** Gives a stopping group more time, or ends that time (`last_resort.ts`). */
   watch(run: GroupRun): void {
     const { nowMs } = this.local;
     const { leftover, relaxedMs } = run;
@@ -147,7 +148,7 @@ export class FinalActions implements GroupHooks {
     const isConfirmed = nowMs < this.alternatives.backing(run).confirmedUntilMs;
     if (isConfirmed && nowMs - run.bornMs < patienceMs(run.timing)) return;
     if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
-    // The sweep goes on, and may yet succeed.
+    // If the action is withheld, the startup cleanup continues, and may yet succeed.
     if (!this.#withholds(this.#asLast(emergencyStop))) run.abandon(this);
   }
 
@@ -168,22 +169,23 @@ export class FinalActions implements GroupHooks {
     }
     this.#say(action, taken, why, { group });
     if (taken === "stop-service") return this.leave.force(why, null);
-    // Only the reboot counts towards the limit. Another server may rely on the action that the file asks for.
+    // Only a reboot that replaces a shutdown counts towards the limit. Another server may rely on the configured
+    // action.
     const counts = taken !== action;
     if (counts && !this.leave.power) this.state.powerActions += 1;
     this.leave.force(why, { action: taken, counts });
   }
 
   /**
-   * Replaces a shutdown by a reboot on the last server that could carry. There a machine that comes back is worth more
-   * than one that is off.
+   * Replaces a shutdown by a reboot if no other server could run the groups: a machine that comes back is then worth
+   * more than one that is off.
    */
   #asLast<Action extends FinalAction>(action: Action): Action | "reboot" {
     if (action !== "shutdown" || this.#limited) return action;
     return this.alternatives.lastServer() === undefined ? action : "reboot";
   }
 
-  /** Returns whether the action would end the machine and is only reported. */
+  /** Returns whether `--no-power` prevents the action, so that it is only logged. */
   #withholds(action: FinalAction): boolean {
     return this.local.noPower && (action === "shutdown" || action === "reboot");
   }
@@ -211,7 +213,7 @@ export class FinalActions implements GroupHooks {
     return this.state.powerActions >= this.#limit;
   }
 
-  /** Returns why the action is not carried out; undefined if it is. */
+  /** Returns why the action is suppressed; undefined if it is not. */
   #restraint(action: FinalAction, cause: FinalCause, group: string | undefined): Why | undefined {
     const frozen = this.groups.find((run) => run.frozen);
     if (frozen && (action === "shutdown" || action === "reboot")) {

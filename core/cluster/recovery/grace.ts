@@ -1,28 +1,32 @@
 /**
- * The grace of a start. A start command returns long before a real service answers, so a start waits for monitors:
+ * The grace period after a start. A start command returns long before a real service answers, so a start waits for
+ * monitors in two places:
  *
- * - A resource with a `check` counts as started when that has passed. If it does not pass in time, the start has failed.
- * - After the last resource the group waits for the other monitors of what was started. Until each has passed once, or
- *   its own time is over, its failures do not count, and the status of the group is `online-pending`.
+ * - A resource with a `check` counts as started when that check has passed. If it does not pass in time, the start has
+ *   failed.
+ * - After the last resource, the group waits for the other monitors of the started resources. Until each has passed
+ *   once, or its grace period is over, its failures do not count, and the group's status is `online-pending`.
  *
- * In the second wait the phase is `online` already: the group can be moved, drained and stopped, and the monitors that
- * have passed, or have no grace, recover it. No rule about ownership knows of either wait.
+ * During the second wait, the group's phase is already `online`: it can be moved, drained and stopped, and the monitors
+ * that have passed, or have no grace period, recover it. Neither wait affects the rules on which server may run the
+ * group.
  *
- * Only a check that began after the start ends a wait, because the monitor starts anew. Every wait ends: with the time
- * of the grace, or sooner if the service dies, or the monitor is suspended, removed or made to fail.
+ * Only a check that began after the start ends a wait, because the monitor is restarted. Every wait ends: with the
+ * grace period, or sooner if the service dies, or the monitor is suspended, removed or forced to fail.
  *
- * Two starts have a shorter budget. A local restart is given up early while a standby is ready. And during an incident
- * (`incident.ts`) the start goes on early without its check. Only a failed check ends a budget, and progress extends it.
+ * Two kinds of start have a shorter time budget. A local restart is given up early while a standby is ready. And during
+ * an incident (the check has already failed on some server, `incident.ts`), the start continues early without its
+ * check. A budget expires only on a failed check, and progress of the service extends it.
  *
  * @module
  */
 import type { EngineVerdict, Failure } from "../events.ts";
 import type { ClusterSpec, MonitorSpec } from "../spec.ts";
 
-/** The number of a failure that is a time-out. */
+/** The numeric code of a timeout. */
 const TIMEOUT_CODE = 6;
 
-/** During a grace the pause between two checks is this share of the wait so far, within these bounds. */
+/** During a grace period, the delay between two checks is this share of the wait so far, within these bounds. */
 export const GRACE_PAUSE = { share: 0.1, leastMs: 25, mostMs: 1_000 } as const;
 /** The budgets of a local restart and of a start during an incident, as multiples of the usual start time. */
 export const RESTART_BUDGET = { factor: 3, leastMs: 5_000 } as const;
@@ -36,7 +40,7 @@ export interface Start {
   isRestart: boolean;
 }
 
-/** The grace of one monitor. */
+/** The grace period of one monitor. */
 export interface Grace extends Start {
   sinceMs: number;
   /** When the service last showed progress, and when the check last failed. At first both are `sinceMs`. */
@@ -57,14 +61,18 @@ export function incidentBudgetMs(usualMs: number): number {
   return Math.max(INCIDENT_BUDGET.leastMs, INCIDENT_BUDGET.factor * usualMs);
 }
 
-/** Returns whether a check has failed after the budget. A long crash recovery may be quiet for as long as it has worked. */
+/**
+ * Returns whether a check has failed after the budget ran out. The budget counts from the latest progress, and a long
+ * crash recovery may show none for as long as it has worked so far.
+ */
 export function isSpent({ sinceMs, progressMs, failedMs, failures }: Grace, budgetMs: number): boolean {
   return failures > 0 && failedMs - progressMs >= Math.max(budgetMs, progressMs - sinceMs);
 }
 
 /**
- * Returns the usual start time after a start that has passed at `nowMs`. One quick start at most halves it. A restart
- * never lowers it, because it may have left the slow resource running; nor does a crash recovery raise it.
+ * Returns the new estimate of the usual start time, after a start whose check passed at `nowMs`. One quick start at
+ * most halves it. A restart never lowers it, because it may have left the slow resource running, and a crash recovery
+ * does not raise it.
  */
 export function usualStartMs(before: number | null, grace: Grace, nowMs: number): number {
   const tookMs = Math.round(nowMs - grace.beganMs);
@@ -83,7 +91,7 @@ export function checkOf({ monitors }: ClusterSpec, group: string, resource: stri
   return monitors.find(({ checks }) => checks?.group === group && checks.resource === resource);
 }
 
-/** Returns the monitors that start anew when these resources of a group have been started. */
+/** Returns the monitors that are restarted when these resources of a group have been started. */
 export function monitorsAfterStart(spec: ClusterSpec, group: string, started: readonly string[]): MonitorSpec[] {
   return spec.monitors.filter(({ graceMs, startDelayMs, checks, recovery: { target } }) =>
     !checks && (graceMs !== undefined || (startDelayMs ?? 0) > 0) && "group" in target && target.group === group &&
@@ -91,7 +99,10 @@ export function monitorsAfterStart(spec: ClusterSpec, group: string, started: re
   );
 }
 
-/** Returns the failure of a start whose check has not passed in time. Without a verdict it names the check. */
+/**
+ * Returns the failure of a start whose check has not passed in time. Without a verdict, its message is the check's
+ * name.
+ */
 export function failedStart(monitor: string, { latest }: Grace): Failure {
   const { code = TIMEOUT_CODE, symptom = "too-slow", message = monitor } = latest ?? {};
   return { code, symptom, message };

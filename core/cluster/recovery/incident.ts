@@ -1,10 +1,11 @@
 /**
- * An incident lasts from the moment a server gives up on a check until that check passes on any server. The servers
- * share where it has failed, so that a group tries each of them and then stays up where it is.
+ * Keeps a group from failing over endlessly when its check fails on every server. An *incident* lasts from the moment a
+ * server gives up on a check until that check passes on any server. The servers share the list of where it has failed,
+ * so that the group tries each of them and then stays up where it is.
  *
- * The server that has the group, or had it last, has the authoritative list, and the standbys copy it. They don't copy
- * from each other, which would revive an incident that is over. Only an agent that has just started takes the list of
- * a standby. No rule about ownership reads it: a lost list costs another round of failovers.
+ * The server that runs the group, or ran it last, has the authoritative list, and the standbys copy it. They don't copy
+ * from each other, which could revive an incident that is over. Only an agent that has just started accepts a standby's
+ * list. The list has no effect on safety: losing it only costs another round of failovers.
  *
  * @module
  */
@@ -12,14 +13,14 @@ import { decided, type GroupNews, type IncidentNews } from "../protocol/message.
 import type { Peers } from "../protocol/peers.ts";
 import type { MonitorSpec } from "../spec.ts";
 
-/** The first and the longest pause before another attempt to recover a service that is kept up. It doubles. */
+/** The first and the longest delay before another attempt to recover a service that is left running. It doubles. */
 export const RETRY_PAUSE = { firstMs: 60_000, mostMs: 3_600_000 } as const;
 
 /** The incident of one monitor, as one server knows it. */
 export interface Incident {
   /** The servers that have given up on the check. Empty if there is no incident. */
   failedOn: readonly string[];
-  /** The further attempts of this server, and when the next one is due; null if none is scheduled. */
+  /** The number of this server's further attempts, and when the next one is due; null if none is scheduled. */
   retries: number;
   retryMs: number | null;
   /** True if the next failover may go to a server on which the check has failed. */
@@ -36,7 +37,7 @@ export function addFailed(incident: Incident, server: string): void {
   if (!incident.failedOn.includes(server)) incident.failedOn = [...incident.failedOn, server].sort();
 }
 
-/** Returns whether the pause before the next attempt is over. The first call begins it. */
+/** Returns whether the delay before the next attempt is over. The first call starts the delay. */
 export function isRetryDue(incident: Incident, nowMs: number): boolean {
   incident.retryMs ??= nowMs + Math.min(RETRY_PAUSE.mostMs, RETRY_PAUSE.firstMs * 2 ** incident.retries);
   return nowMs >= incident.retryMs;
@@ -72,7 +73,9 @@ export class IncidentReports {
     return latest?.report;
   }
 
-  /** Returns the servers to which a failover would be in vain. A monitor that runs on a standby may recover there. */
+  /**
+   * Returns the servers to which a failover would not help. A monitor that also runs on a standby may recover there.
+   */
   futile(monitor: MonitorSpec, { failedOn, revisits }: Incident): readonly string[] {
     if (revisits) return [];
     if (monitor.timing === "active") return failedOn;
@@ -81,7 +84,7 @@ export class IncidentReports {
     );
   }
 
-  /** Incidents came with the same release as waivers. */
+  /** Returns whether a peer's release reports incidents. That is so if it sets the heartbeat flag `waivers`. */
   #reports(server: string): boolean {
     return this.peers.heartbeat(server)?.waivers === true;
   }
@@ -91,7 +94,10 @@ function reportIn(news: GroupNews | undefined, { name }: MonitorSpec): IncidentN
   return news?.incidents?.find(({ monitor }) => monitor === name);
 }
 
-/** Infers it for an earlier release: from its request for a failover, or from a failed start during an incident. */
+/**
+ * For a peer with an earlier release, infers this from its request for a failover, or from a failed start during an
+ * incident.
+ */
 function hasGivenUp(server: string, news: GroupNews, { name }: MonitorSpec, { failedOn }: Incident): boolean {
   const { intent: { by, version }, served, status } = news;
   if (status === "online-failure" && failedOn.length > 0) return true;

@@ -1,14 +1,14 @@
 /**
- * Holds failed checks back while an administrator restarts or upgrades a service, so that no recovery interferes. The
- * agent reports what the service manager says. A service is tracked only between the end of Baton's start and the
- * beginning of its stop, so any job in that time was started by someone else.
+ * Withholds failed checks while an administrator restarts or upgrades a service, so that no recovery interferes. The
+ * agent passes on the reports of the service manager (systemd or Windows). A service is tracked only between the end of
+ * Baton's start and the beginning of its stop, so any job in that time was started by someone else.
  *
  * A failure is withheld while the job lasts, and afterwards until the monitor passes once. That also covers a check
  * that failed just before the job ended, and a restart that was too quick to be seen. One wait lasts at most
  * `maintenanceWait`, however many jobs follow each other. Then the failures count, and the recovery's stop cancels the
  * job. A crash ends the wait at once.
  *
- * Leases and self-fencing don't depend on verdicts, so nothing here can delay them.
+ * Leases and self-fencing don't depend on check results, so nothing here can delay them.
  *
  * @module
  */
@@ -68,9 +68,10 @@ export interface Inquiry {
   /** The resources whose service manager the agent queries. */
   resources: readonly string[];
   /**
-   * `nothing`: the verdict is judged at once. `order`: it only must not overtake earlier ones. After either, the agent
-   * queries in the background, because an unnoticed restart would excuse the next failure. `recent`: the verdict waits
-   * for a report, which may be a cached one. `fresh`: only a report from after the check can rule a job out.
+   * `nothing`: the verdict is judged at once. `order`: it must merely not overtake earlier ones. In both cases the
+   * agent then queries in the background, because an unnoticed restart would excuse the next failure. `recent`: the
+   * verdict waits for a report, which may be a cached one. `fresh`: only a report from after the check can rule out a
+   * job.
    */
   needs: "nothing" | "order" | "recent" | "fresh";
 }
@@ -115,7 +116,7 @@ export class Maintenance {
     this.#byResource.get(resource)?.reported(report);
   }
 
-  /** Returns what the agent has to find out before it hands a verdict over. */
+  /** Returns what the agent must query before it passes a verdict to the engine. */
   inquiry(name: string, verdict: EngineVerdict): Inquiry {
     const monitor = this.#monitor(name);
     if (isFailedExtra(verdict)) return { resources: [], needs: "nothing" };
@@ -123,7 +124,7 @@ export class Maintenance {
     if (resources.length === 0 || !monitor || monitor.forcedBy !== null) return { resources: [], needs: "nothing" };
     if (isAnswer(verdict)) return { resources, needs: monitor.grace ? "nothing" : "order" };
     if (!mayBeExcused(monitor, verdict)) return { resources: [], needs: "nothing" };
-    // A monitor that keeps failing in the same way must not cost a process each time.
+    // A monitor that keeps failing in the same way must not spawn a query process each time.
     const isRepeated = monitor.status === verdict.status && monitor.symptom === verdict.symptom;
     return { resources, needs: isRepeated ? "recent" : "fresh" };
   }
@@ -151,7 +152,7 @@ export class Maintenance {
     return { ...verdict, status: "error", code: SERVICE_CODE, symptom: "service-down", message };
   }
 
-  /** Returns the waits, for the status of every server. */
+  /** Returns the maintenance waits in progress, which every server's status shows. */
   troubles(): Trouble[] {
     return this.#services.flatMap((service) => service.trouble() ?? []);
   }
@@ -270,7 +271,7 @@ class Service {
     if (report?.work !== undefined) return true;
     const agoMs = this.local.nowMs - jobSeenMs;
     if (report?.state !== "running") return report?.detail === "stopped" && agoMs < JOB_GAP_MS;
-    // A recovery that is under way keeps its pace, also if its own script has restarted the service.
+    // A recovery in progress is not delayed, even if its own script has restarted the service.
     if (status === "error" && kept === null) return false;
     return agoMs < this.spec.waitMs && (passedMs.get(name) ?? -Infinity) < jobSeenMs;
   }
@@ -309,7 +310,7 @@ function isAnswer(verdict: EngineVerdict): boolean {
   return isPass(verdict) || isRefusal(verdict);
 }
 
-/** A start has its own time limit. */
+/** Returns whether maintenance could excuse the failure. During a start it can't: a start has its own time limit. */
 function mayBeExcused({ grace }: MonitorState, { symptom }: EngineVerdict): boolean {
   return !grace && !NEVER_WITHHELD.includes(symptom);
 }

@@ -1,11 +1,12 @@
 /**
- * Monitors and the consequences of their verdicts. The first failures are forgiven (`retries`). Then each further
- * failure takes one step of the recovery (`escalation.ts`). The counts belong to this server and go back to zero when
- * the service has answered `successes` checks in a row. During a grace (`grace.ts`) no failure counts.
+ * One monitor on this server: turns its check results ("verdicts") into a status and into recovery steps. The first
+ * failures are tolerated (`retries`). Each further failure takes one recovery step (`escalation.ts`). The counts are
+ * local to this server, and are reset when the service has answered `successes` checks in a row. During a grace period
+ * (`grace.ts`), no failure counts.
  *
- * No step is taken that can't help: while the service waits for its mirror, is overloaded, recovers by itself or says
- * that it is starting, when only the check was refused, or when the same step has been in vain in this incident
- * (`incident.ts`).
+ * Steps that can't help are skipped: while the service waits for its mirror, is overloaded, recovers by itself or
+ * reports that it is starting, when only the check's credentials were refused, or when the same step has already failed
+ * in this incident (`incident.ts`). A service that is left running although its check fails is called *kept*.
  *
  * @module
  */
@@ -40,12 +41,12 @@ import type { Said } from "../reasons/kinds.ts";
 import type { Why } from "../reasons/why.ts";
 import type { MonitorSpec } from "../spec.ts";
 
-/** The state of a monitor as it is shown. */
+/** The displayed status of a monitor. */
 export type MonitorStatus = "normal" | "warning" | "error" | "unknown" | "offline";
 
-/** Share of its timeout from which on a check is reported as slow. */
+/** A check that takes more than this share of its timeout is reported as slow. */
 const SLOW_SHARE = 0.8;
-/** The longest wait for a running service that is starting or blocked, if the monitor has no grace. */
+/** The longest wait for a running service that is starting or blocked, if the monitor has no grace period. */
 const DEFERRAL_MS = 60_000;
 
 /** The results of one monitor on this server. */
@@ -55,7 +56,7 @@ export interface MonitorState {
   running: boolean;
   message: string;
   code: number | undefined;
-  /** The code and the symptom in the latest line of the journal. */
+  /** The code and the symptom that were last logged. */
   saidCode?: number | undefined;
   saidSymptom?: EngineVerdict["symptom"];
   symptom: string | undefined;
@@ -69,9 +70,9 @@ export interface MonitorState {
   answers: number;
   /** Null if no start waits for the monitor. */
   grace: Grace | null;
-  /** The operator who makes the monitor fail, whatever it finds. */
+  /** The operator who forces the monitor to fail, whatever its checks find. */
   forcedBy: string | null;
-  /** True if the journal knows that its checks are slow. */
+  /** True if it has been logged that the checks are slow. */
   toldSlow: boolean;
   escalation: EscalationState;
   /** Whether the service has answered since its latest start; null if this agent has seen neither. */
@@ -80,13 +81,13 @@ export interface MonitorState {
   startTookMs: number | null;
   /** Why the group counts as serving although the monitor is in error; null if it does not. */
   kept: Kept | null;
-  /** The end of a grace that the group has stopped waiting for. No step is taken before it. */
+  /** If the group has stopped waiting for a grace period early: when that period ends. No step is taken before then. */
   patientUntilMs: number;
   /** When the recovery was first deferred since the latest pass; null if it was not. */
   deferredMs: number | null;
   /** When the service last did I/O while its check failed. */
   busyMs: number;
-  /** When the mirror of the group was last seen to hold writes back. */
+  /** When the group's mirror was last seen holding writes. */
   mirrorWaitedMs: number;
   incident: Incident;
   probation: Probation;
@@ -139,7 +140,7 @@ export class MonitorRun {
     this.escalation = new Escalation(spec, state.escalation, local, hands);
   }
 
-  /** Ends the monitor, which is no longer in the file. */
+  /** Stops the monitor's checks, for example because it is no longer configured. */
   end(): void {
     if (this.state.running) this.local.order({ do: "monitor", monitor: this.spec.name, run: false });
     this.state.running = false;
@@ -154,7 +155,7 @@ export class MonitorRun {
     return this.spec.timing === "always" || this.hands.targetActive(this.spec.recovery.target);
   }
 
-  /** Orders the monitor to start or stop. */
+  /** Starts or stops the monitor, so that it runs exactly when it should. */
   follow(): void {
     const wanted = this.wanted;
     if (wanted === this.state.running) return;
@@ -171,11 +172,11 @@ export class MonitorRun {
     this.local.order({ do: "monitor", monitor: this.spec.name, run: wanted });
   }
 
-  /** Starts the monitor anew because its target has just started, with a grace if it has one. */
+  /** Restarts the monitor because its target has just started, with a grace period if it has one. */
   started(start: Start): void {
     if (!this.wanted) return;
     const { name: monitor, graceMs } = this.spec;
-    // A check that is in flight says nothing of this start.
+    // A check that is in flight says nothing about this start.
     this.end();
     this.state.running = true;
     this.state.failures = 0;
@@ -193,7 +194,7 @@ export class MonitorRun {
     this.local.order({ do: "monitor", monitor, run: true, ...(this.state.grace ? { grace: true } : {}) });
   }
 
-  /** Ends the grace, if there is one. */
+  /** Ends the grace period, if there is one. */
   endGrace(): void {
     if (!this.state.grace) return;
     this.state.grace = null;
@@ -201,15 +202,16 @@ export class MonitorRun {
   }
 
   /**
-   * Ends a grace whose time is over, or whose service has died. For a check it returns the failure of the start. The
-   * failures of another monitor count now, so that a service that never came up is recovered without being called
-   * online first. While the agent `isLate`, a pass may be waiting in its queue, so the grace lasts up to twice as long.
+   * Ends a grace period that has expired, or whose service has died. For a resource's `check`, returns the failure of
+   * the start. Any other monitor's failures count from now, so that a service that never came up is recovered without
+   * first being reported online. While the agent lags (`isLate`), a pass may be waiting in its queue, so the grace
+   * period lasts up to twice as long.
    */
   watchGrace(isLate: boolean): Failure | undefined {
     const { grace, forcedBy } = this.state;
     const { name: monitor, graceMs: withinMs = 0, checks, retries } = this.spec;
     if (!grace) return undefined;
-    // An operator who tries a recovery out is not kept waiting.
+    // An operator who forces a failure to test the recovery is not kept waiting.
     const isCertain = (forcedBy !== null && grace.failures > 0) || grace.latest?.died === true;
     const afterMs = Math.round(this.local.nowMs - grace.sinceMs);
     const isOver = this.local.nowMs - grace.sinceMs >= (isLate ? 2 : 1) * withinMs;
@@ -222,7 +224,7 @@ export class MonitorRun {
     else if (!isCertain) {
       this.local.say(warning({ kind: "restart-given-up", monitor, afterMs, usualMs: this.state.startTookMs ?? 0 }));
     }
-    // A check that could not find out has found nothing wrong.
+    // An unknown result is not a failure.
     if (grace.latest !== null && grace.failures === 0) return undefined;
     if (checks && !keeps) {
       this.giveUp();
@@ -238,7 +240,7 @@ export class MonitorRun {
     const { adaptive, checks } = this.spec;
     const { incident, startTookMs } = this.state;
     if (incident.failedOn.length > 0 && this.#mayKeep(this.state)) {
-      // A resource that needs the service would fail, and take down a start that is only slow.
+      // A resource that needs the service would fail, and so abort a start that is merely slow.
       if (checks && this.hands.hasFragileDependent(checks)) return false;
       return isSpent(grace, incidentBudgetMs(startTookMs ?? 0));
     }
@@ -251,31 +253,34 @@ export class MonitorRun {
     if (this.spec.adaptive?.keepsService && this.state.forcedBy === null) addFailed(this.state.incident, this.local.me);
   }
 
-  /** Returns whether the failure may be the check's own, and the configuration lets the service stay up then. */
+  /** Returns whether the check itself may be at fault, and the configuration lets the service stay up in that case. */
   #mayKeep(found: Symptomatic): boolean {
     return this.spec.adaptive?.keepsService === true && this.state.forcedBy === null && !isConclusive(found) &&
       !this.hands.isUnfit(this.spec);
   }
 
-  /** Returns whether the service stays up: a failover has been in vain, or a start has and there is no standby. */
+  /** Returns whether the service stays up: a failover has not helped, or a start has not and there is no standby. */
   #keeps(verdict: EngineVerdict): boolean {
     const { name, checks, recovery: { target } } = this.spec;
     const { incident, hasAnswered, escalation: { finished } } = this.state;
     if (!this.#mayKeep(verdict) || !(checks || this.hands.targetActive(target))) return false;
     if (incident.failedOn.length > 0) return true;
-    // A failed start fails over whatever the counts of the recovery are.
+    // A failed start fails over regardless of the recovery's counts.
     if (checks && hasAnswered === false && !finished) return !this.hands.canFailOver(target, name);
     return (hasAnswered === false || finished) && !this.escalation.mayFailOver;
   }
 
-  /** Under `healthy` a refusal counts, because the check can't confirm the role of this server. */
+  /**
+   * Returns whether a failure is a harmless refusal of the check. For a monitor listed under `healthy` it is not
+   * harmless, because the check then can't confirm this server's role.
+   */
   #isOnlyRefused(verdict: EngineVerdict): boolean {
     const { name, recovery: { onUnknown } } = this.spec;
     return isRefusal(verdict) && onUnknown !== "recover" &&
       !this.local.spec.groups.some(({ healthy }) => healthy?.monitors.includes(name));
   }
 
-  /** Notes that the service has answered, which ends the grace and the incident. */
+  /** Notes that the service has answered, which ends the grace period and the incident. */
   #answered(): void {
     this.endGrace();
     this.#endPatience();
@@ -305,7 +310,7 @@ export class MonitorRun {
     this.state.deferredMs = null;
   }
 
-  /** Makes the monitor fail for an operator, or ends that. Returns why it can't. */
+  /** Forces the monitor to fail for an operator, or ends that (`clear`). Returns why the request is refused. */
   force(clear: boolean, by: string): Why | undefined {
     const { name } = this.spec;
     const { me } = this.local;
@@ -323,7 +328,7 @@ export class MonitorRun {
       status: "error",
       message: `${this.state.forcedBy} forced this failure; the actual check result is: ${found.status}`,
     };
-    // An unconfirmed role takes no address away, but none may come up on it.
+    // An unconfirmed role does not take an address down, but must not let one come up.
     if (verdict.symptom === "role-unknown" && this.spec.checks && this.state.grace) {
       const { message, symptom, code } = verdict;
       Object.assign(this.state, { message, symptom, code: shownCode("error", code) });
@@ -332,14 +337,15 @@ export class MonitorRun {
     if (isPass(verdict)) this.#passed();
     const { successes = 1, recovery: { onUnknown, onTimeout = onUnknown } } = this.spec;
     this.state.passes = verdict.status === "normal" ? Math.min(this.state.passes + 1, successes) : 0;
-    // Until then the status keeps the words of what was wrong.
+    // Until enough checks have passed, the status keeps the message of the failure.
     if (verdict.status === "normal" && this.state.passes < successes) return;
     const policy = verdict.timedOut ? onTimeout : onUnknown;
     const status = verdict.status === "unknown" && policy === "recover" ? "error" : verdict.status;
     this.state.message = verdict.message;
     this.state.symptom = status === "normal" ? undefined : verdict.symptom;
     this.state.stopped = verdict.stopped === true;
-    // Outside of a `check`, a time-out that only `onTimeout` makes a failure keeps the number of an unknown result.
+    // Except for a resource's `check`, a timeout that only `onTimeout` turns into a failure keeps the code of an
+    // unknown result.
     this.state.code = shownCode(this.spec.checks || onUnknown === "recover" ? status : verdict.status, verdict.code);
     switch (status) {
       case "normal":
@@ -376,14 +382,14 @@ export class MonitorRun {
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, "script-only");
   }
 
-  /** Returns whether the mirror has held writes back during the check. */
+  /** Returns whether the mirror held writes during the check. */
   #overlapsMirrorWait(verdict: EngineVerdict): boolean {
     const { nowMs, spec: { timing } } = this.local;
     // The wait may have lasted until the step after the one that saw it.
     return mayBeStall(verdict) && nowMs - (verdict.took?.ms ?? 0) <= this.state.mirrorWaitedMs + timing.intervalMs;
   }
 
-  /** Returns whether the failure does not count. A slow disk of the standby shows only in blocked processes. */
+  /** Returns whether the mirror excuses the failure. A slow disk on the standby shows only as blocked processes. */
   #waitsForMirror(verdict: EngineVerdict): boolean {
     if (this.state.forcedBy !== null) return false;
     const isHeld = this.#overlapsMirrorWait(verdict);
@@ -391,7 +397,9 @@ export class MonitorRun {
     return this.#defer("mirror") || isHeld;
   }
 
-  /** Defers the recovery of a running service. Returns false once it has had as long as a start gets. */
+  /**
+   * Defers the recovery of a running service. Returns false once it has been deferred for as long as a start may take.
+   */
   #defer(because: "mirror" | "starting" | "overload" | "progress"): boolean {
     const { name: monitor, graceMs = DEFERRAL_MS } = this.spec;
     if (this.state.deferredMs === null) this.local.say(info({ kind: "recovery-deferred", monitor, because }));
@@ -439,7 +447,9 @@ export class MonitorRun {
     this.escalation.escalate({ kind: "monitor-error", monitor, failure: this.#said(verdict) }, this.#steps(verdict));
   }
 
-  /** Returns whether the service seems to recover from a crash by itself. It may be quiet for as long as it has worked. */
+  /**
+   * Returns whether the service seems to be in crash recovery. It may show no I/O for as long as it has worked so far.
+   */
   #isRecovering(verdict: EngineVerdict): boolean {
     if (!mayBeRecovery(verdict) || this.state.forcedBy !== null) return false;
     const { nowMs } = this.local;
@@ -468,8 +478,8 @@ export class MonitorRun {
   }
 
   /**
-   * A service that is kept up may really be broken. After growing pauses, this allows a failover to a server that has
-   * not tried the check, or a restart if no process runs or no other server has confirmed the failure.
+   * A kept service may really be broken. After growing delays, this allows a failover to a server that has not tried
+   * the check, or a restart if no process runs or no other server has confirmed the failure.
    */
   #retry(verdict: EngineVerdict): "reactivations" | "failovers" | undefined {
     const { name, checks, adaptive, recovery: { target, maxFailovers, maxReactivations } } = this.spec;
@@ -491,7 +501,7 @@ export class MonitorRun {
     return step;
   }
 
-  /** Counts a failure. Returns whether the monitor is in error by it. */
+  /** Counts a failure. Returns whether the monitor is now in error. */
   #countFailure(verdict: EngineVerdict): boolean {
     this.state.failures += 1;
     const { name: monitor, retries } = this.spec;
@@ -508,7 +518,7 @@ export class MonitorRun {
   #become(status: MonitorStatus, verdict: EngineVerdict): void {
     const { status: before, code, saidCode, saidSymptom } = this.state;
     if (status !== "error") this.state.kept = null;
-    // A check that can't tell may do so for another reason than at first.
+    // An unknown result is logged again if its cause has changed.
     if (before === status && (status !== "unknown" || (code === saidCode && verdict.symptom === saidSymptom))) return;
     this.state.saidCode = code;
     this.state.saidSymptom = verdict.symptom;
@@ -522,7 +532,7 @@ export class MonitorRun {
     else this.local.say(warning({ kind: "monitor-unknown", monitor, failure }));
   }
 
-  /** Returns what the check has said, with the number that is shown. */
+  /** Returns the check's failure, with the code that is displayed. */
   #said({ symptom, message }: EngineVerdict): Said {
     const { code } = this.state;
     return { ...(code === undefined ? {} : { code }), ...(symptom === undefined ? {} : { symptom }), message };

@@ -1,5 +1,6 @@
 /**
- * All monitors of one server, and the actions with which their recovery reaches the groups.
+ * Manages all monitors of one server: starts and stops them with their targets, lets starts wait for them, and applies
+ * their recovery steps to the groups. `monitor_run.ts` handles the results of a single monitor.
  *
  * @module
  */
@@ -47,7 +48,7 @@ export class Monitors implements RecoveryHands {
     this.#adaptive = Map.groupBy(this.monitors.filter(({ spec }) => spec.adaptive), ({ spec }) => groupOf(spec));
   }
 
-  /** Stops the monitors that are missing in the new file. */
+  /** Stops the monitors that the new configuration no longer has. */
   end(specs: readonly MonitorSpec[]): void {
     for (const run of this.monitors) if (!specs.some(({ name }) => name === run.spec.name)) run.end();
   }
@@ -56,7 +57,7 @@ export class Monitors implements RecoveryHands {
     const found = this.find(monitor);
     if (found?.spec.adaptive) this.#watchMirror(found);
     found?.judge(verdict);
-    // What waits for the group can go on in this very step.
+    // A start that waits for this monitor can then continue in the same step.
     if (!this.leaving()) this.#watchStarts();
   }
 
@@ -71,7 +72,7 @@ export class Monitors implements RecoveryHands {
     this.find(monitor)?.escalation.ran(request, failure);
   }
 
-  /** Forgets the recoveries of a group so far, because an operator asked for it. */
+  /** Clears a group's recovery history, at an operator's request. */
   reset(group: string): void {
     for (const { spec: { recovery: { target } }, escalation, state } of this.monitors) {
       if (!this.#targets(target).some(({ name }) => name === group)) continue;
@@ -86,7 +87,7 @@ export class Monitors implements RecoveryHands {
     return standing?.suspend !== undefined && silencerOf(standing, this.find(monitor)!.spec) !== undefined;
   }
 
-  /** Makes a monitor fail for an operator, or ends that. Returns why it can't. */
+  /** Forces a monitor to fail for an operator, or ends that (`clear`). Returns why the request is refused. */
   force(monitor: string, clear: boolean, by: string): Why | undefined {
     const run = this.find(monitor);
     const suspension = clear ? undefined : suspensionIn(this.local.durable.standing, monitor);
@@ -95,7 +96,7 @@ export class Monitors implements RecoveryHands {
     return { kind: "no-monitor", monitor, monitors: this.monitors.map(({ spec }) => spec.name) };
   }
 
-  /** Starts and stops monitors as their targets come and go. A server that leaves starts none. */
+  /** Starts and stops monitors as their targets come and go. An agent that is shutting down starts none. */
   follow(leaving: boolean): void {
     if (!leaving) this.#watchStarts();
     for (const monitor of this.monitors) {
@@ -108,7 +109,7 @@ export class Monitors implements RecoveryHands {
     }
   }
 
-  /** Returns the incidents of a group, for the heartbeat. */
+  /** Returns a group's incidents (where its checks have failed, `incident.ts`), for the heartbeat. */
   incidents(run: GroupRun): IncidentNews[] {
     return (this.#adaptive.get(run.name) ?? []).flatMap(({ spec, state }) => {
       const { name: monitor, incident: { failedOn }, hasAnswered, running, startTookMs } = state;
@@ -120,7 +121,7 @@ export class Monitors implements RecoveryHands {
 
   #learnIncident({ spec, state, escalation }: MonitorRun): void {
     const run = this.#groupOf(spec);
-    // Its own results count more than what the others remember.
+    // This server's own results take precedence over its peers' reports.
     if (!run || (run.active && state.hasAnswered !== null) || (state.running && !isUnproven(state))) return;
     const isNewAgent = state.hasAnswered === null && state.incident.failedOn.length === 0 &&
       (run.phase === "sweeping" || run.phase === "adopting" || isOnline(run));
@@ -139,7 +140,10 @@ export class Monitors implements RecoveryHands {
     return new IncidentReports(this.peers, name, spec.servers);
   }
 
-  /** Writes stall from the moment the other copy is out of reach, seconds before the mirror reports it. */
+  /**
+   * Notes when the mirror holds writes. They stall as soon as the other replica is unreachable, seconds before the
+   * mirror reports it.
+   */
   #watchMirror({ spec, state }: MonitorRun): void {
     const copy = state.running ? this.copies.seen.get(groupOf(spec) ?? "") : undefined;
     if (!copy) return;
@@ -151,7 +155,7 @@ export class Monitors implements RecoveryHands {
 
   #watchProbation({ state }: MonitorRun): void {
     const { probation } = state;
-    // An operator's request has cleared the errors.
+    // Drop the groups whose errors an operator's request has cleared.
     probation.groups = probation.groups.filter((group) => this.#byName.get(group)?.errors);
     for (const group of watchProbation(probation, state.running && !isUnproven(state), this.local.nowMs)) {
       this.#byName.get(group)?.pardon();
@@ -196,7 +200,7 @@ export class Monitors implements RecoveryHands {
   }
 
   targetActive(target: RecoveryTarget): boolean {
-    // This does the same as `#targets` without a list, because each monitor asks in each step.
+    // Equivalent to using `#targets`, but builds no list, because each monitor calls this in each step.
     if (target.kind !== "group" && target.kind !== "resource") return this.groups.some(isOnline);
     const run = this.#byName.get(target.group);
     return run !== undefined && isOnline(run) && (target.kind === "group" || run.carries(target.resource));
@@ -306,7 +310,7 @@ export class Monitors implements RecoveryHands {
     return this.monitors.find(({ spec }) => spec.name === monitor);
   }
 
-  /** Returns the groups here that the target means. */
+  /** Returns the groups that a recovery target refers to. */
   #targets(target: RecoveryTarget): GroupRun[] {
     switch (target.kind) {
       case "local-server":

@@ -1,6 +1,7 @@
 /**
- * Damps `failback: auto`. A server that has lost a group to a monitor gets it back once that monitor has passed there
- * for a while. The wait grows with each relapse. Only a monitor that also runs on a standby can show a recovery.
+ * Keeps `failback: auto` from flapping. A server from which a monitor has failed a group over gets it back only once
+ * that monitor has passed there for a while: the *probation*. The wait grows with each relapse. Only a monitor that
+ * also runs on a standby can show that the server has recovered.
  *
  * @module
  */
@@ -12,10 +13,10 @@ const HOUR_MS = 3_600_000;
 
 /** The probation of one server with one monitor. */
 export interface Probation {
-  /** The groups that wait for it, once for each error that it has recorded. Empty if it is over. */
+  /** The groups that wait for the probation to end, with one entry per recorded error. Empty if it is over. */
   groups: readonly string[];
   relapses: number;
-  /** Since when the monitor passes; null if it does not. */
+  /** Since when the monitor has been passing; null if it is not. */
   sinceMs: number | null;
   endedMs: number;
 }
@@ -30,7 +31,7 @@ export function probationMs({ relapses }: Probation): number {
   return Math.min(HOUR_MS, FIRST_MS * GROWTH ** relapses);
 }
 
-/** Notes that the monitor has sent a group away. */
+/** Notes that the monitor has failed a group over. */
 export function beginProbation(probation: Probation, group: string, nowMs: number): void {
   if (probation.groups.length === 0) {
     probation.relapses = nowMs - probation.endedMs < HOUR_MS ? probation.relapses + 1 : 0;
@@ -39,7 +40,7 @@ export function beginProbation(probation: Probation, group: string, nowMs: numbe
   probation.sinceMs = null;
 }
 
-/** Follows the monitor. Returns the groups that may come back now. */
+/** Updates the probation with the monitor's state. Returns the groups that may fail back now. */
 export function watchProbation(probation: Probation, passes: boolean, nowMs: number): readonly string[] {
   const { groups } = probation;
   probation.sinceMs = passes ? probation.sinceMs ?? nowMs : null;

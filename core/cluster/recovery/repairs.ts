@@ -1,15 +1,15 @@
 /**
  * Repairs an address in place when its monitor finds that it was changed in the cloud. Nothing stops, so the clients
- * keep their connections. The failure does not count yet: the agent answers the order `repair` with the verdict of a
+ * keep their connections. The failure does not count yet: the agent answers the command `repair` with the verdict of a
  * second check, or with the original one if the repair has failed.
  *
  * ## Why a repair can't take the address from the next active server
  *
  * A repair repeats the cloud call of a start, under the same rules (`core/agent/groups/group_orders.ts`):
  *
- * 1. It begins only while the whole group is up here, with a lease, and no order has been given since.
+ * 1. It begins only while the whole group is up here, with a lease, and no command has been issued since.
  * 2. Each call checks the lease again when its connection is up (`core/aws/lease.ts`).
- * 3. The dead man's switch is first told that it must not release the group. That lasts until the repair has ended and
+ * 3. The dead man's switch is first instructed not to release the group. That lasts until the repair has ended and
  *    every call has been answered or has timed out.
  * 4. A planned stop, and so the release, waits for the repair to end. Self-fencing aborts it.
  *
@@ -76,7 +76,7 @@ export class Repairs {
     }
     state.done = state.done.filter(({ atMs }) => this.local.nowMs - atMs < HOUR_MS);
     if (verdict.status !== "normal" || state.done.length < CONTESTED_REPAIRS) return verdict;
-    // To give up would leave the clients without the address, and a failover would not end the conflict.
+    // Only warn: giving up would leave the clients without the address, and a failover would not end the conflict.
     const { failure } = state.done.at(-1)!;
     return {
       ...verdict,

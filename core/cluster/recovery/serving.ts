@@ -1,11 +1,11 @@
 /**
- * Decides from the checks whether each group that is up here serves its clients. The status, the load balancers, the
- * other servers and the history all take it from here. It starts no recovery.
+ * Decides from the check results whether each group that is up here serves its clients. The status, the load balancers,
+ * the other servers and the history all use this decision. It starts no recovery.
  *
- * A group does not serve while a check of its service is in error, or when all such checks have long gone unanswered.
- * A check that Baton can't run says nothing about the service: if that lasts, it is critical too, but a load balancer is
- * not told to drop the group. Three things never count against the service: the answers or the silence of AWS, a
- * monitor that only reports, and a monitor in spite of which the engine keeps the service up.
+ * A group does not serve while a check of its service is in error, or when all such checks have long gone unanswered. A
+ * check that Baton can't run says nothing about the service: if that lasts, it is critical too, but load balancers are
+ * not instructed to drop the group. Three things never count against the service: errors or timeouts of AWS, a monitor
+ * that only reports, and a failing monitor in spite of which the engine keeps the service up.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import { error, info } from "../reasons.ts";
 import type { MonitorSpec } from "../spec.ts";
 import type { MonitorState } from "./monitor_run.ts";
 
-/** A series of missed checks is long after at least this many, over at least this time. */
+/** A series of checks without a pass counts as long after at least this many checks, over at least this time. */
 const [LONG_SERIES_CHECKS, LONG_SERIES_MS] = [3, 10_000];
 /** A first check that takes longer than this has waited for the service. */
 const SLOW_FIRST_CHECK_MS = 500;
@@ -47,9 +47,9 @@ interface Results {
 interface GroupChecks {
   /** By the name of the monitor. */
   results: Map<string, Results>;
-  /** The monitors that have shown that the group does not serve. The journal has been told. */
+  /** The monitors that have shown that the group does not serve. The outage has been logged. */
   failing: Set<string>;
-  /** The monitor that has got into error in this step. Its recovery may reset it before the step ends. */
+  /** The monitor that has entered the error state in this step. Its recovery may reset it before the step ends. */
   newError: { monitor: string; epoch: number } | null;
 }
 
@@ -86,7 +86,7 @@ export class Serving {
     if (wasOnline && isNewError) checks.newError = { monitor, epoch };
   }
 
-  /** Writes to the journal which groups have ceased to serve in this step, and which serve again. */
+  /** Logs which groups have stopped serving in this step, and which serve again. */
   follow(): void {
     for (const [group, checks] of this.state) {
       const run = this.#group(group);
@@ -125,7 +125,7 @@ export class Serving {
   #followOnline({ name: group, epoch }: GroupRun, checks: GroupChecks): void {
     for (const [monitor, { missed }] of checks.results) {
       if (missed === null && checks.failing.size === 0) continue;
-      // The end of a grace period makes an error without a verdict.
+      // The end of a grace period causes an error without a verdict.
       if (this.#isFailing(checks, monitor)) this.#fails(group, checks, { monitor, epoch });
       else this.#answers(group, checks, { monitor, epoch });
       // A monitor that was suspended starts afresh.
@@ -159,15 +159,15 @@ export class Serving {
     this.local.say(info({ kind: "service-answers", group, epoch, monitor, agoMs, again: true, ...kept }));
   }
 
-  /** A service that says itself that it is starting stays up, but does not serve. */
+  /** A service that reports that it is starting stays up, but does not serve. */
   #isKept(name: string): boolean {
     const { kept, symptom } = this.#monitor(name) ?? {};
     return Boolean(kept) && symptom !== "starting";
   }
 
   /**
-   * Returns the checks of a group if all of them have long gone unanswered, and otherwise none. An automatic monitor
-   * that only sees a process does not make up for a check that the user has written.
+   * Returns a group's checks if all of them have long gone unanswered, and otherwise none. An automatic monitor that
+   * only sees a process does not outweigh a check that the user has configured.
    */
   #unanswered(checks: GroupChecks | undefined): string[] {
     const running = this.local.spec.monitors
@@ -230,7 +230,13 @@ function addResult(results: Results, verdict: EngineVerdict, retries: number, no
   }
   results.passingSinceMs = null;
   if (verdict.status === "unknown" && AWS_SILENT.test(verdict.symptom ?? "")) return;
-  const missed = results.missed ??= { count: 0, sinceMs: startedMs, failedMs: null, showsFailure: false, isLong: false };
+  const missed = results.missed ??= {
+    count: 0,
+    sinceMs: startedMs,
+    failedMs: null,
+    showsFailure: false,
+    isLong: false,
+  };
   missed.count += 1;
   missed.isLong = missed.count >= Math.max(LONG_SERIES_CHECKS, retries + 1) && nowMs - missed.sinceMs >= LONG_SERIES_MS;
   missed.showsFailure = showsFailure(verdict);

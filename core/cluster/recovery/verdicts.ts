@@ -1,6 +1,7 @@
 /**
- * The one place that decides whether a failed check counts. The agent hands over every result unchanged, with the facts
- * that it has found.
+ * The one place that decides whether a failed check counts. The agent passes on every check result ("verdict")
+ * unchanged, with the facts that it has gathered. A failure is dropped if it comes from an unscheduled check, triggers
+ * a repair (`repairs.ts`), or is explained by maintenance (`maintenance.ts`).
  *
  * @module
  */
@@ -12,7 +13,7 @@ import type { Monitors } from "./monitors.ts";
 import type { Repairs } from "./repairs.ts";
 import type { Serving } from "./serving.ts";
 
-/** The path of a verdict through the engine. */
+/** Routes each verdict through the filters to its monitor. */
 export class Verdicts {
   constructor(
     private readonly monitors: Monitors,

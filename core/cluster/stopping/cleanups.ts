@@ -1,8 +1,8 @@
 /**
- * Decides what follows when a group is fenced and its clean-up has failed.
+ * Decides what follows when a group has self-fenced, but the cleanup of its resources has failed.
  *
- * Nothing of the group can act, so safety asks for nothing, and the clean-up is repeated. But the group is not released
- * meanwhile. Only if that keeps it from a server that is ready does the final action of the deactivation follow.
+ * No part of the group can act, so safety requires nothing, and the cleanup is retried. But the group is not released
+ * meanwhile. The deactivation's final action follows only if that keeps the group from a standby that is ready.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import { patienceMs } from "./last_resort.ts";
 /** The final actions, the mildest first. */
 const BY_HARM: readonly GroupFinalAction[] = ["none", "stop-group", "stop-service", "reboot", "shutdown"];
 
-/** The failed clean-ups of one server. */
+/** Retries and escalates this server's failed cleanups. */
 export class Cleanups {
   constructor(
     private readonly local: Local,
@@ -41,7 +41,7 @@ export class Cleanups {
       cleanup.isEscalated = true;
       this.finalActions.resourceFailed(run.name, finalActionOf(run), "deactivation", run.why);
     }
-    // The leave would wait for ever. The dead man's switch, or the end of the machine, does the rest.
+    // The agent's shutdown would wait forever. The dead man's switch, or the machine's shutdown, does the rest.
     if (this.leave.leaving && this.groups.every((other) => !other.leased || other.failedCleanup !== null)) {
       run.giveUpCleanup();
       this.leave.force(run.why, null);

@@ -1,9 +1,10 @@
 /**
- * The time of an emergency stop. A group must be fenced within a share of the stop time. If it is not, and
- * the machine may stay on (`last_resort.ts`), the next try has the same time. Once it is fenced there is no deadline.
+ * The deadline and the attempts of a group's self-fencing. The group must be fenced within a share of the stop time. If
+ * it is not, and the machine may stay on (`last_resort.ts`), the next attempt gets the same time. Once the group is
+ * fenced, there is no deadline.
  *
- * The time does not grow by `pauseMs` if the agent has noticed the end of the lease at once. The machine may just as well
- * stand still right before the deadline, and its switch and its watchdog with it.
+ * The time is not extended by `pauseMs` (the tolerated stall) if the agent has noticed the expiry of the lease at once.
+ * The machine may just as well stall right before the deadline, together with its dead man's switch and its watchdog.
  *
  * @module
  */
@@ -16,68 +17,71 @@ import type { GroupTiming } from "../timing.ts";
 /** Share of the stop time for the stop itself. The rest is for the final action if something did not stop. */
 export const EMERGENCY_STOP_SHARE = 0.75;
 
-/** Returns the time of one emergency stop of a group, in milliseconds. */
+/** Returns the time for one attempt to self-fence a group, in milliseconds. */
 export function emergencyBudgetMs({ stopMs, stopTimeMs }: Pick<GroupTiming, "stopMs" | "stopTimeMs">): number {
   return Math.floor((stopMs - stopTimeMs) * EMERGENCY_STOP_SHARE) + stopTimeMs;
 }
 
-/** Why an emergency stop that has failed is begun once more. */
+/** Why failed self-fencing is retried. */
 export interface Again {
   why: Why;
-  /** True if the machine should have ended, but did not because of `--no-power`. */
+  /** True if the machine should have shut down or rebooted, but `--no-power` prevented that. */
   withheld: boolean;
 }
 
-/** A pause, from its order on (`pauses.ts`). */
+/** A pause of the group's processes, from the moment it is ordered (`pauses.ts`). */
 export interface Pause {
-  /** True once the agent has confirmed the freeze. */
+  /** True once the agent has confirmed that the processes are paused. */
   isHeld: boolean;
-  /** When it began: the latest known epoch, and the incarnation that held each vote for the group. */
+  /**
+   * A snapshot from when the pause began: the latest known epoch, and the incarnation that held each vote for the
+   * group.
+   */
   before: { epoch: number; votes: Map<string, string> } | null;
-  /** How long the server has had quorum without resuming, and up to when that is counted; null without quorum. */
+  /** How long the server has had quorum without resuming, and when that was last updated (null without quorum). */
   askedForMs: number;
   askedMs: number | null;
 }
 
-/** A clean-up that has failed (`cleanups.ts`). */
+/** A cleanup that has failed (`cleanups.ts`). */
 export interface FailedCleanup {
   failures: number;
-  /** When it is repeated; Infinity while it runs. */
+  /** When it is retried; Infinity while it runs. */
   retryMs: number;
-  /** Since when it keeps the group from a server that is ready; null if it does not. */
+  /** Since when it keeps the group from a standby that is ready; null if it does not. */
   blocksSinceMs: number | null;
-  /** True once its final action was called for. */
+  /** True once its final action was requested. */
   isEscalated: boolean;
 }
 
-/** The first and the longest wait before a clean-up is repeated, in milliseconds. It doubles with each failure. */
+/** The first and the longest delay before a cleanup is retried, in milliseconds. It doubles with each failure. */
 const RETRY_MS = 1_000;
 const MAX_RETRY_MS = 15_000;
 
-/** The progress of an emergency stop. */
+/** The progress of self-fencing. */
 export interface EmergencyStopState {
-  /** Null while something of the group may act. `frozen` holds only if the kill that ends the pause succeeds. */
+  /** Null while part of the group may act. `frozen` (paused) holds only if the kill that ends the pause succeeds. */
   fence: "frozen" | "final" | null;
-  /** True while the heartbeats waive the lease (`votes/waivers.ts`). */
+  /** True while the heartbeats give up the lease, so that the voters need not wait for it (`votes/waivers.ts`). */
   waives: boolean;
   pause: Pause | null;
   cleanup: FailedCleanup | null;
-  /** When the current try is over; Infinity if there is none. */
+  /** The deadline of the current attempt; Infinity if there is none. */
   deadlineMs: number;
-  /** When the first try began, and how many there have been. */
+  /** When the first attempt began, and the number of attempts. */
   sinceMs: number;
   tries: number;
-  /** Why the current try has failed before its time was over. */
+  /** Why the current attempt has failed before its deadline. */
   failure: Why | undefined;
-  /** True if the machine should have ended by now, because nobody confirms the group that is still up. */
+  /** True if the machine should have gone down by now, because no majority confirms the group that is still up. */
   withheld: boolean;
-  /** When the emergency stop first became an ordinary one (`last_resort.ts`); Infinity if it has not. */
+  /** When self-fencing was first relaxed to an ordinary stop (`last_resort.ts`); Infinity if it was not. */
   relaxedMs: number;
-  /** How often it has become one since the group was last down. */
+  /** How often it was relaxed since the group was last down. */
   relaxations: number;
 }
 
-/** Returns the state before the first emergency stop. */
+/** Returns the state of a group that has not self-fenced. */
 export function newEmergencyStop(): EmergencyStopState {
   return {
     fence: null,
@@ -94,7 +98,7 @@ export function newEmergencyStop(): EmergencyStopState {
   };
 }
 
-/** The emergency stop of one group, with all its tries. */
+/** The self-fencing of one group, with all its attempts. */
 export class EmergencyStop {
   constructor(
     readonly state: EmergencyStopState,
@@ -102,18 +106,18 @@ export class EmergencyStop {
     private readonly timing: () => GroupTiming,
   ) {}
 
-  /** The time of each try, in milliseconds. */
+  /** The time for each attempt, in milliseconds. */
   get budgetMs(): number {
     return emergencyBudgetMs(this.timing());
   }
 
-  /** The order for the current try. */
+  /** The fields of the command for the current attempt. */
   get order(): { budgetMs: number; again?: true; pause?: true } {
     const { tries, fence, pause } = this.state;
     return { budgetMs: this.budgetMs, ...(tries > 1 && !fence ? { again: true } : {}), ...(pause && { pause: true }) };
   }
 
-  /** Notes that nothing of the group can act. */
+  /** Notes that no part of the group can act. */
   fenced(): void {
     this.state.fence = this.state.pause ? "frozen" : "final";
     this.state.deadlineMs = Infinity;
@@ -121,7 +125,7 @@ export class EmergencyStop {
     this.state.withheld = false;
   }
 
-  /** Plans the next clean-up. If they fail for hours, it tells the journal ever more rarely. */
+  /** Schedules the next cleanup. Failures are logged with exponential backoff, because they may continue for hours. */
   cleanupFailed(why: Why, group: { group: string; epoch: number }): void {
     const cleanup = this.state.cleanup ??= { failures: 0, retryMs: Infinity, blocksSinceMs: null, isEscalated: false };
     const inMs = Math.min(MAX_RETRY_MS, RETRY_MS * 2 ** cleanup.failures);
@@ -132,14 +136,15 @@ export class EmergencyStop {
     }
   }
 
-  /** Forgets the fence and all that depends on it. */
+  /** Clears the fenced state and all that depends on it. */
   unfence(): void {
     this.state.fence = this.state.pause = this.state.cleanup = null;
     this.state.waives = false;
   }
 
   /**
-   * Tells the journal that this try has failed because of `why`. If tries fail for hours, it tells ever more rarely.
+   * Logs that this attempt has failed because of `why`, with exponential backoff, because failures may continue for
+   * hours.
    */
   tell(why: Why, again: Again, group: { group: string; epoch: number }): void {
     const news = again.withheld && !this.state.withheld;
@@ -153,7 +158,7 @@ export class EmergencyStop {
     );
   }
 
-  /** Begins, whatever `lease` would still allow, because that lease is over. */
+  /** Begins self-fencing and marks `lease` as ended, whatever time it would still allow. */
   begin(lease: Pick<Lease, "endedMs"> | null, pauses = false): void {
     if (pauses) this.state.pause = { isHeld: false, before: null, askedForMs: 0, askedMs: null };
     this.state.sinceMs = this.local.nowMs;

@@ -1,6 +1,8 @@
 /**
- * The one stop path: runs a stop plan in one of the {@linkcode MODES}. It is pure and uses no promises, so the agent,
- * the dead man's switch and the simulator run the same code, each through its own {@linkcode StopPort}.
+ * The single code path for stopping a group: runs a stop plan in one of the {@linkcode MODES}. It is pure and uses no
+ * promises, so the agent, the dead man's switch and the simulator run the same code, each through its own {@linkcode
+ * StopPort}. In this file, "freeze" means halting processes with the cgroup freezer, and the "members" in the names of
+ * steps are the tracked processes of a resource or group.
  *
  * ## Why a group that is reported as fenced can't act
  *
@@ -8,16 +10,16 @@
  *
  * 1. Its stop has succeeded, or it was down before.
  * 2. It is an address, and the kernel has acknowledged its removal.
- * 3. It consists of processes that are frozen or have been sent SIGKILL, and its restart is barred. Neither kind
- *    returns from the kernel to its program. A freeze that is not confirmed within the deadline, or can't be held,
- *    becomes a kill, and no mode thaws anything.
- * 4. The cloud or the storage keeps it from acting beside the next active server (`stop_plan.ts`).
+ * 3. It consists of processes that are paused or have been sent SIGKILL, and its restart is prevented. In both cases
+ *    the processes don't return from the kernel to their program. A pause that is not confirmed within the deadline, or
+ *    can't be maintained, becomes a kill, and no mode resumes any process.
+ * 4. The cloud or the storage keeps it from acting alongside the next active server (`stop_plan.ts`).
  *
  * If the group runs programs, all of their processes must have been sent SIGKILL too. Only this much has a deadline
- * (`stop_budget.ts`). The clean-up has the normal timeouts, and a run ends without failures only when every stop has
+ * (`stop_budget.ts`). The cleanup has the normal timeouts, and a run ends without failures only when every stop has
  * succeeded and every process has exited. So a release still means that nothing is left.
  *
- * Storage may use force, so self-fencing stops it only after everything above it has stopped or has been killed.
+ * Stopping storage may use force, so self-fencing stops it only after everything above it has stopped or been killed.
  *
  * @module
  */
@@ -28,7 +30,7 @@ import { isFencedByOthers, isLocalAddress, isPausable, type PlannedResource } fr
 const MODES = {
   /** A stop, move or restart under a lease. */
   planned: ["stop"],
-  /** Removes what an earlier agent may have left. */
+  /** The startup cleanup: removes what an earlier agent may have left. */
   sweep: ["sweep"],
   /** Self-fencing with time for the stop commands. */
   graceful: ["removeAddresses", "ask", "kill", "confirm", "cleanUp"],
@@ -46,15 +48,15 @@ export type StopStep =
   | { do: "stop"; resource: string }
   /** Runs its kill commands. For a resource that is fenced by its processes, success means that all were killed. */
   | { do: "kill"; resource: string }
-  /** Waits for its members to exit by themselves. Fails if one is left; with a timeout of 0 it only looks. */
+  /** Waits for its processes to exit by themselves. Fails if one is left; with a timeout of 0 it only checks. */
   | { do: "await-members"; resource: string }
-  /** Waits for its members, then sends SIGTERM, then SIGKILL. Fails if one is left. */
+  /** Waits for its processes, then sends SIGTERM, then SIGKILL. Fails if one is left. */
   | { do: "end-members"; resource: string }
-  /** Sends SIGKILL to all members of the group. Succeeds even if they have not exited yet. */
+  /** Sends SIGKILL to all processes of the group. Succeeds even if they have not exited yet. */
   | { do: "kill-members" }
   /** The same, but fails unless all have exited. */
   | { do: "reap-members" }
-  /** Waits until the kernel confirms the freeze. */
+  /** Waits until the kernel confirms that the processes are paused. */
   | { do: "confirm-freeze" }
   /** Watches the pause, without a timeout. Fails with the reason when the pause has to end. */
   | { do: "hold" };
@@ -74,8 +76,8 @@ export interface StopPort {
   /** Sets a timer. Returns a function that cancels it. */
   after(ms: number, then: () => void): () => void;
   /**
-   * Removes the address of a resource, or freezes or kills its processes: at once, and without starting a program.
-   * Returns why that has not fenced it; undefined if it has.
+   * Removes a resource's address, or pauses or kills its processes: synchronously, and without starting a program.
+   * Returns why that has not fenced the resource; undefined if it has.
    */
   fence(resource: string, how: "remove" | "freeze" | "kill"): string | undefined;
   /** Begins a step. It is aborted after `timeoutMs`, and `done` follows at most `graceMs` later. */
@@ -92,7 +94,7 @@ export interface StopRequest {
   timing?: Pick<StopTiming, "stopTimeMs" | "killsFirst">;
 }
 
-/** Something that is not down. Without a `resource`, members of the group. */
+/** Something that is not down: a resource or, without `resource`, processes of the group. */
 export interface StopFailure extends StepFailure {
   resource?: string;
 }
@@ -104,7 +106,7 @@ export function selfFencingMode({ killsFirst, stopTimeMs }: NonNullable<StopRequ
 
 /**
  * Runs a plan, and calls `done` with what is left. Returns a function that cancels the run: no further step begins,
- * nothing is reported, and the steps in flight are the caller's to abort.
+ * nothing is reported, and the caller must abort the steps in flight.
  */
 export function runStop(request: StopRequest, port: StopPort, done: (left: StopFailure[]) => void): () => void {
   const run = new StopRun(request, port, done);
@@ -112,7 +114,7 @@ export function runStop(request: StopRequest, port: StopPort, done: (left: StopF
   return () => run.cancel();
 }
 
-/** The clean-up waits this long before it forces storage to fail the I/O that keeps killed processes from exiting. */
+/** The cleanup waits this long before it forces storage to fail the I/O that keeps killed processes from exiting. */
 const UNBLOCK_MS = 500;
 /** That wait doubles up to this. */
 const MAX_UNBLOCK_MS = 4_000;
@@ -125,16 +127,16 @@ interface Task {
   failure?: StepFailure | undefined;
 }
 
-/** A phase yields whenever it waits, and goes on after the next step or timer has ended. */
+/** A phase is a generator. It yields whenever it waits, and continues after the next step or timer has ended. */
 type Phase<Result = void> = Generator<void, Result, void>;
 
 class StopRun {
   readonly #phases: Phase;
   readonly #down = new Set<PlannedResource>();
   readonly #fenced: Set<PlannedResource>;
-  /** The latest failure of each resource; under `undefined`, that of the members. */
+  /** The latest failure of each resource; under `undefined`, that of the group's processes. */
   readonly #failures = new Map<PlannedResource | undefined, StepFailure>();
-  /** The stops of addresses, which run beside the other phases. */
+  /** The stops of addresses, which run in parallel with the other phases. */
   readonly #removals = new Map<PlannedResource, Task>();
   #kills: Task[] = [];
   #membersCanAct: boolean;
@@ -175,7 +177,10 @@ class StopRun {
     for (const resource of this.request.resources) if (!(yield* this.#stopWithMembers(resource))) return;
   }
 
-  /** Goes on after a failure. A stop that fails beside members of its resource gets a second try without them. */
+  /**
+   * Continues after a failure. If a stop fails while its resource has processes, they are killed and the stop is
+   * retried.
+   */
   *sweep(): Phase {
     for (const resource of this.request.resources) {
       if ((yield* this.#stopWithMembers(resource)) || !resource.programs) continue;
@@ -206,7 +211,10 @@ class StopRun {
     this.port.report({ kind: "pause-failed", message });
   }
 
-  /** Freezes before it removes the addresses, so that the service never sees them missing. Returns why it can't. */
+  /**
+   * Pauses the processes before it removes the addresses, so that the service never sees them missing. Returns why it
+   * can't.
+   */
   #freeze(): string | undefined {
     const { resources } = this.request;
     const unpausable = resources.find((resource) => !isPausable(resource));
@@ -239,7 +247,7 @@ class StopRun {
         this.#fenced.add(resource);
       } else this.#removals.set(resource, this.#stopBy(resource, isFencedByOthers(resource) ? Infinity : untilMs));
     }
-    // An address that needs an API to go must not keep a service alive that clients still reach through it.
+    // An address whose removal needs an API call must not keep a service alive that clients still reach through it.
     if (mode === "graceful") yield* this.#wait([...this.#removals.values()], addressesUntilMs);
   }
 
@@ -331,7 +339,10 @@ class StopRun {
     }
   }
 
-  /** Waits for a task. Killed processes can't exit while storage holds back their writes, and may keep it busy. */
+  /**
+   * Waits for a task, and periodically forces storage to fail its I/O. Killed processes can't exit while storage holds
+   * their writes, and may keep it busy.
+   */
   *#unblock(task: Task, stopping?: PlannedResource): Phase {
     for (let waitMs = stopping?.storage ? MAX_UNBLOCK_MS : UNBLOCK_MS;; waitMs = Math.min(2 * waitMs, MAX_UNBLOCK_MS)) {
       yield* this.#wait([task], this.port.nowMs() + waitMs);
@@ -413,7 +424,7 @@ class StopRun {
   }
 }
 
-/** Returns when each phase of self-fencing has to end. Time that one leaves goes to the next. */
+/** Returns the deadline of each phase of self-fencing. Time that a phase does not use goes to the next one. */
 function timesOf({ budgetMs = 0, timing = {} }: StopRequest, nowMs: number) {
   const { addressesMs, stopsMs, killMs, againMs, graceMs } = emergencyStopBudget(budgetMs, timing);
   const addressesUntilMs = nowMs + addressesMs;
@@ -426,7 +437,7 @@ function hasProcesses({ fencedBy }: PlannedResource): boolean {
   return fencedBy === "processes";
 }
 
-/** Returns the resources up to the last one that `counts`. */
+/** Returns the resources up to and including the last one for which `counts` is true. */
 function downTo(resources: PlannedResource[], counts: (resource: PlannedResource) => boolean): PlannedResource[] {
   return resources.slice(0, resources.findLastIndex(counts) + 1);
 }

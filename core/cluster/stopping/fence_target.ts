@@ -1,5 +1,5 @@
 /**
- * The state that `fencing.ts` keeps of the servers that must be off.
+ * The state that `fencing.ts` keeps for each server that must be confirmed off.
  *
  * @module
  */
@@ -10,20 +10,22 @@ export interface FenceTarget {
   /** When the attempt that is in flight was ordered; null if there is none. */
   fencedMs: number | null;
   request: number;
-  /** True if the server was heard since the attempt was ordered. Then that attempt no longer proves anything. */
+  /**
+   * True if a heartbeat has arrived from the server since the attempt was ordered. That attempt then proves nothing.
+   */
   heard: boolean;
   /** When it was confirmed that the server is off; -Infinity if it is not. */
   stoppedMs: number;
-  /** The result of the latest attempt, in words from outside, or why there was none. */
+  /** The fence's message for the latest attempt, or why there was no attempt. */
   said: Why | string;
   failures: number;
   /** The earliest time of the next attempt. */
   nextMs: number;
-  /** When the stop was last wanted. A head start that was not used up begins again. */
+  /** When fencing was last requested. After a gap, a head start that was not used up begins again. */
   wantedMs: number;
 }
 
-/** The results of stopping other servers. */
+/** The state of fencing other servers. */
 export interface FencingState {
   targets: Map<string, FenceTarget>;
   /** The number of attempts so far. */
@@ -49,7 +51,7 @@ export function newTarget(): FenceTarget {
   };
 }
 
-/** Returns whether the latest word on a server is that of EC2. */
+/** Returns whether a server counts as off because EC2 reports its instance as terminated. */
 export function isTermination(said: FenceTarget["said"]): boolean {
   return typeof said !== "string" && said.kind === "instance-terminated";
 }

@@ -1,29 +1,29 @@
 /**
- * Fencing stops another server for certain. With EC2 this means that the instance is stopped, not only that it was told
- * to stop.
+ * Decides when this server fences (powers off) another one, and when a failover waits for that. On EC2, a server counts
+ * as fenced when its instance is stopped, not when the stop was merely requested.
  *
- * If votes are sound (a majority of servers, a witness), fencing is a second lock. A failover does not wait for it
- * unless the file says so, and then only if the holder has not released the group. If votes are not sound, fencing
- * makes a failover sound, and every failover waits for it:
+ * With strong votes (a majority of servers, or a witness), fencing is a second safeguard. A failover waits for it only
+ * if the configuration says so, and then only if the holder has not released the group. Without strong votes, fencing
+ * is what makes a failover safe, and every failover waits for it:
  *
- * - With a tie-breaker, both sides of a partition may have its vote. So a silent server is stopped first.
- * - With two servers and no further vote, one alone is no majority. A server that is certainly off does not need its
- *   vote, so the other one may count it. Nobody takes over before this server is off, so a carrier needs no answer from
- *   a silent peer to go on: it has a lease as long as it is not off.
+ * - With a tie-breaker, both sides of a partition may get its vote. So a silent server is fenced first.
+ * - With two servers and no third vote, one server alone is no majority. A server that is confirmed off does not need
+ *   its vote, so the other one may count it. And since no takeover happens before the active server is off, that server
+ *   needs no confirmation from a silent peer: it keeps its lease for as long as it is not fenced.
  *
- * Only a server that would win the group fences others. If both would win, they must not fence at once. A server that
- * carries something goes first, then the order of the servers decides, and each waits a head start for everyone before
- * it, as a VRRP router waits its skew time (RFC 5798, section 6.1). A server that is being stopped itself must not
- * fence others; the fence makes sure of that.
+ * Only a server that would win the group fences others. If both would win, they must not fence each other at once. A
+ * server that runs a group goes first, and otherwise the order of the servers decides. Each server waits one head start
+ * for every server before it, as a VRRP router waits its skew time (RFC 5798, section 6.1). A server that is itself
+ * being stopped must not fence others; the fence plugin ensures that.
  *
- * A server that is there but not understood (`presence.ts`) is not silent. If both sides may believe that they have
- * won, it also takes the other one for present, so neither stops the other. Otherwise a wrong key would turn both
- * machines off.
+ * A server whose packets arrive but can't be used (`presence.ts`) is not silent. If both sides may believe that they
+ * have won, it sees this server as present too, so neither fences the other. Otherwise a wrong cluster key would power
+ * off both machines.
  *
- * A server on which a group is frozen is not stopped, because its agent may be away while the group runs. After a thaw
+ * A server on which a group is frozen is not fenced, because its agent may be down while the group runs. After a thaw,
  * it has two more minutes to come back.
  *
- * With `--no-power` nobody is stopped. Baton only reports it, and counts it as a failed attempt. Groups that need the
+ * With `--no-power`, no server is fenced. Baton only logs the attempt, and counts it as failed. Groups that need the
  * confirmation wait until an operator gives it.
  *
  * @module
@@ -43,31 +43,33 @@ import type { VoterSet } from "../votes/voter_set.ts";
 import { type FenceTarget, type FencingState, isTermination, newTarget } from "./fence_target.ts";
 
 /**
- * The head start of a server before the next one may fence, in milliseconds. Shorter: both may be stopped. Longer: a
- * longer outage. An instance can go on for a long time after EC2 has accepted its stop, so it is enough that it *sees*
- * the stop. But that takes a call that may need a second attempt, and a read that may show the state of seconds ago.
+ * The head start of a server before the next one may fence, in milliseconds. If it is too short, both may be powered
+ * off; a longer one prolongs the outage. An instance can keep running long after EC2 has accepted its stop, so the head
+ * start only has to last until the instance can *see* that it is being stopped. But that takes a call that may need a
+ * second attempt, and a read whose result may be seconds old.
  */
 export const HEAD_START_MS = 10_000;
 
-/** The first pause after a failed attempt, in milliseconds. It doubles with each further one. */
+/** The first delay after a failed attempt, in milliseconds. It doubles with each further failure. */
 export const FENCE_AGAIN_MS = 5_000;
-/** The longest pause after a failed attempt, in milliseconds. */
+/** The longest delay after a failed attempt, in milliseconds. */
 export const MAX_FENCE_AGAIN_MS = 60_000;
 
 /**
- * For this time after its own start, a server does not fence a server that it has never heard, in milliseconds, because
- * that one may just be booting. Longer: a cluster of which only one server comes back is served later.
+ * For this time after its own start, a server does not fence a peer from which it has had no heartbeat, because that
+ * peer may still be booting. In milliseconds. A longer time delays the service if only one server of a cluster comes
+ * back.
  */
 export const BOOT_GRACE_MS = 120_000;
 /**
- * The head start of servers that have never heard each other, in milliseconds. Each counts from its own start, and
+ * The head start of servers that have never exchanged a heartbeat, in milliseconds. Each counts from its own start, and
  * machines that start together don't boot equally fast.
  */
 const BOOT_HEAD_START_MS = 30_000;
 
 const NOBODY: readonly string[] = [];
 
-/** The fence of one server. */
+/** The fencing of other servers by this one. */
 export class Fencing {
   constructor(
     private readonly state: FencingState,
@@ -80,25 +82,25 @@ export class Fencing {
   ) {}
 
   /**
-   * True if the vote of a stopped server counts for the server that stopped it. This is so with two servers and no
-   * further vote.
+   * True if the vote of a fenced server counts for the server that fenced it. That is so with two servers and no third
+   * vote.
    */
   get countsVotes(): boolean {
     const { fence, servers, tieBreaker, witness } = this.local.spec;
     return fence !== undefined && servers.length === 2 && !tieBreaker && !witness;
   }
 
-  /** True if both sides of a partition may believe that they have won. Then the fence decides. */
+  /** True if both sides of a partition may believe that they have won. Then fencing decides. */
   get contested(): boolean {
     return this.local.spec.fence !== undefined && (this.local.spec.tieBreaker || this.countsVotes);
   }
 
-  /** True if a failover waits for the confirmation. */
+  /** True if a failover waits until fencing is confirmed. */
   get required(): boolean {
     return this.contested || this.local.spec.fence?.wait === "always";
   }
 
-  /** Returns whether the server is certainly off and nothing has been heard of it since. */
+  /** Returns whether the server is confirmed off, and no heartbeat has come from it since. */
   stopped(server: string): boolean {
     return (this.state.targets.get(server)?.stoppedMs ?? -Infinity) !== -Infinity;
   }
@@ -109,7 +111,7 @@ export class Fencing {
     return this.local.others.filter((server) => this.voterSet.same(server) && this.#certain(server));
   }
 
-  /** Returns the servers whose votes this server could count if it stopped them. */
+  /** Returns the servers whose votes this server could count if it fenced them. */
   removable(): string[] {
     if (!this.countsVotes) return [];
     return this.local.others.filter((server) => this.voterSet.same(server) && this.#silent(server));
@@ -127,7 +129,7 @@ export class Fencing {
     if (!this.countsVotes) return NOBODY;
     if (!isWon(lease)) return this.removed();
     return this.local.others.filter((server) => {
-      // A server that counts a further vote could take over without stopping this one.
+      // A server whose configuration has a third vote could take over without fencing this one.
       if (!this.voterSet.same(server)) return false;
       const voteRecord = this.peers.fresh(server) ? this.peers.news(server, lease.group)?.voteRecord : undefined;
       return voteRecord === undefined || voteRecord.holder === this.local.me;
@@ -135,8 +137,8 @@ export class Fencing {
   }
 
   /**
-   * Returns why `run` can't be claimed yet although the votes would suffice: servers that may carry it have to be off
-   * first. Fences them. Undefined if nothing is in the way.
+   * Fences the servers that may still be running the group, and so must be off before a claim even if the votes
+   * suffice. Returns why the claim has to wait; undefined if it need not.
    */
   waitsFor(run: GroupRun): Why | undefined {
     if (!this.required) return undefined;
@@ -159,12 +161,12 @@ export class Fencing {
   }
 
   /**
-   * Returns why it is not certain that a silent server is off, to which `group` is pinned although it was thawed. Stops
-   * the server if there is a fence. Undefined if it is off.
+   * Handles a silent server that still holds `group` from a freeze, although the group was thawed: fences it if there
+   * is a fence. Returns why it is not confirmed off; undefined if it is.
    */
   makeCertain(server: string, group: string): Why | undefined {
     if (this.#certain(server)) return undefined;
-    // An agent that was stopped gracefully does not cost its machine for a blocked group.
+    // A blocked group is no reason to fence a server whose agent was stopped gracefully.
     const isBlocked = isBlock(this.local.pins.of(group, server));
     if (isBlocked && this.peers.left(server)) return { kind: "blocked", group, server };
     const kept = this.local.pins.keptOn(server);
@@ -177,20 +179,20 @@ export class Fencing {
     return { kind: "fencing", servers: [this.#progress(server)] };
   }
 
-  /** Stops the former holder after a failover that did not wait for the fence. */
+  /** Fences the former holder after a failover that did not wait for fencing. */
   follow(run: GroupRun, before: string): void {
     if (!this.local.spec.fence || this.required || this.peers.mutual(before) || this.peers.left(before)) return;
     this.#fence(before, 0, { kind: "carried-and-silent", group: run.name });
   }
 
-  /** Lets a carrier stop a silent server before that server can stop it. */
+  /** Lets an active server fence a silent peer before that peer can fence it. */
   defend(): void {
     if (!this.contested) return;
     for (const run of this.groups) {
       if (run.phase !== "online") continue;
       for (const server of run.spec.servers) {
         if (server === this.local.me || this.stopped(server) || !this.#silent(server)) continue;
-        // A server that is only not understood sees that this server is there too, and stops nobody.
+        // A peer whose packets are merely unusable sees that this server is up too, and does not fence it.
         if (!this.peers.everHeard(server) || this.presence.view(server)) continue;
         this.#fence(server, 0, { kind: "might-fence", server: this.local.me, group: run.name });
       }
@@ -229,7 +231,7 @@ export class Fencing {
   }
 
   /**
-   * Notes that an operator has made sure that a server is off. Returns why this is not believed, or undefined if it is.
+   * Handles an operator's confirmation that a server is off. Returns why it is rejected; undefined if it is accepted.
    */
   confirm(server: string, by: string, isAwaited = false): Why | undefined {
     if (!this.local.others.includes(server)) return { kind: "no-server", server, servers: this.local.others };
@@ -257,12 +259,12 @@ export class Fencing {
     this.local.urgent = true;
   }
 
-  /** Returns the servers that are off only by EC2's word. */
+  /** Returns the servers that count as off only because EC2 reports them as terminated. */
   terminatedServers(): string[] {
     return [...this.state.targets].filter(([, { said }]) => isTermination(said)).map(([server]) => server);
   }
 
-  /** Notes that a server is alive. */
+  /** Notes that a server is alive, which voids any confirmation that it is off. */
   heard(server: string): void {
     const target = this.state.targets.get(server);
     if (target && target.fencedMs === null) this.state.targets.delete(server);
@@ -279,7 +281,7 @@ export class Fencing {
   }
 
   /**
-   * Returns whether the confirmation is recent enough to decide by. Somebody may have started the server again since.
+   * Returns whether the server was confirmed off recently enough to rely on. Somebody may have started it again since.
    */
   #certain(server: string): boolean {
     const stoppedMs = this.state.targets.get(server)?.stoppedMs ?? -Infinity;
@@ -291,8 +293,8 @@ export class Fencing {
   }
 
   /**
-   * Returns how long this server waits before it stops `server`, so that others can boot, and can stop a server before
-   * it.
+   * Returns how long this server waits before it fences `server`, so that peers can finish booting, and those with a
+   * head start can fence first.
    */
   #delayMs(server: string): number {
     const graceMs = this.peers.everHeard(server) ? 0 : this.peers.bornMs(server) + BOOT_GRACE_MS - this.local.nowMs;
@@ -312,7 +314,7 @@ export class Fencing {
     }).length;
   }
 
-  /** Returns whether the server carries something, as far as is known. */
+  /** Returns whether the server runs any group, as far as is known. */
   #busy(server: string): boolean {
     if (server === this.local.me) return this.groups.some(({ active }) => active);
     return this.groups.some(({ name }) => isUpOrStarting(this.peers.news(server, name)?.status));
@@ -332,7 +334,7 @@ export class Fencing {
     if (pins.isRestarting(server)) return;
     const target = this.#target(server);
     const { leaseMs } = this.local.spec.timing;
-    // After a thaw the server gets the time to boot and to start its agent, because the group may still run there.
+    // After a thaw, the server gets time to boot and to start its agent, because the group may still be running there.
     const graceMs = pins.hasFreeze(server) ? BOOT_GRACE_MS : 0;
     if (nowMs - target.wantedMs > leaseMs) target.nextMs = Math.max(target.nextMs, nowMs + Math.max(delayMs, graceMs));
     target.wantedMs = nowMs;
@@ -345,7 +347,10 @@ export class Fencing {
     this.local.order({ do: "fence", server, request: target.request });
   }
 
-  /** Only reports the attempt. If attempts fail for hours, it reports them ever more rarely. */
+  /**
+   * Logs the attempt instead of making it (`--no-power`), with exponential backoff, because this may continue for
+   * hours.
+   */
   #onlySay(server: string, target: FenceTarget, why: Why): void {
     const { me } = this.local;
     this.#failed(target);

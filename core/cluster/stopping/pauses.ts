@@ -1,34 +1,38 @@
 /**
- * Decides when a paused group resumes, and when its pause ends.
+ * Decides when a paused group resumes, and when it is killed instead.
  *
- * A pause is an emergency stop that fences by freezing. It has the same deadline, so the proof in `votes/voter.ts`
- * holds with "can't act" in place of "has stopped". The server releases nothing, and keeps its epoch e.
+ * A pause is self-fencing that halts the group's processes with the cgroup freezer. It has the same deadline as any
+ * self-fencing, so the proof in `votes/voter.ts` holds with "can't act" in place of "has stopped". The server releases
+ * nothing, and keeps its epoch e.
  *
  * ## Why a group that resumes is active nowhere else
  *
- * It resumes only when a majority has confirmed e by what was sent since the pause began. The tie-breaker does not
- * count. That is a lease like any other (`last_resort.ts`), and it is watched from the order to resume on.
+ * It resumes only when a majority has confirmed e for heartbeats that were sent after the pause began. The tie-breaker
+ * does not count. That is a lease like any other (`last_resort.ts`), and it is enforced from the moment the resume is
+ * ordered.
  *
- * ## Why no other server has had it meanwhile
+ * ## Why no other server has run it meanwhile
  *
- * The frozen processes hold caches, locks and open transactions, so this matters too, and the lease does not prove it.
- * A voter can have had the group and confirm e afterwards: if it has lost its disk since, or if it had never heard of e
- * and won an earlier epoch with a tie-breaker. So call a vote *unbroken* if
+ * The paused processes hold caches, locks and open transactions, so this matters too, and the lease does not prove it.
+ * A voter can have run the group and confirm e afterwards: if it has lost its disk since, or if it never knew of e and
+ * won an earlier epoch with a tie-breaker. So call a vote *unbroken* in either of these cases:
  *
- * - one incarnation held it and named e both before the pause and in a confirmation since. Its record only grows, and a
- *   yes to another server would have raised it beyond e. Or
- * - it is the witness, and has accepted a write since. A yes would have left a later epoch there, which the holder
- *   never replaces, and without a lease it does not create a deleted record again.
+ * - One incarnation held it and named e both before the pause and in a confirmation since. Its vote record only grows,
+ *   and a vote for another server would have raised the record beyond e.
+ * - It is the witness, and has accepted a write since. A vote for another server would have left a later epoch there,
+ *   which the holder never replaces, and without a lease the holder does not recreate a deleted record.
  *
- * The group resumes only if the other votes, with the tie-breaker, are no majority. Then no claim can have won. Where
- * a fence stands in for a vote, it counts as one more of the others: a hibernated machine looks stopped.
+ * The group resumes only if the remaining votes, including the tie-breaker, are no majority. Then no claim can have
+ * won. Where fencing stands in for a vote, it counts as one more remaining vote, because a hibernated machine looks
+ * powered off.
  *
- * So nobody else has written to a mirror. The copy here can still have failed; if it lacks writes, the pause ends.
+ * So no other server has written to a mirror. The local replica can still have failed; if it lacks writes, the group is
+ * killed.
  *
- * ## Why a pause does not hold up a takeover
+ * ## Why a pause does not delay a takeover
  *
- * Without quorum the server waives its lease (`votes/waivers.ts`). With quorum it resumes within a round trip, or gives
- * up after a short time. That time adds up over the pause, so a flapping link can't renew it.
+ * Without quorum, the server waives its lease (`votes/waivers.ts`). With quorum, it resumes within a round trip, or
+ * gives up after a short time. That time accumulates over the whole pause, so a flapping link can't renew it.
  *
  * @module
  */
@@ -49,7 +53,7 @@ import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Pause } from "./emergency_stop.ts";
 import type { Fencing } from "./fencing.ts";
 
-/** The pauses of one server. */
+/** Resumes or kills this server's paused groups. */
 export class Pauses {
   constructor(
     private readonly local: Local,
@@ -89,10 +93,10 @@ export class Pauses {
     }
     const epoch = this.ballot.latestEpoch(run.name);
     if (epoch > knownEpoch || !this.ballot.stands(run)) return { kind: "claimed-elsewhere", epoch };
-    // Without its own disk a server can go on over the mirror.
+    // A server whose own disk has failed can continue through the mirror.
     const is = this.copies.broken(run);
     if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
-    // With quorum it resumes first, and so stops gracefully.
+    // With quorum, a group that is to stop resumes first, so that it stops gracefully.
     const { run: wanted, by } = this.intents.of(run.name);
     return !wanted && run.waives ? { kind: "stopped", by } : undefined;
   }
@@ -102,12 +106,13 @@ export class Pauses {
     const { nowMs, spec: { timing: { leaseMs, intervalMs } } } = this.local;
     const { maxPauseMs = 0 } = run.spec;
     if (nowMs - run.sinceMs >= maxPauseMs) return { kind: "pause-expired", limitMs: maxPauseMs };
-    // One packet keeps a vote in sight for the time of a lease. If nobody waits, that alone must not end the pause.
+    // A single packet makes a vote visible for one lease time. If no standby is waiting, that alone must not end the
+    // pause.
     const withinMs = this.alternatives.backing(run).othersReady ? leaseMs / 2 : leaseMs + intervalMs;
     return askedForMs >= withinMs ? { kind: "pause-unconfirmed", withinMs } : undefined;
   }
 
-  /** Returns whether too few votes can have gone to another server since they were as in `before`. */
+  /** Returns whether the votes that may have gone to another server since the snapshot `before` are no majority. */
   #isUnbroken(lease: Lease, before: ReadonlyMap<string, string>): boolean {
     const sinceMs = lease.endedMs ?? Infinity;
     let others = this.local.totalVotes + (this.fencing.countsVotes ? 1 : 0);
@@ -119,8 +124,8 @@ export class Pauses {
   }
 
   /**
-   * Returns the votes of servers that name the epoch, each with the incarnation that holds it. With `sinceMs`, only
-   * those that have confirmed a later heartbeat.
+   * Returns the servers' votes that are promised to this lease's epoch, each with the incarnation that holds it. With
+   * `sinceMs`, returns only those that have confirmed a heartbeat sent after that time.
    */
   #promising(lease: Lease, sinceMs: number | null): Map<string, string> {
     const { me, others, incarnation } = this.local;

@@ -1,22 +1,23 @@
 /**
- * Says whether a dead man's switch can see that a resource is down. Only then it sends its early release
+ * Decides whether a dead man's switch can verify that a resource is down. Only then does it release the group early
  * (`votes/switch_release.ts`); otherwise the other servers wait for the detection time.
  *
- * Baton reads the state of addresses and file systems back from the system. A resource that is made of programs, or a
- * unit of systemd, only says that it has stopped. Baton vouches for it if it sees all of its processes, and so their
- * end; or if it has a check of its own that tells "does not run" from "is not well", as OCF agents have.
+ * Baton reads the state of addresses and file systems back from the system. A resource that consists of programs, or a
+ * systemd unit, merely reports that it has stopped. Baton trusts that report if it tracks all of the resource's
+ * processes, and so sees them exit, or if the resource has its own check that distinguishes "not running" from
+ * "unhealthy", as OCF agents do.
  *
  * @module
  */
 import type { Union } from "../reasons/kinds.ts";
 
-/** The reason why nobody vouches for a resource. */
+/** Why Baton can't verify that a resource is down. */
 export type Blindness = Union<{
-  /** The switch has no command for it, as for what exists only in a cloud. */
+  /** The switch has no command that stops it, for example because it exists only in a cloud. */
   "no-command": Record<never, never>;
-  /** The host of a drop-in may hold a part of it, and the switch can't see when that has ended. */
+  /** Part of it may run in a drop-in's host process, and the switch can't see when that has ended. */
   "drop-in": Record<never, never>;
-  /** The agent can't make cgroups, and a mark in the environment is easily lost. */
+  /** The agent can't create cgroups, and a marker in the environment is easily lost. */
   "no-cgroup": Record<never, never>;
   /** Its start has left no process, so another manager runs the service. */
   "no-member": Record<never, never>;
@@ -26,11 +27,11 @@ export type Blindness = Union<{
   "escaped": { process: string };
   /** A login began during its start. Only the journals of 0.3.0 and earlier have this. */
   "login": { login: string };
-  /** Its processes are known, but can't be held frozen. This only costs its group the long lease. */
+  /** Its processes are tracked, but can't be kept paused. This only costs its group the extended lease. */
   "unpausable": { why: string };
 }>;
 
-/** The processes that the start of a resource has left, each by name and number. */
+/** The processes that the start of a resource has left, each by name and process ID. */
 export interface Members {
   all: readonly string[];
   /** Those that only ask another manager to run the service. */
@@ -39,14 +40,14 @@ export interface Members {
   outside: readonly string[] | undefined;
 }
 
-/** The facts about a resource that decide. */
+/** The properties of a resource that decide whether its stop can be verified. */
 export interface Sighted {
   isDropIn: boolean;
-  /** False if the switch has no command that takes it down. */
+  /** False if the switch has no command that stops it. */
   hasCommand: boolean;
 }
 
-/** Returns why nobody vouches for a resource, whatever its start leaves; undefined if Baton may. */
+/** Returns why a resource's stop can't be verified, whatever processes its start leaves; undefined if it may be. */
 export function blindnessOf({ isDropIn, hasCommand }: Sighted): Blindness | undefined {
   if (!hasCommand) return { kind: "no-command" };
   return isDropIn ? { kind: "drop-in" } : undefined;

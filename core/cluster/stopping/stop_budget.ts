@@ -1,42 +1,42 @@
 /**
- * The division of the stop time. The stop time begins when the lease has ended (at the latest `pauseMs` later). When it
- * is over, another server may begin.
+ * Divides the stop time among the phases of self-fencing. The stop time begins when the lease has expired (at the
+ * latest `pauseMs` later). When it is over, another server may start the group.
  *
- * A running agent makes its emergency stop within {@linkcode emergencyStopMs}:
+ * A running agent self-fences within {@linkcode agentSelfFenceMs}, in these shares:
  *
- *     addresses  1/8    all at once; nothing else begins before that, or is waited for. Too short: a stop script begins
- *                       while clients still come in. The removal of addresses goes on beside the rest.
- *     stops      23/40  stop scripts and services, in reverse order. Each gets its part of what is left, so that one that
+ *     addresses  1/8    Removes all addresses in parallel. Nothing else is begun or awaited first, and the removal
+ *                       continues during later phases. Too short: a stop script begins while clients still connect.
+ *     stops      23/40  Stops scripts and services, in reverse order. Each gets its part of what is left, so one that
  *                       hangs leaves the others theirs. Too short: a stop that needs longer is cut off.
- *     kill       1/10   SIGKILL for what was cut off, and for other processes of the group that still run. Too short: what
- *                       has not got the signal is not fenced.
- *     again      3/20   what was cut off, or failed, is asked once more, now that nothing of it runs: only its own word
- *                       counts as down. Too short: a final action although everything is down.
- *     grace      1/20   for plugins that notice late that their time is over.
+ *     kill       1/10   Sends SIGKILL to what was cut off, and to the group's other remaining processes. Too short: a
+ *                       process that has not got the signal is not fenced.
+ *     again      3/20   Repeats the stops that were cut off or failed, now that their processes are dead, because only
+ *                       a successful stop counts as down. Too short: a final action although everything is down.
+ *     grace      1/20   A margin for plugins that notice their timeout late.
  *
- * If the group is not fenced, the final action follows. It has the rest of the stop time. If the agent can't do this
- * work, the dead man's switch does it, with the same shares of {@linkcode switchMs}.
+ * If the group is not fenced by then, the final action follows, in the rest of the stop time. If the agent can't do
+ * this work, the dead man's switch does it, with the same shares of {@linkcode switchMs}.
  *
- * `stop-service` does not turn the machine off: it ends the agent, and the switch begins anew. So the agent has half
- * its emergency stop, then the time for its end, and the switch has half of the stop time:
+ * The final action `stop-service` does not power off the machine: the agent exits, and the switch starts over. So the
+ * agent gets half of its usual time, then some time to exit, and the switch gets half of the stop time:
  *
- *     shutdown, reboot   emergency stop 6/8, final action 2/8   switch (agent dead or hangs) 6/8, starting it 2/8
- *     stop-service       emergency stop 3/8, end of the agent 1/8, switch 4/8
+ *     shutdown, reboot   self-fencing 6/8, final action 2/8; if the agent is dead or hangs: switch 6/8, its start 2/8
+ *     stop-service       self-fencing 3/8, exit of the agent 1/8, switch 4/8
  *
- * An agent that dies during its emergency stop has already used up to 6/8. It has told the switch about the stop. So
- * the switch kills before it asks anything to stop, within the last 2/8. (With `stop-service` the rest is enough for
- * all steps.)
+ * An agent that dies while it self-fences has already used up to 6/8. It has notified the switch of the stop, so the
+ * switch kills before it runs any stop command, within the last 2/8. (With `stop-service`, the rest is enough for all
+ * phases.)
  *
- * The time of a group differs in two ways (`GroupTiming`):
+ * A group's own timing can differ in two ways (`GroupTiming`):
  *
- * - Its `stopTime` is a pool for its stop commands and their members, of which one may use all. The shares above divide
- *   the rest of the stop time.
- * - With `killsFirst`, that rest is too short to ask anything to stop. It is for the addresses, the kill and the stop
- *   commands that confirm it, each of which may use all that is left.
+ * - Its `stopTime` is a pool for its stop commands and their processes, and a single one may use all of it. The shares
+ *   above divide the rest of the stop time.
+ * - With `killsFirst`, that rest is too short for a graceful stop. It is for the addresses, the kill, and the stop
+ *   commands that confirm the kill, each of which may use all that is left.
  *
  * The switch has a deadline: the time at which the final action has to begin ({@linkcode deadlineMs}). Its pool is all
- * that this leaves beside its shares. So if the agent dies, the rest of the lease goes to the stop commands too, and a
- * group with `killsFirst` is asked first.
+ * the time until then that its shares don't need. So if the agent dies, the stop commands also get the rest of the
+ * lease, and even a group with `killsFirst` gets a graceful stop first.
  *
  * @module
  */
@@ -49,10 +49,10 @@ export type StopTiming = Pick<GroupTiming, "pauseMs" | "stopMs"> & Partial<StopS
 
 type StopShape = Pick<GroupTiming, "stopTimeMs" | "killsFirst">;
 
-/** The action that follows an emergency stop that left something up. */
+/** The action that follows if self-fencing leaves something up. */
 export type EmergencyStopAction = ClusterSpec["emergencyStop"];
 
-/** The parts of an emergency stop, in milliseconds, in their order. */
+/** The time for each phase of self-fencing, in milliseconds, in their order. */
 export interface EmergencyStopBudget {
   addressesMs: number;
   stopsMs: number;
@@ -61,7 +61,7 @@ export interface EmergencyStopBudget {
   graceMs: number;
 }
 
-/** Shares of an emergency stop; together 1. */
+/** The share of each phase. They add up to 1. */
 const SHARES: Readonly<Record<keyof EmergencyStopBudget, number>> = {
   addressesMs: 0.125,
   stopsMs: 0.575,
@@ -73,14 +73,14 @@ const SHARES: Readonly<Record<keyof EmergencyStopBudget, number>> = {
 /** The same with `killsFirst`. Without a `stopTime`, the kill does not wait for the addresses. */
 const FORCED_SHARES: typeof SHARES = { addressesMs: 0.125, stopsMs: 0, killMs: 0.45, againMs: 0.375, graceMs: 0.05 };
 
-/** Share of the emergency stop's budget that the agent uses before `stop-service` hands over to the switch. */
+/** The share of the self-fencing budget that the agent uses before `stop-service` hands over to the switch. */
 const HANDED_OVER = 0.5;
-/** Share of the stop time for the end of an agent that hands over. */
+/** The share of the stop time for the exit of an agent that hands over. */
 const END_SHARE = 0.125;
 /** Share of the stop time for the switch that takes over from the agent. */
 const HEIR_SHARE = 0.5;
 
-/** Returns the parts of an emergency stop that has `budgetMs`, beside the pool of the `stopTime`. */
+/** Divides `budgetMs`, less the pool of the `stopTime`, among the phases of self-fencing. */
 export function emergencyStopBudget(
   budgetMs: number,
   { stopTimeMs = 0, killsFirst = false }: Partial<StopShape> = {},
@@ -96,33 +96,31 @@ export function emergencyStopBudget(
   };
 }
 
-/**
- * Returns how long the agent's own emergency stop may take, of the `budgetMs` that the engine gives it, in
- * milliseconds.
- */
+/** Returns how much of the engine's `budgetMs` the agent's own self-fencing may take, in milliseconds. */
 export function emergencyStopMs(budgetMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
   return action === "stop-service" ? Math.floor((budgetMs - stopTimeMs) * HANDED_OVER) + stopTimeMs : budgetMs;
 }
 
-/** Returns how long a stop may take that an emergency would not cut off, in milliseconds. */
+/** Returns the longest stop that self-fencing would not cut off, in milliseconds. */
 export function uncutStopMs(timing: GroupTiming, action: EmergencyStopAction): number {
   const { stopTimeMs } = timing;
   const { addressesMs, stopsMs, againMs } = emergencyStopBudget(
     emergencyStopMs(emergencyBudgetMs(timing), action, stopTimeMs),
     timing,
   );
-  // What is killed first still has to confirm that. A stop that fits there is as good as a kill.
+  // A resource that is killed first must still confirm that with its stop. A stop that fits there is as good as a kill.
   return addressesMs + Math.max(stopsMs + stopTimeMs, againMs);
 }
 
-/** Returns how long an agent that leaves something up may take to end, in milliseconds. */
+/** Returns how long an agent that leaves something up may take to exit, in milliseconds. */
 export function endMs(stopMs: number): number {
   return Math.floor(stopMs * END_SHARE);
 }
 
 /**
- * Returns the time that the switch gives each command for a try beyond its shares, in milliseconds. The agent may have
- * died long before the end of its lease, and without a last resort late is better than never.
+ * Returns the time that the switch gives each command for a retry beyond its shares, in milliseconds. The agent may
+ * have died long before its lease expires, and without a last resort (shutdown or reboot) a late stop is better than
+ * none.
  */
 export function overtimeMs({ stopMs, pauseMs, killsFirst }: StopTiming): number {
   return killsFirst ? stopMs + pauseMs : stopMs;
@@ -143,8 +141,8 @@ export function switchBudget(timing: StopTiming, action: EmergencyStopAction): S
 }
 
 /**
- * Returns in how many milliseconds the switch has to begin the final action, so that it is done when another server may
- * begin. `leaseLeftMs`: how long the lease still lasts.
+ * Returns the time until the switch has to begin the final action, so that it is done before another server may start
+ * the group. `leaseLeftMs`: the remaining time of the lease. In milliseconds.
  */
 export function deadlineMs(leaseLeftMs: number, { pauseMs, stopMs, stopTimeMs }: StopTiming): number {
   return leaseLeftMs + pauseMs + stopMs - powerMs(stopMs, stopTimeMs);
@@ -160,14 +158,14 @@ export function inheritedDeadlineMs(leaseLeftMs: number, timing: StopTiming, usu
 }
 
 /**
- * The agent tells the dead man's switch of a new end of the lease only if it is later by this share of the pause. So
- * the switch may act by so much earlier.
+ * The agent sends a new lease expiry to the dead man's switch only if it is later by this share of `pauseMs`. So the
+ * switch may fire that much earlier.
  */
 export const SWITCH_NEWS = 0.25;
 
 /**
- * Returns how long ago the dead man's switch began to act, at most, in milliseconds; null if it has not. `overMs`: how
- * long ago the lease ended, while the agent stood still.
+ * Returns how long ago the dead man's switch fired, at most, in milliseconds; null if it has not. `overMs`: how long
+ * ago the lease expired, while the agent was stalled.
  */
 export function switchActedMs(overMs: number, pauseMs: number): number | null {
   const agoMs = Math.round(overMs - pauseMs * (1 - SWITCH_NEWS));
@@ -180,7 +178,7 @@ export function switchMs(stopMs: number, action: EmergencyStopAction, stopTimeMs
   return Math.floor((stopMs - stopTimeMs) * share) + stopTimeMs;
 }
 
-/** Returns the time of the final action after a failed emergency stop, in milliseconds: the rest of the stop time. */
+/** Returns the time for the final action after failed self-fencing, in milliseconds: the rest of the stop time. */
 export function powerMs(stopMs: number, stopTimeMs = 0): number {
   return stopMs - switchMs(stopMs, "shutdown", stopTimeMs);
 }

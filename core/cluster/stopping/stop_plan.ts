@@ -1,6 +1,7 @@
 /**
- * A resource as the stop path sees it. A type declares its traits once (`core/plugin/stop_plan.ts`); the
- * configuration, the executor and the dead man's switch decide by them, and never by the name of a type.
+ * The traits of a resource that determine how it is stopped and fenced. Each resource type declares them once
+ * (`core/plugin/stop_plan.ts`). The configuration, the executor and the dead man's switch decide by these traits, never
+ * by the name of a type.
  *
  * @module
  */
@@ -15,7 +16,7 @@ export type FencedBy =
   | "cloud"
   /** Nothing: the storage itself admits only one writer. */
   | "exclusive-storage"
-  /** Freezing or killing its processes. If Baton can't reach all of them, a successful stop. */
+  /** Pausing or killing its processes. If Baton can't reach all of them, a successful stop. */
   | "processes"
   /** Only a successful stop. */
   | "stop";
@@ -23,11 +24,11 @@ export type FencedBy =
 /** How a resource stops. */
 export interface StopTraits {
   fencedBy: FencedBy;
-  /** It runs the user's programs, whose processes (its members) must end with it. */
+  /** It runs the user's programs, whose processes must exit with it. */
   programs?: true;
   /** The resources above it keep their data on it, so it must not be stopped while they can run. */
   storage?: true;
-  /** Its stop plan has a probe that tells "not running" from "unhealthy". */
+  /** Its stop plan has a probe that distinguishes "not running" from "unhealthy". */
   probed?: true;
   /** Its stop calls AWS, which the dead man's switch can't do. */
   needsAgent?: true;
@@ -59,7 +60,10 @@ export function isPausable({ fencedBy }: StopTraits): boolean {
   return fencedBy !== "stop";
 }
 
-/** Returns whether a resource is an address or a service. A group of these has the long lease even if it can't pause. */
+/**
+ * Returns whether a resource is an address or a service. A group of these has the extended lease even if it can't
+ * pause.
+ */
 export function isKilledAtOnce({ address, fencedBy }: Pick<PlannedResource, "address" | "fencedBy">): boolean {
   return address || fencedBy === "processes";
 }

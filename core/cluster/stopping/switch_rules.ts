@@ -1,28 +1,29 @@
 /**
- * The rules of a dead man's switch that has fired. They are pure, so the supervisor on Linux, the switch on Windows and
- * the simulator run the same code.
+ * The rules for a dead man's switch that has fired, that is, for the process that stops a group after its agent has
+ * died or hung. They are pure, so the supervisor on Linux, the switch on Windows and the simulator run the same code.
  *
- * 1. The first run of the executor is graceful if there is time for that and the group can't be frozen. Otherwise it
- *    kills first.
- * 2. If the group is not down, the run is repeated with more time: once, and with a last resort until the deadline.
+ * 1. The first run of the executor (`executor.ts`) is graceful if there is time for that, and the group's processes
+ *    can't be in a pause. Otherwise it kills first.
+ * 2. If the group is not down, the run is repeated with more time: once or, if there is a last resort (a shutdown or
+ *    reboot), until the deadline.
  * 3. The last resort begins if the group is not fenced at the deadline.
  * 4. A switch that gives up on a resource still cleans up the others, since no agent may come to do that.
  *
- * ## Why the group can't act when another server begins
+ * ## Why the group can't act when another server starts it
  *
- * The deadline lies the time of a power action before that moment (`stop_budget.ts`), and only a renewed lease moves it.
- * The last resort is called off only by the executor's report that the group is fenced, which `executor.ts` proves, or
- * by the same report from the agent. It has a timer of its own, so no stop can hold it up.
+ * The deadline precedes that moment by the time of a power action (`stop_budget.ts`), and only a renewed lease moves
+ * it. The last resort is cancelled only by the executor's report that the group is fenced, which `executor.ts` proves,
+ * or by the same report from the agent. It has its own timer, so no stop can delay it.
  *
  * @module
  */
 import type { StopRequest } from "./executor.ts";
 
-/** The pause before the second and every later retry. */
+/** The delay before the second and every later retry. */
 const RETRY_MS = 200;
 /** Less time than this is not worth a graceful stop. */
 const MIN_POOL_MS = 100;
-/** The time of a retry doubles up to this. */
+/** The time budget of a retry doubles up to this. */
 const MAX_RETRY_MS = 3_600_000;
 
 /** The times of a switch, in milliseconds. */
@@ -33,7 +34,7 @@ export interface SwitchTimes {
   poolMs?: number;
   /** The part of `poolMs` that is not the rest of a lease. */
   stopTimeMs?: number;
-  /** Without such time, it kills before it runs a stop command. */
+  /** True if, without such time, the switch kills before it runs a stop command. */
   killsFirst?: boolean;
   /** The time for each stop command in the first retry. */
   overtimeMs: number;
@@ -49,9 +50,9 @@ export interface AgentReport {
   deadlineMs: number;
 }
 
-/** The machine of a switch. No `done` is called synchronously. */
+/** The machine on which a switch runs. No `done` is called synchronously. */
 export interface SwitchPort {
-  /** The clock goes on while the machine is suspended. */
+  /** A clock that keeps running while the machine sleeps. */
   nowMs(): number;
   /** Sets a timer. Returns a function that cancels it. */
   after(ms: number, then: () => void): () => void;
@@ -59,7 +60,10 @@ export interface SwitchPort {
   run(request: Omit<StopRequest, "resources">, fenced: () => void, done: (isDown: boolean) => void): void;
   /** Stops the fenced resources that were not tried yet, whether or not each stop succeeds. */
   cleanUp(budgetMs: number, done: () => void): void;
-  /** Absent if the switch may not end the machine. `done` follows if the machine still runs afterwards. */
+  /**
+   * Absent if the switch may not shut down or reboot the machine. `done` is called if the machine still runs
+   * afterwards.
+   */
   lastResort?: ((done: () => void) => void) | undefined;
 }
 
@@ -71,16 +75,19 @@ export function firingDeadlineMs(
   nowMs: number,
 ): number {
   if (deadlineMs === 0) return nowMs + sharesMs + poolMs;
-  // A switch that is this late was suspended with its machine. Like an agent that wakes up, it counts from now.
+  // A switch that is this late has slept with its machine. Like an agent that wakes up, it counts from now.
   const wasSuspended = mayEndMachine && !fenced && !hurried && deadlineMs - nowMs < sharesMs / 2;
   return wasSuspended ? nowMs + sharesMs + stopTimeMs : deadlineMs;
 }
 
 /** A switch that has fired. */
 export interface SwitchFiring {
-  /** Moves the deadline, if that makes it later. It also reads the clock again, which a suspension may have moved. */
+  /**
+   * Moves the deadline, if that makes it later. It also rereads the clock, which may have jumped while the machine
+   * slept.
+   */
   postpone(deadlineMs: number): void;
-  /** Begins nothing more. The run in flight is the caller's to cancel. */
+  /** Starts nothing more. The caller must cancel the run in flight. */
   cancel(): void;
 }
 
@@ -140,7 +147,7 @@ class Firing implements SwitchFiring {
     const { hurried, fenced } = this.report;
     const leftMs = this.#deadlineMs - this.port.nowMs();
     const poolMs = Math.max(0, Math.min(wholePoolMs, leftMs - sharesMs));
-    // A stop command would thaw a frozen service.
+    // A stop command would resume a paused service.
     const mayBeFrozen = fenced || (hurried && stopTimeMs === 0);
     return {
       mode: !mayBeFrozen && (poolMs >= MIN_POOL_MS || !(hurried || killsFirst)) ? "graceful" : "kill",

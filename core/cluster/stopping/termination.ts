@@ -1,25 +1,29 @@
 /**
- * EC2's word that the instance of a silent server is terminated. It counts as the confirmation of a fence, so nobody has
- * to stop that server, or to type `baton confirm-stopped`.
+ * Handles EC2's report that a silent server's instance is terminated. The report counts as successful fencing, so the
+ * server need not be fenced, and no operator has to run `baton confirm-stopped`.
  *
  * ## Why a read is proof here
  *
- * A read of EC2 may be old. But `terminated` is final, so an old one is still true. `stopped` is not final, and is no
- * proof (`plugins/aws-stop/stopping.ts`). What remains is to be sure whose instance it was:
+ * A read from EC2 may be stale. But `terminated` is final, so a stale report of it is still true. `stopped` is not
+ * final, and is no proof (`plugins/aws-stop/stopping.ts`). It remains to be sure whose instance it was:
  *
- * 1. The server has named the instance itself, in the latest heartbeat that was admitted here. An incarnation runs on one
- *    instance, so that incarnation has ended. The word is ignored once another incarnation has been heard, or knocks.
- * 2. A successor on another instance may run unheard. But so may a server that somebody starts after a fence has stopped
- *    it, and `fencing.ts` allows for that: the successor carries nothing before it has heard or stopped this server, or
- *    has sound votes.
- * 3. With sound votes a successor may have frozen a group, and its pin may have come here through another vote. So the
- *    word is ignored, or withdrawn, as soon as the server has a pin that its own last heartbeat did not have.
- * 4. A vote that has moved here may have confirmed a successor's lease, so its promises last in full (`voter.ts`).
+ * 1. The server has named the instance itself, in the latest heartbeat that was accepted here. An incarnation runs on
+ *    one instance, so that incarnation has ended. The report is ignored once a heartbeat of another incarnation has
+ *    arrived, even one that is not accepted yet.
+ * 2. A successor on another instance may be running, unreachable from here. But so may a server that somebody starts
+ *    after it was fenced, and `fencing.ts` allows for that: the successor runs nothing until it has received this
+ *    server's heartbeats, has fenced this server, or has strong votes.
+ * 3. With strong votes, a successor may have frozen a group, and the record of that freeze (its pin) may have arrived
+ *    here through another vote. So the report is ignored, or withdrawn, as soon as the server has a pin that its own
+ *    last heartbeat did not have.
+ * 4. A vote that was transferred here may have confirmed a successor's lease, so its promises last in full
+ *    (`voter.ts`).
  *
- * ## What it does not do
+ * ## What the report does not do
  *
  * The voters still wait for the detection time. A call to EC2 that the server sent in its last moment may take effect
- * until its lease ends, and would undo that of the next carrier. A frozen group stays where it is until its thaw.
+ * until its lease ends, and would undo the call of the next active server. A frozen group stays where it is until it is
+ * thawed.
  *
  * @module
  */
@@ -40,14 +44,16 @@ export class Terminations {
     private readonly fencing: Fencing,
   ) {}
 
-  /** Takes EC2's word as proof that the server is off, or ignores it. */
+  /** Accepts EC2's report as proof that the server is off, or ignores it. */
   receive({ server, incarnation, instance }: Extract<Event, { type: "terminated" }>): void {
     const last = this.peers.heartbeat(server);
     if (last?.incarnation !== incarnation || this.peers.fresh(server)) return;
     if (!this.#hasSuccessor(last)) this.fencing.terminated(server, instance);
   }
 
-  /** Runs before the decisions of each step, and withdraws a word that a successor has overtaken. */
+  /**
+   * Runs before the decisions of each step, and withdraws the report on a server that turns out to have a successor.
+   */
   watch(): void {
     for (const server of this.fencing.terminatedServers()) {
       const last = this.peers.heartbeat(server);
