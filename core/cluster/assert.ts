@@ -1,13 +1,14 @@
 /**
- * States an invariant where it holds. The simulator and the explorer trip it; an agent that does leaves in order.
+ * Asserts an invariant of the engine. A violation fails a run of the simulator or the model checker, and makes a real
+ * agent shut down gracefully.
  *
- * Assertions stand only on the way up: a claim, a yes, a start. None stands in a stop or a release, which have to go
- * on whatever else is wrong.
+ * Assertions belong only on the paths that acquire something: a claim, a granted vote, a start. A stop or a release has
+ * none, because it must proceed whatever else is wrong.
  *
  * @module
  */
 
-/** Throws unless `condition` holds. `invariant` says what is always so. */
+/** Throws unless `condition` holds. `invariant` describes what must always be true. */
 export function assert(condition: unknown, invariant: string): asserts condition {
   if (!condition) throw new Error(`the engine has broken an invariant: ${invariant}`);
 }

@@ -1,14 +1,11 @@
 /**
- * Copies plain data. The copy shares nothing with the original that could change. `structuredClone` does the same but
- * takes twenty times as long, and each write of the memory and each fork of an engine needs a copy.
+ * Deep-copies plain data, so that the copy shares nothing mutable with the original. `structuredClone` does the same
+ * but takes twenty times as long, and every write of the durable state and every fork of an engine needs a copy.
  *
  * @module
  */
 
-/**
- * Copies records, lists, maps, sets of names, and values without parts. Frozen data never changes, so the copy shares
- * it.
- */
+/** Copies plain objects, arrays, maps, sets of strings, and primitives. Objects under `Object.freeze` are shared. */
 export function copyOf<Data>(data: Data): Data {
   return (typeof data === "object" && data !== null ? copied(data) : data) as Data;
 }

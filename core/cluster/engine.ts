@@ -1,17 +1,18 @@
 /**
- * The engine of one server. A step takes an event and the time, changes the state, and returns commands and reasons.
+ * The engine of one server: a pure state machine that decides which groups run here. A step takes an event and the
+ * time, updates the state, and returns commands and journal entries (`reasons`).
  *
- * The engine has no clock, no socket and no file. A driver (the agent or the simulator) passes events to it with the
- * time at which they happened. The driver carries out the {@linkcode Output} of each step at once: it begins to write
- * `persist`, sends the heartbeat and carries out the commands. Whatever has to wait for the disk waits in the engine
- * (`disk.ts`). For every group only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the one
- * before, and only the latest is answered. The driver sends `tick` at `wakeMs` at the latest; sooner does no harm.
+ * The engine has no clock and does no I/O. A driver (the agent or the simulator) passes it events with the time at
+ * which they happened. The driver executes the {@linkcode Output} of each step at once: it begins to write `persist`,
+ * sends the heartbeat and runs the commands. Whatever must wait for that write waits inside the engine (`disk.ts`). For
+ * each group, only the latest `activate`, `deactivate` or `fence` counts: a new one cancels the previous one, and only
+ * the latest is answered. The driver sends `tick` no later than `wakeMs`; an earlier tick does no harm.
  *
- * Every step, whatever the event, first checks whether a lease has ended while nothing ran here.
+ * Every step, whatever the event, first checks whether a lease has expired since the previous step.
  *
- * A step may take in several heartbeats and answers, and decide once. A heartbeat that is `unchanged` renews leases, and
- * nothing is decided after it unless it has changed something else here. Both are as safe as an engine that is slow to
- * think, and the step that is due anyway makes up for the second.
+ * There are two shortcuts. A step may handle several heartbeats and results, and decide only once. And a heartbeat
+ * marked `unchanged` only renews leases: the decisions are skipped unless it has changed something else here. Both are
+ * as safe as an engine that runs slowly, and the next scheduled step makes up for skipped decisions.
  *
  * @module
  */
@@ -38,7 +39,7 @@ import { voterSetOf } from "./votes/voter_set.ts";
 
 export type { EngineStart } from "./state.ts";
 
-/** Returns whether the event says that nothing of the group can act. */
+/** Returns whether the event reports that the group is fenced under its current epoch. */
 function provesFenced(event: Event, { name, epoch }: GroupRun): boolean {
   const isFenced = event.type === "self-fenced" || (event.type === "emergency-stopped" && !event.failure);
   return isFenced && event.group === name && event.epoch === epoch;
@@ -47,12 +48,12 @@ function provesFenced(event: Event, { name, epoch }: GroupRun): boolean {
 /** The engine of one server. */
 export class Engine {
   readonly #state: EngineState;
-  /** The parts over the state. Another file needs new ones. */
+  /** The components that operate on the state. They are recreated when the configuration changes. */
   #parts: Parts;
-  /** The file, and the record of the edition from which the spec of the parts was made of it. */
+  /** The configuration, and the revision record with which the components' spec was derived from it (`specInUse`). */
   #file: { spec: ClusterSpec; record: EditionRecord };
 
-  /** Starts anew, or goes on from the state of another engine. */
+  /** Starts a new engine, or forks an existing one. */
   constructor(from: EngineStart | Engine) {
     if (from instanceof Engine) {
       this.#state = forkOf(from.#state);
@@ -65,31 +66,27 @@ export class Engine {
     }
   }
 
-  /**
-   * Returns another engine in the same state. Given the same events, both say the same, and neither notices the other.
-   */
+  /** Returns an independent engine in the same state. Given the same events, both produce the same output. */
   fork(): Engine {
     return new Engine(this);
   }
 
-  /**
-   * Returns the whole memory of the engine (`state.ts`). The caller may only read it, and only before the next step.
-   */
+  /** Returns the engine's state tree (`state.ts`). The caller may only read it, and only before the next step. */
   state(): Readonly<EngineState> {
     return this.#state;
   }
 
-  /** Single facts, for callers that ask often. */
+  /** Cheap queries for single facts, for frequent callers. */
   get queries(): Queries {
     return this.#parts.queries;
   }
 
-  /** Whether this server may give the cluster another file, and how far it has come with that. */
+  /** Decides whether this server may apply a new configuration to the cluster, and reports the progress of that. */
   get proposals(): Proposals {
     return this.#parts.proposals;
   }
 
-  /** The timing that the cluster uses now. While it changes, it is neither that of the old file nor of the new one. */
+  /** The timing in effect now. During a change of timing, it matches neither the old nor the new configuration. */
   get timingInUse(): Timing {
     return this.#parts.local.spec.timing;
   }
@@ -99,7 +96,7 @@ export class Engine {
     return this.#parts.votes.visible().length >= this.#parts.local.majority;
   }
 
-  /** True if a majority has lately been slow to confirm the heartbeats of this server. */
+  /** True if a majority has recently been slow to acknowledge this server's heartbeats. */
   get lags(): boolean {
     return this.#parts.lateness.laggedAgoMs < this.timingInUse.leaseMs;
   }
@@ -110,7 +107,7 @@ export class Engine {
   }
 
   /**
-   * Handles one event, after the `earlier` ones that were queued before it. `nowMs` never goes back. The order of the
+   * Handles one event, after the `earlier` ones that were queued before it. `nowMs` never decreases. The order of the
    * decisions matters: each one relies on those above it.
    */
   step(event: Event, nowMs: number, earlier: readonly Event[] = []): Output {
@@ -119,22 +116,22 @@ export class Engine {
     const mayRest = this.#isRoutine(event) && earlier.every((one) => this.#isRoutine(one));
     // 1. Self-fence where a lease has expired, before a late heartbeat could renew it.
     this.#enforceLeases(event, earlier);
-    // 2. Take in what has happened.
+    // 2. Handle the events.
     this.#handleAll(event, earlier);
     if (mayRest && this.#isAtRest()) return { commands: [], reasons: [], wakeMs: this.#state.starts.dueMs };
-    // 3. Settle the configuration in use. This may replace all parts.
+    // 3. Settle the configuration in use. This may replace all components.
     this.#followConfiguration();
     // 4. Settle which votes count, and for how long they are promised.
     this.#updateMembership();
-    // 5. Give way to a server that can't know about this one.
+    // 5. Give up all groups if a server that can't see this one may start them.
     this.#yield();
-    // 6. Update what has changed only because time has passed.
+    // 6. Update what depends only on the passage of time.
     this.#followTime();
     // 7. Win or lose the open claims with the votes that have arrived.
     this.#settleClaims();
     // 8. Resume or give up the groups that have self-fenced.
     this.#followFencedGroups();
-    // 9. Advance what operators have asked for: restarts, freezes, the shutdown and resets.
+    // 9. Advance operators' requests: restarts, freezes, the shutdown and resets.
     this.#followOperators();
     // 10. Decide for each group whether it starts, stays, moves or stops here.
     this.#placeGroups();
@@ -159,7 +156,9 @@ export class Engine {
     return groupByName.get(group)?.timing ?? groupTiming(local.spec, {});
   }
 
-  /** Returns what the dead man's switch of a group may send; null if the others would ignore it. */
+  /**
+   * Returns the release that a group's dead man's switch may send for an early takeover; null if peers would ignore it.
+   */
   switchRelease(group: string): SwitchRelease | null {
     const { groupByName, local: { spec, me, incarnation } } = this.#parts;
     const run = groupByName.get(group);
@@ -244,7 +243,7 @@ export class Engine {
     }
   }
 
-  /** Goes on with another file. Throws if the engine would have to start again for it. */
+  /** Reloads the configuration. Throws if the change requires a restart of the engine. */
   #adopt(file: ClusterSpec, more: readonly string[] = []): void {
     const { local, groups, editions, monitors } = this.#parts;
     const anew = [...more, ...rebuilt(this.#file.spec, file)];
@@ -257,7 +256,7 @@ export class Engine {
     for (const run of again) if (run.phase === "claiming") run.release(run.why);
     monitors.end(file.monitors);
     editions.vacate([]);
-    // A group that is removed needs no sweep, because it was down.
+    // A removed group needs no startup cleanup, because it was down.
     const swept = again.filter(({ name }) => file.groups.some((group) => group.name === name));
     this.#follow(file, swept.map(({ name }) => name));
   }
@@ -265,7 +264,7 @@ export class Engine {
   #handleAll(event: Event, earlier: readonly Event[]): void {
     for (const [index, one] of earlier.entries()) {
       this.#handle(one);
-      // It may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
+      // The event may have withdrawn the tie-breaker's vote, and the next event must start nothing under that lease.
       const mayEndLease = this.#file.spec.tieBreaker && (one.type === "heartbeat" || one.type === "tie-breaker");
       if (mayEndLease && (earlier[index + 1] ?? event).type !== "heartbeat") this.#watchLeases(event, earlier);
     }
@@ -277,7 +276,7 @@ export class Engine {
     this.#parts.monitors.reset(group);
   }
 
-  /** Makes new parts for the file as the edition has it now. The groups in `anew` begin again. */
+  /** Recreates the components for the configuration under the current revision. `resetGroups` get a fresh state. */
   #follow(file: ClusterSpec, anew: readonly string[]): void {
     const { local: { spec: before }, editions: { record }, groups, leases } = this.#parts;
     const spec = specInUse(file, record);
@@ -306,7 +305,7 @@ export class Engine {
       case "leave":
         return leave.begin({ kind: "asked-to-leave", by: request.by }, request.keep);
       case "confirm-stopped": {
-        // A server that has this server's vote may return with a majority, so a new record would not help.
+        // A server that holds this server's vote may return with a majority, so a new witness record would not help.
         const away = this.#parts.voteTransfer.explain();
         const holder = away?.kind === "vote-given" ? away.to : undefined;
         const isAwaited = replacements.waits(request.server) || (witness.lacksRecord && !holder);
@@ -360,7 +359,7 @@ export class Engine {
     }
   }
 
-  /** Handles the answer to an order of a group, or to its question to the witness. */
+  /** Handles the result of a group's command, or of its request to the witness. */
   #answered(event: Extract<Event, { group: string }>): void {
     const { groupByName, witness, voter, finalActions } = this.#parts;
     const run = groupByName.get(event.group);
@@ -426,12 +425,12 @@ export class Engine {
     this.#parts.replacements.receive(heartbeat);
     fencing.heard(heartbeat.from);
     this.#parts.witness.heard(heartbeat.from);
-    // A vote that moves brings the pins of its giver.
+    // A transferred vote comes with the pins (freeze records) of the server that gave it.
     local.data.doubtFrozen(heartbeat, local.pins);
     local.pins.receive(heartbeat);
-    // The voter answers by what its sender knows of the data, too.
+    // The voter's answer also depends on the sender's data records, so merge those first.
     local.data.receive(heartbeat);
-    // A voter without memory learns before it counts as knowing (`voter.ts`).
+    // A voter that has lost its state must learn the vote records before it counts as informed (`voter.ts`).
     voter.learn(heartbeat);
     voteTransfer.receive(heartbeat);
     // A server without a vote has nothing to promise.
@@ -447,7 +446,7 @@ export class Engine {
     return event.type === "heartbeat" && event.unchanged === true && this.#parts.peers.mutual(event.heartbeat.from);
   }
 
-  /** Returns whether nothing is due, waits for a vote, or has to be said, written or done. */
+  /** Returns whether nothing is due, waits for a vote, or has to be sent, logged, persisted or executed. */
   #isAtRest(): boolean {
     const { local, starts } = this.#state;
     return local.nowMs < starts.dueMs && !local.urgent && !local.dirty && !this.#parts.resumeCheck.pending &&
@@ -466,7 +465,7 @@ export class Engine {
   #watchLeases(event: Event, earlier: readonly Event[]): void {
     const { local, groups, leases, leaseReport, lateness, finalActions } = this.#parts;
     for (const run of groups) {
-      // A power action could not fence the group any sooner than this answer says it is.
+      // If this step brings the report that the group is fenced, a power action could not fence it any sooner.
       const isFenced = provesFenced(event, run) || earlier.some((answer) => provesFenced(answer, run));
       if (!isFenced) run.watchEmergencyStop(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
@@ -484,7 +483,9 @@ export class Engine {
     }
   }
 
-  /** A server whose answers come late would pause again and again, so it makes way for one that is ready. */
+  /**
+   * A server whose acknowledgements arrive late would pause repeatedly, so it yields to an eligible standby instead.
+   */
   #shouldPause(run: GroupRun): boolean {
     const { leave, lateness, alternatives } = this.#parts;
     return run.canPause && !leave.leaving && !(lateness.slow && alternatives.backing(run).othersReady);
@@ -508,7 +509,10 @@ export class Engine {
     regrouping.watch();
   }
 
-  /** Stops all groups, frozen ones too, before a server starts them that can't know of this one (`presence.ts`). */
+  /**
+   * Stops all groups, even frozen ones, before a server that can't read this one's heartbeats starts them
+   * (`presence.ts`).
+   */
   #yield(): void {
     const { local, presence, groups } = this.#parts;
     const is = presence.yields();
@@ -556,7 +560,7 @@ export class Engine {
 
   #placeGroups(): void {
     const { groups, voter, leave, adoption, blocks, finalActions, draining, decisions } = this.#parts;
-    // After a lost disk, other servers may remember an earlier incarnation of this server as the holder. That one is gone.
+    // After a disk loss, peers may still record an earlier incarnation of this server as the holder. It no longer runs.
     for (const run of groups) if (run.phase === "offline" && voter.holds(run.name)) run.release(run.why);
     for (const run of groups) {
       if (run.phase === "sweeping" && run.spec.removed) this.#outlive(run);
@@ -587,8 +591,8 @@ export class Engine {
   }
 
   /**
-   * Nobody can sweep a group that is no longer configured. So the switch of an earlier agent gets all of its time,
-   * including what the pin of a restart has added.
+   * No startup cleanup is possible for a group that is no longer configured. Its release therefore waits for the full
+   * time that the previous agent's dead man's switch may need, including any extension for an agent restart.
    */
   #outlive(run: GroupRun): void {
     const { local, voter, waits, detectionPromise, restarts } = this.#parts;
@@ -606,7 +610,8 @@ export class Engine {
     if (write) output.persist = write;
     resumeCheck.settle();
     if ((local.urgent || local.nowMs >= heartbeats.nextMs) && !resumeCheck.pending && !disk.brief) {
-      // Before the first write there is no promise to wait, so a heartbeat could not count for anything.
+      // Until the first write, this server has not persisted its detection time, so a heartbeat could count for
+      // nothing.
       if (disk.written.detectionMs >= timing.detectionMs || heartbeats.sequence > 0) {
         if (!this.#parts.waivers.keepsSilent) output.heartbeat = this.#heartbeat();
       }
@@ -623,8 +628,9 @@ export class Engine {
   }
 
   /**
-   * Returns whether a long lease, here or at a server that this one votes for, has missed a confirmation and may still
-   * be saved, or its group is paused. Then the first moment in which packets pass again must not be missed.
+   * Returns whether heartbeats should be sent faster, to catch the first moment in which packets pass again. That is so
+   * if a group that this server runs or votes for is paused, or has an extended lease (`groupTiming`) that has missed a
+   * confirmation but may still be saved.
    */
   #isLeaseAtRisk(): boolean {
     const { local: { nowMs, me, spec }, groups, leases, peers, voter } = this.#parts;

@@ -1,5 +1,9 @@
 /**
- * The events that the engine takes and the commands that it returns.
+ * The events that the engine (`engine.ts`) takes, and the commands that it returns to its driver.
+ *
+ * Some types and fields keep older names, because they appear in JSON output and tests, or are shared with plugins and
+ * scripts: `file` is the configuration, `edition` its revision, `copy` a replica, `sweep` the startup cleanup,
+ * `emergency-stop` self-fencing, and `verdict` the result of a check.
  *
  * @module
  */
@@ -17,38 +21,38 @@ import type { VoteRecord } from "./votes/vote_record.ts";
 import type { ClusterSpec, RecoveryStep } from "./spec.ts";
 import type { LeaseExtension } from "./votes/lease_record.ts";
 
-/** The parts of a monitor's verdict that the engine needs. */
+/** The fields of a monitor's check result that the engine needs. */
 export interface EngineVerdict {
   status: "normal" | "warning" | "error" | "unknown";
   code?: number;
-  /** The symptom. */
+  /** A stable name for the way in which the check failed, such as `connection-refused`. */
   symptom?: string;
   message: string;
   /** True if the service is certainly not running, whatever the symptom. */
   stopped?: boolean;
   /** True if the service has died while a start waits for the monitor. */
   died?: true;
-  /** How long ago all processes of the service still ran, if one of them has ended since, in milliseconds. */
+  /** If one of the service's processes has exited: how long ago all of them were last running, in milliseconds. */
   intactAgoMs?: number;
-  /** True if the check did not end in time. */
+  /** True if the check timed out. */
   timedOut?: boolean;
   /** How long the check took, and how long it was allowed to take, in milliseconds. */
   took?: { ms: number; ofMs: number };
   /**
-   * The processes of the service after a failed check. `busy`: they do real I/O. `starved`: they only compete for
-   * saturated processors. `blocked`: one waits for a disk, in a group with a mirror. `absent`: there are none. Left
-   * out: they are idle, or can't be seen.
+   * What the service's processes were doing after a failed check. `busy`: real I/O. `starved`: only competing for
+   * saturated CPUs. `blocked`: one waits for a disk, in a mirrored group. `absent`: there are none. Omitted if they are
+   * idle or can't be tracked.
    */
   activity?: "busy" | "starved" | "blocked" | "absent";
-  /** True for a check outside the schedule that only looks for a pass, while a service starts or is being recovered. */
+  /** True for an unscheduled check during a start or a recovery, which only serves to detect a pass early. */
   isExtra?: true;
   /** True if only this machine was probed, between two checks. */
   isLocalProbe?: true;
   /** How long the verdict has waited for the service manager since the check ended. */
   delay?: { ms: number };
   /**
-   * The outcome of the order `repair`. If the repair is done, the verdict is that of a new check; otherwise it is the
-   * original one again. Without a `failure`, the group allowed no repair.
+   * The outcome of the command `repair`. If the repair is done, the verdict is that of a new check; otherwise it is the
+   * original one again. No `failure` means that the group's state allowed no repair.
    */
   repair?: { isDone: true } | { isDone: false; failure?: Said };
 }
@@ -61,13 +65,13 @@ export interface ServiceReport {
   detail: string;
   /** How often the manager has restarted it by itself. */
   restarts: number;
-  /** The job or the package upgrade that is working on it, as a clause. Left out: there is none. */
+  /** A clause that describes the job or package upgrade in progress on the service, if any. */
   work?: string;
-  /** Changes with each start. Left out: the manager does not report it. */
+  /** Changes with each start. Absent if the manager does not report it. */
   run?: string;
   /**
    * The time since its latest start ended, since its group came online under an earlier agent, and since the previous
-   * query of the manager. Each is left out if it is not known.
+   * query of the manager. Each is absent if unknown.
    */
   ages: { startMs?: number; onlineMs?: number; previousMs?: number };
 }
@@ -77,40 +81,40 @@ export interface Failure extends Said {
   code: number;
 }
 
-/** The record of a group in a witness: a voter's vote record, and its author. */
+/** A group's record in a witness: a vote record, and who wrote it. */
 export interface WitnessRecord extends VoteRecord {
-  /** The detection time that the holder's times require, in milliseconds. */
+  /** The detection time that the holder's timing requires, in milliseconds. */
   detectionMs: number;
-  /** The incarnation that wrote the record and its number there. No two writes are alike. */
+  /** The incarnation that wrote the record, and its write counter. Together they make each write unique. */
   writer: string;
   write: number;
-  /** The pins of the group (`freeze/pins.ts`). Left out: it was never frozen. */
+  /** The pins, which record where the group is frozen (`freeze/pins.ts`). Absent if it was never frozen. */
   pins?: GroupPins;
-  /** The memory of the voters of the group's data (`copies/copies.ts`). Left out: it is not mirrored. */
+  /** The list of the group's current replicas (`copies/copies.ts`). Absent if the group is not mirrored. */
   data?: DataRecord;
-  /** The generation of the file (`files/editions.ts`). Left out: none was applied. */
+  /** The generation of the configuration (`files/editions.ts`). Absent if none was ever applied. */
   stamp?: Stamp;
 }
 
-/** The result of a question to the witness. */
+/** The result of a request to the witness. */
 export type WitnessOutcome =
   | { kind: "record"; version: string; record: WitnessRecord }
   | { kind: "none" }
   | { kind: "written"; version: string }
   | { kind: "conflict" }
   /**
-   * No answer, or one that could not be understood. A write may have been carried out all the same. `message` describes
-   * the failure in words, with its number.
+   * No response, or an unreadable one. A write may have succeeded nevertheless. `message` describes the failure,
+   * including its numeric code.
    */
   | { kind: "unreached"; message: string; failure?: Said };
 
-/** Why a resource is activated or deactivated; the plugin contract has the same words. */
+/** Why a resource is activated or deactivated. The plugin contract uses the same values. */
 export type Cause = "start" | "failover" | "move" | "recover" | "stop" | "emergency-stop";
 
-/** The reports of a group while it fences itself. */
+/** The progress reports of a group's self-fencing. */
 export type FencingProgress = Extract<Event, { type: "self-fenced" | "paused" | "pause-failed" }>;
 
-/** Returns whether an event reports the progress of self-fencing, which the engine takes beside another event. */
+/** Returns whether an event reports the progress of self-fencing, which may share a step with another event. */
 export function isFencingProgress(event: Event): event is FencingProgress {
   return event.type === "self-fenced" || event.type === "paused" || event.type === "pause-failed";
 }
@@ -124,35 +128,40 @@ const WAITING: readonly Event["type"][] = [
   "new-resources",
 ];
 
-/** Returns whether an event may wait, and share a step with others. Its sender must not count on an immediate effect. */
+/** Returns whether an event may be queued and batched with others. Its sender must not rely on an immediate effect. */
 export function canWait(event: Event): boolean {
   return WAITING.includes(event.type) || isFencingProgress(event) || (event.type === "swept" && !event.failure);
 }
 
-/** Something that happened. */
+/** An input to the engine. */
 export type Event =
   | { type: "tick" }
-  /** An authentic heartbeat, newer than any earlier one of the same incarnation. */
-  /** `unchanged`: only its pulse is new, so the step may leave the decisions to the next one (`engine.ts`). */
+  /** An authenticated heartbeat, newer than any earlier one of the same incarnation. */
+  /**
+   * `unchanged`: only its timestamps and acknowledgements are new, so the step may skip its decisions (`engine.ts`).
+   */
   | { type: "heartbeat"; heartbeat: Heartbeat; unchanged?: true }
-  /** An authentic release of a dead man's switch. It may be late, or a recording. */
+  /**
+   * A peer's dead man's switch has stopped and released a group. The message is authenticated, but may be late or
+   * replayed.
+   */
   | { type: "release"; release: SwitchRelease }
-  /** The dead man's switch of the group has fired, although this agent runs. */
+  /** The group's dead man's switch has fired, although this agent is running. */
   | { type: "switch-fired"; group: string }
-  /** A start has left a service whose processes Baton can't see, so it can't end the group at once. */
+  /** A start has left a service whose processes Baton can't track, so the group can't be killed at once. */
   | { type: "unseen"; group: string }
   /**
-   * A packet came from the address of `server`, or in its name, and was not understood; `message` says why. If the
-   * server itself made it with a key of this cluster, it has a `moment` of that server and an `echo` of what the server
-   * has heard of this one. `blind`: it has a key of this cluster, and its sender takes this server for silent.
+   * An unusable packet came from the address of `server`, or in its name; `message` says why. If that server signed it
+   * with a key of this cluster, it has a `moment` (the sender's timestamp) and an `echo` (the latest timestamp that the
+   * sender has received from this server). `blind`: the packet has a key of this cluster, and its sender considers this
+   * server silent.
    */
   | { type: "unclear"; server: string; cause: Obscurity; message: string; moment?: Moment; echo?: Moment; blind?: true }
-  /** The tie-breaker was asked at `startedMs` (this server's clock) and answered, or did not. */
+  /** The result of a probe of the tie-breaker that began at `startedMs`, on this server's clock. */
   | { type: "tie-breaker"; startedMs: number; reached: boolean; message: string }
   /**
-   * The remains of a group from an earlier process are removed, or could not be removed. `seen`: something of it is
-   * seen running.
-   * `resources`: those that have failed, if the sweep has run.
+   * The result of the startup cleanup, which stops what an earlier agent left of a group. `seen`: part of the group is
+   * seen running. `resources`: those that failed to stop, if the cleanup has run.
    */
   | { type: "swept"; group: string; failure?: Failure; seen?: true; resources?: readonly string[] }
   /** All resources that have never been online and have the default final action (`groups/blocks.ts`). */
@@ -160,11 +169,13 @@ export type Event =
   /** Everything that would keep this server from taking a group over. */
   | { type: "obstacles"; obstacles: readonly Obstacle[] }
   /**
-   * The agent has looked whether a frozen group still runs that an earlier agent left. `failure`: a resource is not
-   * there; then `swept` follows.
+   * The agent has checked whether a frozen group that an earlier agent left is still running. `failure`: a resource is
+   * missing; `swept` then follows.
    */
   | { type: "adopted"; group: string; failure?: Failure }
-  /** The previous agent has left the group running, and its switch still waits. Comes in place of `swept`. */
+  /**
+   * The previous agent has left the group running, and its dead man's switch has not fired. Sent instead of `swept`.
+   */
   | { type: "inherited"; group: string; extension: LeaseExtension }
   /** The answer to `guard` with `armed`. */
   | { type: "guarded"; group: string; failure?: Failure }
@@ -174,36 +185,36 @@ export type Event =
   | { type: "deactivated"; group: string; resource: string; epoch: number; failure?: Failure }
   /** Nothing of the group can act any more. For each `emergency-stop` it precedes `paused` or `emergency-stopped`. */
   | { type: "self-fenced"; group: string; epoch: number }
-  /** The answer to `emergency-stop` with `pause`: the freeze is confirmed, and the agent holds it. */
+  /** The answer to `emergency-stop` with `pause`: the processes are confirmed paused, and the agent keeps them so. */
   | { type: "paused"; group: string; epoch: number }
   /**
-   * The group can't be paused, or can't be held paused any longer. The agent already kills it and cleans up under the
-   * same order, and `emergency-stopped` follows.
+   * The group can't be paused, or can't be kept paused. The agent is already killing it and cleaning up under the same
+   * command, and `emergency-stopped` follows.
    */
   | { type: "pause-failed"; group: string; epoch: number; message: string }
-  /** The answer to `resume`. After a failure the engine orders an emergency stop. */
+  /** The answer to `resume`. After a failure, the engine orders self-fencing. */
   | { type: "resumed"; group: string; epoch: number; failure?: Failure }
   /**
-   * The answer to `emergency-stop`: everything of the group is down, or something is left. A failure after
-   * `self-fenced` means that the clean-up has used up its normal timeouts.
+   * The answer to `emergency-stop`: the whole group is down, or something is left. A failure after `self-fenced` means
+   * that the cleanup has used up its normal timeouts.
    */
   | { type: "emergency-stopped"; group: string; epoch: number; failure?: Failure }
   /** The answer to the latest `witness-read` or `witness-write` of the group. `strained`: a slow write of an overloaded server. */
   | { type: "witness"; group: string; request: number; outcome: WitnessOutcome; strained?: true }
-  /** The answer to `fence`: the server is certainly off, or nobody could make certain. */
+  /** The answer to `fence`: whether the server is confirmed off. */
   | { type: "fenced"; server: string; request: number; stopped: boolean } & Said
-  /** EC2 says that the instance is terminated on which this incarnation of the server ran. It may say so late. */
+  /** EC2 reports, possibly late, that the instance on which this incarnation of the server ran is terminated. */
   | { type: "terminated"; server: string; incarnation: string; instance: string }
   /**
-   * The mirror has looked at the copy of the group's data on this server. These events come in the order of the looks.
+   * The mirror's report on the local replica of the group's data. Reports arrive in the order in which they were taken.
    */
   | { type: "copy"; group: string; copy: Copy }
-  /** The disk has a write that a step asked for. */
+  /** The write that a step requested (`Output.persist`) has completed. */
   | { type: "written"; number: number }
   | { type: "verdict"; monitor: string; verdict: EngineVerdict }
   /** The state of a service has changed, or a job is still working on it. */
   | { type: "service-report"; resource: string; report: ServiceReport }
-  /** The order `repair` has succeeded. A verdict follows. */
+  /** The command `repair` has succeeded. A verdict follows. */
   | { type: "repaired"; monitor: string; tookMs: number }
   /** The usual start time that an earlier agent has measured. */
   | { type: "start-time"; monitor: string; tookMs: number }
@@ -213,15 +224,15 @@ export type Event =
   | { type: "power-actions"; count: number }
   | { type: "operator"; request: OperatorRequest }
   /**
-   * There is another file (`files/adopt.ts`). `tieBreakers`: from now on other tie-breakers are asked. `rebuilt`: more
-   * groups that begin anew, because their resources have other types. `redefined`: groups with other options, whose
-   * earlier failures no longer count.
+   * A new configuration is reloaded (`files/adopt.ts`). `tieBreakers`: the tie-breakers have changed. `rebuilt`:
+   * further groups whose state is reset, because their resources have other types. `redefined`: groups with changed
+   * options, whose earlier failures no longer count.
    */
   | { type: "file"; spec: ClusterSpec; tieBreakers?: true; rebuilt?: readonly string[]; redefined?: readonly string[] }
   /**
-   * The generations of the file on the disk and of the one that runs, the edition of the first, and the digest of the
-   * second. `prepared`: a later file that this server could commit without its coordinator. `commits`: one is being
-   * put in place now.
+   * The agent's configuration generations: `has` is on the disk, and `runs` is running. `edition` is the revision of
+   * the former, and `digest` identifies the latter. `prepared`: a later configuration that this server could commit
+   * without its coordinator. `commits`: a commit is in progress.
    */
   | {
     type: "generation";
@@ -232,17 +243,22 @@ export type Event =
     prepared?: PreparedFile;
     commits?: true;
   }
-  /** This server is about to commit a file, and stamps the records of the witness. Null: it will not. */
+  /**
+   * This server is about to commit a configuration, and must first stamp the witness's records. Null: it has given up.
+   */
   | { type: "proposal"; proposal: Proposal | null }
   /** These groups stop here, and stay down until the next `file` or `vacate`. */
   | { type: "vacate"; groups: readonly string[] }
-  /** An operator says that the machine of a server never returns. */
+  /** An operator declares that a server's machine will never return. */
   | { type: "gone"; server: string }
-  /** A new machine with the name of a server asks to join, from another address. */
+  /** A new machine with a server's name asks to join, from another address. */
   | { type: "joins"; server: string }
   /** The answer to `retime`. */
   | { type: "retimed"; group: string; request: number; failure?: Failure }
-  /** The machine was suspended: real time went on while this server's clock stood still. `atLeast`: nobody knows how much. */
+  /**
+   * The machine slept: real time passed while this server's clock stood still. `atLeast`: `forMs` is only a lower
+   * bound.
+   */
   | { type: "suspended"; forMs: number; atLeast?: true };
 
 /** An operator's request to this server. `by` is the operator's name, for the journal. */
@@ -258,8 +274,7 @@ export type OperatorRequest =
   /** An operator has made sure that the server is off. */
   | { op: "confirm-stopped"; server: string; by: string }
   /**
-   * From now on every check of the monitor counts as failed, so that the operator sees the consequences; `clear` ends
-   * that.
+   * Makes every check of the monitor count as failed, so that the operator can test the recovery. `clear` ends that.
    */
   | { op: "fail-monitor"; monitor: string; clear: boolean; by: string }
   /**
@@ -268,18 +283,21 @@ export type OperatorRequest =
    */
   | { op: "drain"; server: string; force: boolean; reason?: string; by: string }
   | { op: "undrain"; server: string; by: string }
-  /** The monitor does not run anywhere for `forMs`. Left out: until `resume`. */
+  /** Turns the monitor off on all servers for `forMs`, or by default until `resume`. */
   | { op: "suspend"; monitor: string; forMs?: number; reason?: string; by: string }
   | { op: "resume"; monitor: string; by: string }
   /** All servers forget the errors, the cool-down and the recovery steps of the group. */
   | { op: "reset"; group: string; by: string }
   /** An operator has made sure that nothing of a blocked group runs on this server. */
   | { op: "unblock"; group: string; by: string }
-  /** Gives up the writes that only the copy of `server` has, so that another server can carry the group. */
+  /** Discards the writes that only the replica on `server` has, so that another server can run the group. */
   | { op: "discard"; group: string; server: string; by: string }
-  /** The cluster uses the newest cluster version of this server from now on. */
+  /** Raises the cluster version to the newest one that this server supports. */
   | { op: "raise-version"; by: string }
-  /** The server stops its groups in order, says goodbye, and exits. `keep`: groups for the next agent. */
+  /**
+   * The agent stops its groups gracefully, notifies its peers and exits. `keep`: groups left running for the next
+   * agent.
+   */
   | { op: "leave"; by: string; keep?: readonly string[] };
 
 /** A command to the driver. The driver reports the results of the first three as events. */
@@ -291,18 +309,20 @@ export type Command =
     epoch: number;
     cause: Cause;
     attempt: number;
-    /** The epoch that the resource is told, if no majority has confirmed `epoch` yet. */
+    /** The epoch to pass to the resource, if no majority has confirmed `epoch` yet. */
     granted?: number;
-    /** The server that went down with the group, if that is why it is activated. */
+    /** The server that failed while running the group, if that is the reason for the activation. */
     lost?: string;
-    /** The servers whose writes an operator has given up, so that the group can be activated here. */
+    /** The servers whose writes an operator has discarded, so that the group can be activated here. */
     discards?: readonly string[];
     /** The addresses to preactivate meanwhile, unless that has begun (`groups/overlap.ts`). */
     preactivates?: readonly string[];
     /** True for an address that has stayed with this server during a restart. */
     isKept?: true;
   }
-  /** `confirmed`: it takes the place of an emergency stop, because a majority has confirmed this server since. */
+  /**
+   * `confirmed`: this stop replaces self-fencing, because a majority has confirmed this server since the lease expired.
+   */
   | {
     do: "deactivate";
     group: string;
@@ -314,25 +334,30 @@ export type Command =
     isKept?: true;
   }
   /**
-   * Cancels what is in flight and fences the group within `budgetMs`; the clean-up follows. `again`: the
-   * emergency stop before has failed, and a majority has confirmed since it began, so the lease is what the engine says
-   * once more. `pause`: the group is frozen instead of killed, if possible. An order without it ends a pause: the
-   * processes are killed without being thawed.
+   * Self-fencing: cancels what is in flight and fences the group within `budgetMs`; the cleanup follows. `again`: the
+   * previous attempt has failed, and a majority has confirmed this server since it began, so the lease that the engine
+   * reports applies again. `pause`: the processes are paused instead of killed, if possible. A command without `pause`
+   * ends a pause: the processes are killed without being resumed.
    */
   | { do: "emergency-stop"; group: string; epoch: number; budgetMs: number; again?: true; pause?: true }
-  /** Thaws a paused group and restores its addresses, if its lease is valid at that moment. The answer is `resumed`. */
+  /**
+   * Resumes a paused group and restores its addresses, if its lease is valid at that moment. The answer is `resumed`.
+   */
   | { do: "resume"; group: string; epoch: number }
   /**
    * Arms or disarms the dead man's switch and the watchdog of a group that is up. The answer to arming is `guarded`.
    */
   | { do: "guard"; group: string; armed: boolean }
-  /** Disarms the switch and the watchdog of a group, and sweeps it until it is released. Answered by `swept`. */
+  /**
+   * Disarms a group's dead man's switch and watchdog, and repeats its cleanup until it is released. Answered by
+   * `swept`.
+   */
   | { do: "sweep"; group: string }
-  /** Replaces the dead man's switch by one with the present times of the group. The answer is `retimed`. */
+  /** Replaces the dead man's switch by one with the group's current timing. The answer is `retimed`. */
   | { do: "retime"; group: string; request: number }
-  /** The mirror may go on without the copies that it has lost. `held` is the number of the event `copy`. */
+  /** The mirror may resume writes without the replicas that it has lost. `held` is the number from the event `copy`. */
   | { do: "resume-writes"; group: string; held: number }
-  /** The copy on this server is older than others. The mirror marks it, so that nobody uses it. */
+  /** The local replica is stale. The mirror marks it as outdated, so that it can't be used. */
   | { do: "outdate"; group: string }
   /** `grace`: a start waits for the monitor, so its checks follow each other quickly until the next such command. */
   | { do: "monitor"; monitor: string; run: boolean; grace?: true }
@@ -344,26 +369,27 @@ export type Command =
   | { do: "witness-read"; group: string; request: number }
   /** Replaces the record of the group if it still has the version `expected`. */
   | { do: "witness-write"; group: string; request: number; expected: string | null; record: WitnessRecord }
-  /** Stops another server for certain. The answer is `fenced`. */
+  /** Powers off another server and confirms that it is off. The answer is `fenced`. */
   | { do: "fence"; server: string; request: number }
-  /** `counts`: the action is remembered over the restart, because the number of such actions is limited. */
+  /** `counts`: the action counts towards `maxPowerActions`, so it is recorded across the reboot. */
   | { do: "power"; action: "shutdown" | "reboot"; reason: Why; counts?: boolean }
   /**
-   * Everything is in order, and the process may end. `final`: a final action asked for it, so the agent must stay down.
+   * The graceful shutdown is complete, and the agent may exit. `final`: a final action caused it, so the agent must
+   * stay down.
    */
   | { do: "exit"; reason: Why; final?: true };
 
 /** The result of one step. */
 export interface Output {
   /**
-   * The driver writes this, synced, and answers with `written`. The engine asks for one write at a time. Nothing else
-   * waits for it, because the engine only tells others what is already on the disk (`disk.ts`).
+   * The driver writes and syncs this, and answers with `written`. The engine requests one write at a time. The rest of
+   * the output does not wait for it, because heartbeats only promise what is already persisted (`disk.ts`).
    */
   persist?: Write;
   /** The driver sends this to every other server. */
   heartbeat?: Heartbeat;
   commands: Command[];
-  /** Lines for the journal. */
+  /** Journal entries. */
   reasons: Reason[];
   /** The answer to an operator's request: why it was refused, or undefined if it was accepted. */
   refused?: Why;

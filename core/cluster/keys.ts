@@ -1,9 +1,9 @@
 /**
- * The keys of `cluster.yaml` by which the engine decides, each declared once. `core/config` reads and checks them, and
- * the JSON Schema has them from here. `spec.ts` has their types from here, so no value is copied by hand.
+ * The keys of `cluster.yaml` that affect the engine's decisions, each declared once. `core/config` parses and validates
+ * them, and both the JSON Schema and the types in `spec.ts` are derived from these declarations.
  *
- * A key belongs here if its value is one word, number or truth value that the engine takes as it is written. Sections,
- * and what only the agent needs, are declared in `core/config`.
+ * A key belongs here if its value is a single word, number or boolean that the engine uses as written. Sections, and
+ * keys that only the agent needs, are declared in `core/config`.
  *
  * @module
  */
@@ -150,7 +150,7 @@ type ValueOf<Key> = Key extends { oneOf: readonly (infer Word)[] } ? Word
   : Key extends { type: "boolean" } ? boolean
   : string;
 
-/** The values of keys. A value without a default may be left out. */
+/** The type of the values of `Keys`. A key without a default is optional. */
 export type KeyValues<Keys> =
   & { readonly [Key in keyof Keys as Keys[Key] extends { default: unknown } ? Key : never]: ValueOf<Keys[Key]> }
   & { readonly [Key in keyof Keys as Keys[Key] extends { default: unknown } ? never : Key]?: ValueOf<Keys[Key]> };

@@ -1,6 +1,6 @@
 /**
- * The data that all parts of the engine on one server share: its name, the time, its durable memory, and the output of
- * the current step.
+ * The context that all components of one engine share: the server's name, the time, its durable state, and the output
+ * of the current step.
  *
  * @module
  */
@@ -13,29 +13,29 @@ import type { Reason } from "./reasons.ts";
 import type { Why } from "./reasons/why.ts";
 import type { ClusterSpec } from "./spec.ts";
 
-/** The shared data that changes, or belongs to this one life. */
+/** The shared data that is not persisted. */
 export interface LocalState {
   me: string;
   incarnation: string;
-  /** False without a durable memory: at a first start, or after a lost disk. */
+  /** False if the agent started without durable state: at a first start, or after a disk loss. */
   remembers: boolean;
-  /** True if Baton only reports what would end a machine, this one or another (`baton run --no-power`). */
+  /** True if Baton only reports shutdowns, reboots and fencing instead of executing them (`baton run --no-power`). */
   noPower: boolean;
-  /** This boot of the machine; null if the system can't tell boots apart. */
+  /** The machine's boot ID; null if the system has none. */
   boot: string | null;
   startedMs: number;
   nowMs: number;
-  /** When a server that the file does not have may last have been confirmed. */
+  /** The latest time at which this server may have confirmed the lease of a server that is no longer configured. */
   droppedMs: number;
-  /** When this server made its latest heartbeat. Nobody can have acknowledged anything later. */
+  /** When this server created its latest heartbeat. No peer can have acknowledged anything later. */
   sentMs: number;
-  /** The seed of the random pauses between claims. */
+  /** The seed of the random delays between claims. */
   seed: number;
-  /** True if the durable memory has changed since the latest write began. */
+  /** True if the durable state has changed since the latest write began. */
   dirty: boolean;
-  /** True if the others should hear of this step at once, not with the next heartbeat. */
+  /** True if this step should send a heartbeat at once, instead of waiting for the interval. */
   urgent: boolean;
-  /** The obstacles that the agent has found on this server. Left out: it has not reported yet. */
+  /** What would keep this server from taking over a group, as the agent has found. Absent before its first report. */
   obstacles?: readonly Obstacle[];
   /** Why the request of this step was refused. */
   refused: Why | undefined;
@@ -66,19 +66,22 @@ export function newLocal(
   };
 }
 
-/** The shared data of one engine. */
+/** Access to the shared context of one engine. */
 export class Local {
   /** The other servers. */
   readonly others: readonly string[];
-  /** The frozen groups that this server knows. */
+  /** The known pins: the records of which groups are frozen on which server. */
   readonly pins: Pins;
-  /** The data records that this server knows. */
+  /** The known data records: the lists of each mirrored group's current replicas. */
   readonly data: DataRecords;
 
   constructor(
     readonly spec: ClusterSpec,
     private readonly state: LocalState,
-    /** The memory by which this server decides. Only `voter.ts` changes vote records. */
+    /**
+     * The state that is persisted, including changes that are not on the disk yet. Only `voter.ts` changes vote
+     * records.
+     */
     readonly durable: DurableState,
   ) {
     this.pins = new Pins(this);
@@ -102,7 +105,7 @@ export class Local {
     return this.state.noPower;
   }
 
-  /** This boot of the machine; undefined if the system can't tell boots apart. */
+  /** The machine's boot ID; undefined if the system has none. */
   get boot(): string | undefined {
     return this.state.boot ?? undefined;
   }
@@ -169,7 +172,7 @@ export class Local {
     this.state.dirty = false;
   }
 
-  /** Notes that the durable memory has changed. It is written before it promises anything to anybody. */
+  /** Marks the durable state as changed. The change is persisted before any promise that depends on it is sent. */
   remember(): void {
     this.state.dirty = true;
   }

@@ -1,10 +1,10 @@
 /**
- * One rule for every number that comes from outside, in a message, a record or a file: it is finite, within bounds, and
- * leaves room to grow. Baton only counts up, so a number at its bound would end everything that counts with it: every
- * server would refuse the next one. No cluster comes near these bounds by itself.
+ * The bounds for every number that is read from a message, a record or a file: it must be finite, within bounds, and
+ * leave room to grow. Baton's counters only increase, so a counter at its bound would block everything that uses it,
+ * because every server would reject the next value. No cluster comes near these bounds in normal operation.
  *
- * A server does not pass them either. It refuses a request that would need a number beyond them, with the reason, so
- * its heartbeats stay valid.
+ * A server never exceeds the bounds itself. It refuses a request that would need a larger number, and gives the reason,
+ * so its heartbeats stay valid.
  *
  * @module
  */
@@ -16,27 +16,27 @@ export const MAX_COUNT: number = 2 ** 48;
 /** The latest time on a monotonic clock, in milliseconds: 1,100 years. */
 export const MAX_CLOCK_MS: number = 2 ** 45;
 
-/** The longest time for which a server may promise anything, in milliseconds: no file can ask for more. */
+/** The longest wait that a server may promise, in milliseconds. No configuration can require more. */
 export const MAX_PROMISE_MS: number = MAX_DETECTION_MS;
 
-/** Returns whether there is a number after `count`. */
+/** Returns whether `count` can still be incremented. */
 export function hasNext(count: number): boolean {
   return count < MAX_COUNT;
 }
 
-// The form of a number in a message. `baton explain` takes this number.
+// The formatting of numeric error codes in messages. `baton explain` takes these codes.
 
-/** The difference between the number of an error and that of its warning, as in the guide's product. */
+/** The offset from an error's code to that of the corresponding warning, as in NEC EXPRESSCLUSTER. */
 export const WARNING_OFFSET = 100;
 
-/** Returns "(5 : the VPC does not exist)"; without a number, only the message in brackets. */
+/** Returns, for example, "(5 : the VPC does not exist)"; without a code, only the message in parentheses. */
 export function numbered(code: number | null | undefined, message: string): string {
   return code === undefined || code === null ? `(${message})` : `(${code} : ${message})`;
 }
 
 /**
- * Returns the number with which a verdict is shown. A warning, and a check that could not find out, has the error's
- * number + 100. If a plugin has already added it, it is not added again.
+ * Returns the code to display for a check result. A warning or an unknown result has the error's code + 100. If a
+ * plugin has already added the offset, it is not added again.
  */
 export function shownCode(status: string, code: number | null | undefined): number | undefined {
   if (code === undefined || code === null) return undefined;

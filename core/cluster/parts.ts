@@ -1,7 +1,7 @@
 /**
- * The parts of an engine over its state, each with the parts that it asks. They are created in this order, and no part
- * asks one that comes after it, so control goes one way. If a later part has to decide something for an earlier one,
- * the call passes the decision.
+ * Wires up the components ("parts") of an engine: each gets its branch of the state tree and the components that it
+ * calls. No component calls one that is created after it, so control flows one way. If a later component has to decide
+ * something for an earlier one, the decision is passed as an argument.
  *
  * @module
  */
@@ -76,10 +76,10 @@ import { Waivers } from "./votes/waivers.ts";
 import { Witness } from "./votes/witness.ts";
 import { WrittenVotes } from "./votes/written_votes.ts";
 
-/** All parts of one engine. */
+/** All components of one engine. */
 export type Parts = ReturnType<typeof partsOf>;
 
-/** Creates the parts over `state`. From now on only they may change it. */
+/** Creates the components for `state`. From then on, only they may change it. */
 export function partsOf(spec: ClusterSpec, state: EngineState) {
   const local = new Local(spec, state.local, state.durable);
   const disk = new Disk(state.disk, local);
@@ -270,6 +270,17 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     waivers: new Waivers(local, peers, voteTransfer, votes, groups),
     pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, copyFitness, alternatives),
     cleanups: new Cleanups(local, candidates, alternatives, leave, finalActions, groups),
-    queries: new Queries(peers, voter, voteTransfer, intents, standing, candidates, groups, restarts, maintenance, serving),
+    queries: new Queries(
+      peers,
+      voter,
+      voteTransfer,
+      intents,
+      standing,
+      candidates,
+      groups,
+      restarts,
+      maintenance,
+      serving,
+    ),
   };
 }

@@ -1,5 +1,6 @@
 /**
- * Single facts of the view, for callers that ask again and again. The whole view costs as much as several steps.
+ * Read-only queries for single facts about an engine, for frequent callers. Building the whole view (`view.ts`) costs
+ * as much as several steps of the engine.
  *
  * @module
  */
@@ -18,16 +19,16 @@ import type { Trouble } from "./protocol/trouble.ts";
 import type { Inquiry, Maintenance } from "./recovery/maintenance.ts";
 import type { Serving } from "./recovery/serving.ts";
 
-/** The latest life of another server. */
+/** What the latest heartbeat of a peer shows. */
 export interface LastHeard {
   incarnation: string;
-  /** The EC2 instance that it has named; undefined if it has named none. */
+  /** The EC2 instance that the peer has reported, if any. */
   instance: string | undefined;
-  /** The time since its latest heartbeat, in milliseconds; null if that is less than a lease lasts. */
+  /** The time since that heartbeat, in milliseconds; null if that is less than the lease time. */
   silentMs: number | null;
 }
 
-/** The knowledge of one server, fact by fact. */
+/** Queries about what one server knows. */
 export class Queries {
   constructor(
     private readonly peers: Peers,
@@ -47,12 +48,12 @@ export class Queries {
     return this.groups.find(({ name }) => name === group)?.status;
   }
 
-  /** Returns whether a group may still run here that an earlier agent has left, because it is frozen. */
+  /** Returns whether a frozen group that an earlier agent left may still be running here. */
   adopts(group: string): boolean {
     return this.groups.some(({ name, phase }) => name === group && phase === "adopting");
   }
 
-  /** Returns whether the engine waits for a sweep of the group. */
+  /** Returns whether the engine waits for the group's startup cleanup. */
   sweeps(group: string): boolean {
     return this.groups.some(({ name, phase }) => name === group && phase === "sweeping");
   }
@@ -67,17 +68,17 @@ export class Queries {
     return this.voter.holds(group);
   }
 
-  /** Returns whether a group is up here without a lease, and goes on without this agent. */
+  /** Returns whether a group is frozen here: it is up without a lease, and keeps running without this agent. */
   frozen(group: string): boolean {
     return this.groups.some(({ name, frozen }) => name === group && frozen);
   }
 
-  /** Returns whether a group is up here with the extended lease that the next agent inherits. */
+  /** Returns whether a group is up here with the extended lease that the next agent inherits after a restart. */
   kept(group: string): boolean {
     return this.groups.some((run) => run.name === group && this.restarts.isReady(run));
   }
 
-  /** Returns what operators want of a group; undefined if there is no such group. */
+  /** Returns the desired state of a group; undefined if there is no such group. */
   intent(group: string): Intent | undefined {
     return this.groups.some(({ name }) => name === group) ? this.intents.of(group) : undefined;
   }
@@ -115,7 +116,7 @@ export class Queries {
     return this.maintenance.tracked();
   }
 
-  /** Returns what the agent has to find out before the engine can judge a verdict. */
+  /** Returns what the agent must query from the service manager before the engine can judge a check result. */
   inquiry(monitor: string, verdict: EngineVerdict): Inquiry {
     return this.maintenance.inquiry(monitor, verdict);
   }
@@ -125,7 +126,7 @@ export class Queries {
     return [...this.serving.troubles(), ...this.maintenance.troubles()];
   }
 
-  /** Returns the latest life of another server that was heard; undefined if there is none. */
+  /** Returns what the latest heartbeat of a peer shows; undefined if none has arrived. */
   lastHeard(server: string): LastHeard | undefined {
     const last = this.peers.heartbeat(server);
     if (!last) return undefined;

@@ -1,6 +1,7 @@
 /**
- * The reasons of the engine as data: a kind and its facts. The journal, the command line, the status endpoint, the
- * rules of `baton simulate` and the tests all read the same data. `core/sentences` makes sentences of it for people.
+ * The engine's journal entries (`Reason`) as structured data: a `kind` and its fields, a level, and a code for `baton
+ * explain`. The journal, the command line, the status endpoint, the rules of `baton simulate` and the tests all read
+ * the same data. `core/sentences` formats it as messages.
  *
  * @module
  */
@@ -10,7 +11,7 @@ import { FAILED_STOP_CODES } from "./reasons/failed_stop.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
 import { SWITCH_CODES } from "./reasons/switch.ts";
 
-/** One decision or observation. */
+/** A journal entry: one decision or observation. */
 export type Reason = Happening & {
   /**
    * A stable name for `baton explain`, such as `claim` or `lease-lost`. Several kinds may share one code.
@@ -19,7 +20,7 @@ export type Reason = Happening & {
    */
   code: ReasonCode;
   level: "info" | "warning" | "error";
-  // The subject of the reason, if it is one of these.
+  // The entry's subject, if it has one.
   /** The group that the entry concerns. */
   group?: string;
   epoch?: number;
@@ -29,7 +30,7 @@ export type Reason = Happening & {
   resource?: string;
 };
 
-/** The word of each kind that has no word of its own. */
+/** The code of each kind that is not a code itself. */
 const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKind | "not-prepared">, ReasonCode>> = {
   "peer-understood": "peer-heard",
   "peer-impossible": "peer-unclear",
@@ -163,24 +164,24 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "change-failed": "file",
 };
 
-/** Returns the word for a line about `happening`. */
+/** Returns the code of a journal event. */
 function codeOf(happening: Happening): ReasonCode {
   if ("about" in happening) return happening.about;
   if (happening.kind.startsWith("operator-")) return "operator";
   return CODES[happening.kind as keyof typeof CODES] ?? happening.kind as ReasonCode;
 }
 
-/** Returns a line about an ordinary event. */
+/** Returns a journal entry for an ordinary event. */
 export function info(happening: Happening): Reason {
   return { code: codeOf(happening), level: "info", ...happening };
 }
 
-/** Returns a line about something that an operator should look at. */
+/** Returns a journal entry that needs an operator's attention. */
 export function warning(happening: Happening): Reason {
   return { code: codeOf(happening), level: "warning", ...happening };
 }
 
-/** Returns a line about something that went wrong. */
+/** Returns a journal entry for a failure. */
 export function error(happening: Happening): Reason {
   return { code: codeOf(happening), level: "error", ...happening };
 }

@@ -1,6 +1,6 @@
 /**
  * The part of the configuration that the engine needs: names, orders, policies and times, but no addresses or plugins.
- * Plain values have their types from their declaration in `keys.ts`.
+ * The types of plain values are derived from their declarations in `keys.ts`.
  *
  * @module
  */
@@ -23,34 +23,34 @@ type RecoveryValues = KeyValues<typeof RECOVERY_KEYS>;
 /** The cluster as the engine sees it. Without `maxPowerActions` there is no limit. */
 export interface ClusterSpec
   extends Omit<ClusterValues, "maxPowerActions">, Partial<Pick<ClusterValues, "maxPowerActions">> {
-  /** All configured servers, in the order of the file. Each has one vote. */
+  /** All configured servers, in the order of `cluster.yaml`. Each has one vote. */
   servers: readonly string[];
-  /** True when a tie-breaker (the guide's NP resolution) adds a weak vote. */
+  /** True if a tie-breaker ("NP resolution" in NEC EXPRESSCLUSTER) adds a weak vote. */
   tieBreaker: boolean;
-  /** True when a witness adds a sound vote. Never together with a tie-breaker. */
+  /** True if a witness adds a strong vote. Never together with a tie-breaker. */
   witness: boolean;
-  /** The fence, which stops silent servers for certain. Left out: there is none. */
+  /** The fence that powers off unreachable servers, if one is configured. */
   fence?: FenceSpec;
   timing: Timing;
-  /** The stop time that is enough to kill everything of a group. Left out: all groups have the lease of `timing`. */
+  /** The stop time that is enough to kill a whole group. If absent, all groups have the lease of `timing`. */
   killStopMs?: number;
   groups: readonly GroupSpec[];
   /** Groups that should, or must, run on different servers. */
   exclusions?: readonly ExclusionSpec[];
   monitors: readonly MonitorSpec[];
-  /** The rule for final actions on the last server that could carry. Left out: they are carried out. */
+  /** The rule for final actions on the last server that could run the groups. If absent, they are executed. */
   lastServer?: LastServerSpec;
 }
 
 /** The origin of a final action: a monitor, or a resource that can't be activated or deactivated. */
 export type FinalCause = "monitor" | "activation" | "deactivation";
 
-/** `keep`: if no other server could carry, a final action of this origin is only reported. */
+/** `keep`: if no other server could run the groups, a final action of this origin is only logged. */
 export type LastServerSpec = Readonly<Record<FinalCause, "act" | "keep">>;
 
-/** The purpose of fencing. */
+/** The settings of fencing. */
 export interface FenceSpec extends KeyValues<typeof FENCE_KEYS> {
-  /** For a simulated fence that is faster than EC2. Left out: `HEAD_START_MS`. */
+  /** For a simulated fence that is faster than EC2. Default: `HEAD_START_MS`. */
   headStartMs?: number;
 }
 
@@ -63,9 +63,9 @@ export interface ExclusionSpec extends KeyValues<typeof EXCLUSION_KEYS> {
 /** A failover group. Without a `policy` it has `stable`. */
 export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<GroupValues, "policy">> {
   name: string;
-  /** Servers that may carry the group, the preferred one first. */
+  /** The servers that may run the group, the preferred one first. */
   servers: readonly string[];
-  /** The monitors that placement looks at. Left out: none. */
+  /** The monitors that placement considers, if any. */
   healthy?: HealthySpec;
   /** Groups that must be online first (`dependencies.ts`). */
   startAfter?: readonly StartAfter[];
@@ -73,17 +73,23 @@ export interface GroupSpec extends Omit<GroupValues, "policy">, Partial<Pick<Gro
   stopAfter?: StopAfter;
   /** In the order of activation. */
   resources: readonly ResourceSpec[];
-  /** True if the group has data with a copy on each of its servers (`copies/copies.ts`). Left out: it has none. */
+  /** True if the group has data with a replica on each of its servers (`copies/copies.ts`). */
   mirrored?: true;
-  /** A resource of which nobody can see whether it is up, so the group can't be frozen. Left out: there is none. */
+  /** A resource for which Baton can't determine whether it is up, so that the group can't be frozen. */
   unseen?: string;
-  /** The time that its stop commands get in an emergency, in milliseconds. Left out: their share of `timing.stop`. */
+  /**
+   * The time that its stop commands get during self-fencing, in milliseconds. Default: their share of `timing.stop`.
+   */
   stopTimeMs?: number;
-  /** True if it has only addresses, processes that Baton sees and can kill, and storage that excludes a second writer. */
+  /**
+   * True if it has only addresses, processes that Baton tracks and can kill, and storage that excludes a second writer.
+   */
   endsAtOnce?: true;
-  /** The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). Left out: it never pauses. */
+  /**
+   * The longest pause after its lease has expired, in milliseconds (`stopping/pauses.ts`). If absent, it never pauses.
+   */
   maxPauseMs?: number;
-  /** True if the file does not have it any more. The engine only makes sure that it is down (`files/regrouping.ts`). */
+  /** True if the group is no longer configured. The engine only confirms that it is down (`files/regrouping.ts`). */
   removed?: true;
 }
 
@@ -97,16 +103,16 @@ export interface StartAfter extends KeyValues<typeof START_AFTER_KEYS> {
 /** Groups that must be down before another stops. */
 export interface StopAfter {
   groups: readonly string[];
-  /** The occasions on which to wait: an operator stops the group, its server leaves, or all servers leave. */
+  /** When to wait: when an operator stops the group, when its server shuts down, or when all servers shut down. */
   at: Readonly<Record<StopOccasion, boolean>>;
-  /** The longest wait, in milliseconds. Then the group stops all the same. */
+  /** The longest wait, in milliseconds. Then the group stops anyway. */
   timeoutMs: number;
 }
 
-/** Why a group stops in order. */
+/** Why a group stops gracefully. */
 export type StopOccasion = "group" | "server" | "cluster";
 
-/** Monitors that must not be in error on the server that carries the group. */
+/** Monitors that must not be in error on the group's active server. */
 export interface HealthySpec extends KeyValues<typeof HEALTHY_KEYS> {
   monitors: readonly string[];
 }
@@ -123,44 +129,44 @@ export interface ResourceSpec {
   preactivatedFrom?: number;
   /** The number of retries of a failed activation on the same server before the group fails over. */
   activateRetries: number;
-  /** Failovers because of failed activations on this server before the final action. Left out: no limit. */
+  /** Failovers because of failed activations on this server before the final action. Default: no limit. */
   activateFailovers?: number;
   /**
    * The action for a failed activation when its failovers are used up. `none`: the resources that are up stay up;
-   * `continue`: the group goes on with the next resource. Left out: `none`.
+   * `continue`: the group continues with the next resource. Default: `none`.
    */
   activateFinalAction?: GroupFinalAction | "continue";
-  /** The action for an activation that did not end in time. Left out: it counts as failed, like any other. */
+  /** The action for an activation that timed out. By default it counts as failed, like any other. */
   activateStallAction?: PowerAction;
   /** The number of retries of a failed deactivation before the final action. */
   deactivateRetries: number;
-  /** The action for a deactivation that failed for good. The guide's default: shut down the OS. */
+  /**
+   * The action for a deactivation that failed with no retries left. The default is a shutdown, as in EXPRESSCLUSTER.
+   */
   deactivateFinalAction: GroupFinalAction;
-  /** The action for a deactivation that did not end in time. Left out: it counts as failed, like any other. */
+  /** The action for a deactivation that timed out. By default it counts as failed, like any other. */
   deactivateStallAction?: PowerAction;
-  /** By server. Left out: the resource is not a service of a service manager. */
+  /** By server. Absent if the resource is not a service of a service manager. */
   service?: Readonly<Record<string, ManagedService>>;
 }
 
 /** A service of systemd or Windows, on which an administrator may work (`recovery/maintenance.ts`). */
 export interface ManagedService {
   unit: string;
-  /** The longest time for which failed checks are held back (`maintenanceWait`), and that time as text. */
+  /** The longest time for which failed checks are withheld (`maintenanceWait`), and that time as text. */
   waitMs: number;
   waitText: string;
   /** The monitors that fail while the service is down. */
   monitors: readonly string[];
 }
 
-/** Final actions that end more than a group. */
+/** Final actions that stop the agent or the machine. */
 export type PowerAction = "stop-service" | "shutdown" | "reboot";
 
 /** Final actions of a resource that can't be activated or deactivated. */
 export type GroupFinalAction = "none" | "stop-group" | PowerAction;
 
-/**
- * The end of an escalation (the guide's final actions). `stop-resource` stops the resource and all that depend on it.
- */
+/** The last step of an escalation. `stop-resource` stops the resource and all that depend on it. */
 export type FinalAction = GroupFinalAction | "stop-resource";
 
 /** The steps of a recovery, in their order. */
@@ -170,25 +176,29 @@ export type RecoveryStep = "script" | "reactivation" | "failover" | "finalAction
 export interface MonitorSpec {
   name: string;
   timing: "always" | "active";
-  /** The servers on which it runs. Left out: all. */
+  /** The servers on which it runs. Default: all. */
   servers?: readonly string[];
-  /** The resources whose suspension includes this monitor. Left out: none. */
+  /** The resources whose suspension includes this monitor, if any. */
   covers?: readonly string[];
-  /** For the implicit watch of a service: the monitors whose suspension silences it too. */
+  /** For a service's automatic monitor: the monitors whose suspension suspends it too. */
   suspendedWith?: readonly string[];
-  /** Failures that are forgiven before the monitor is in error. */
+  /** The number of failures that are tolerated before the monitor is in error. */
   retries: number;
-  /** Passes in a row after which the monitor is normal. Left out: one. */
+  /** Passes in a row after which the monitor is normal. Default: one. */
   successes?: number;
-  /** The longest wait for its first pass after a start of its target (`recovery/grace.ts`). Left out: there is none. */
+  /**
+   * The longest wait for its first pass after a start of its target (`recovery/grace.ts`). If absent, there is no wait.
+   */
   graceMs?: number;
-  /** The time from a start of its target to its next check. Left out: none. */
+  /** The delay from a start of its target to its next check. Default: none. */
   startDelayMs?: number;
-  /** The resource that counts as started when this monitor has passed. Left out: the monitor is no `check`. */
+  /** The resource that counts as started when this monitor has passed. Absent unless the monitor is a `check`. */
   checks?: { group: string; resource: string };
-  /** True if a result that is unknown ends its grace too, because the resource's program may not implement the check. */
+  /**
+   * True if an unknown result also ends its grace period, because the resource's program may not implement the check.
+   */
   trustsStart?: true;
-  /** Left out: every step of the recovery is taken as it is written, with the full grace. */
+  /** If absent, every recovery step is taken as configured, with the full grace period. */
   adaptive?: AdaptiveRecovery;
   /** The group whose service it checks (`recovery/serving.ts`). `isAutomatic`: the monitor came with its resource. */
   service?: { group: string; isAutomatic?: true };
@@ -197,7 +207,9 @@ export interface MonitorSpec {
   recovery: RecoverySpec;
 }
 
-/** The freedom that the configuration leaves to the recovery of a service. An explicit value turns a part off. */
+/**
+ * The ways in which a service's recovery may adapt. An explicit value in the configuration turns the related one off.
+ */
 export interface AdaptiveRecovery {
   /** While a standby is ready, a restart gets a few times the usual start time (`recovery/grace.ts`). */
   shortRestart: boolean;
@@ -207,13 +219,13 @@ export interface AdaptiveRecovery {
   keepsService: boolean;
 }
 
-/** The guide's recovery action. Without a `failoverTarget` it has `stable`. */
+/** The recovery settings of a monitor. `failoverTarget` defaults to `stable`. */
 export interface RecoverySpec
   extends Omit<RecoveryValues, "failoverTarget">, Partial<Pick<RecoveryValues, "failoverTarget">> {
   target: RecoveryTarget;
-  /** Runs of the recovery script before anything else. Left out: none. */
+  /** Runs of the recovery script before anything else. Default: none. */
   maxScripts?: number;
-  /** Steps that wait for a script of their own. Left out: none. */
+  /** Steps that wait for a script of their own. Default: none. */
   before?: readonly Exclude<RecoveryStep, "script">[];
   /** Reactivations of the target before a failover is tried. */
   maxReactivations: number;
@@ -221,7 +233,7 @@ export interface RecoverySpec
   maxFailovers: number;
 }
 
-/** The guide's recovery target. */
+/** What a recovery acts on. */
 export type RecoveryTarget =
   | { kind: "local-server" }
   | { kind: "all-groups" }

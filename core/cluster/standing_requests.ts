@@ -1,10 +1,10 @@
 /**
- * The standing requests of operators on one server: which servers are drained, which monitors are suspended, and which
- * groups were reset.
+ * Operator requests that stay in force and that every server persists and passes on ("standing requests"): which
+ * servers are drained, which monitors are suspended, and which groups were reset.
  *
- * A suspension may have an end. No server reads the clock of another one, so a heartbeat says how much time is left,
- * and of two answers the shorter one counts. The disk has the time that was left up to a minute ago. So the time for
- * which no agent runs does not count, and a suspension never ends too soon by a restart.
+ * A suspension may have a time limit. Clocks are never compared, so a heartbeat carries the time that is left, and the
+ * shorter of two values wins. The persisted value is up to a minute old. So time during which no agent runs does not
+ * count, and a restart never ends a suspension too soon.
  *
  * Resources share monitors. A shared monitor stays suspended until the last suspension that includes it has ended.
  *
@@ -28,7 +28,7 @@ import type { Why } from "./reasons/why.ts";
 import type { ClusterSpec } from "./spec.ts";
 import type { DurableState } from "./votes/durable.ts";
 
-/** An operator's request that this part answers. */
+/** An operator's request that this component handles. */
 type AskedStanding = Extract<OperatorRequest, { op: typeof STANDING_OPS[number] }>;
 
 /** A request about one server, monitor or group. */
@@ -36,23 +36,23 @@ type Change = AskedStanding & Pick<StandingRequest, "via">;
 
 const STANDING_OPS = ["drain", "undrain", "suspend", "resume", "reset"] as const;
 
-/** Returns whether a request is one of these. */
+/** Returns whether a request is a standing request. */
 export function isStanding(request: OperatorRequest): request is AskedStanding {
   return (STANDING_OPS as readonly string[]).includes(request.op);
 }
 
-/** The disk gets the time that is left of a suspension at least this often, in milliseconds. */
+/** The remaining time of a suspension is persisted at least this often, in milliseconds. */
 const NOTED_MS = 60_000;
 
-/** The facts that belong to this life. The requests themselves are in the durable memory. */
+/** The state that is lost when the agent restarts. The requests themselves are in the durable state. */
 export interface StandingState {
   /** Monitor -> when its suspension ends. A suspension without an end has no entry. */
   untilMs: Map<string, number>;
-  /** Group -> the version of the latest reset that was carried out here. */
+  /** Group -> the version of the latest reset that was executed here. */
   resets: Map<string, number>;
 }
 
-/** Returns the state of a server that has just read its durable memory. */
+/** Returns the state of a server that has just read its durable state. */
 export function newStanding({ durable: { standing }, nowMs }: Local): StandingState {
   const ends = Object.entries(standing?.suspend ?? {}).flatMap(([monitor, { on, leftMs }]) =>
     on && leftMs ? [[monitor, nowMs + leftMs] as const] : []
@@ -87,7 +87,7 @@ export class StandingRequests {
     return fresh.map(([group]) => group);
   }
 
-  /** Returns what this server passes on; undefined if nobody has asked for anything yet. */
+  /** Returns the requests for the heartbeat; undefined if there have been none. */
   news(): Standing | undefined {
     const { standing } = this.local.durable;
     if (standing?.suspend === undefined || this.state.untilMs.size === 0) return standing;
@@ -118,7 +118,7 @@ export class StandingRequests {
     }
   }
 
-  /** Ends the suspensions whose time is over. */
+  /** Ends the suspensions that have expired, and periodically persists the remaining time of the others. */
   watch(): void {
     for (const monitor of this.state.untilMs.keys()) {
       const request = this.#of("suspend", monitor);
@@ -132,7 +132,7 @@ export class StandingRequests {
     }
   }
 
-  /** Answers an operator. Returns why the request is refused. */
+  /** Handles an operator's request. Returns why it is refused; undefined if it is accepted. */
   ask(request: AskedStanding): Why | undefined {
     if (request.op !== "suspend" && request.op !== "resume") return this.#ask(request);
     const monitors = this.local.spec.monitors.map((spec) => {
@@ -185,7 +185,7 @@ export class StandingRequests {
     if (!names.includes(name)) return unknown(kind, name, names);
     const before = this.#of(kind, name);
     const inForce = kind === "suspend" ? this.suspension(name) : before?.on ? before : undefined;
-    // What nobody has asked for need not be taken back.
+    // There is nothing to withdraw.
     if (!on && inForce === undefined) return undefined;
     const version = before?.version ?? 0;
     if (!hasNext(version)) return { kind: "requests-ended", of: name, version };
@@ -214,12 +214,12 @@ export class StandingRequests {
       this.state.untilMs.delete(name);
       if (request.on && request.leftMs) this.state.untilMs.set(name, this.local.nowMs + request.leftMs);
     }
-    // The others, and the parts that come after this one, should hear of it at once.
+    // Peers, and the components that run after this one, should learn of it at once.
     this.local.urgent = true;
     this.#tell(kind, name, request);
   }
 
-  /** Takes over the end of a suspension from a server on whose clock it comes sooner. */
+  /** Adopts a peer's end of a suspension if that comes sooner. */
   #shorten(monitor: string, mine: StandingRequest, theirs: StandingRequest): void {
     if (theirs.leftMs === undefined || !mine.on || theirs.leftMs >= this.#leftMs(monitor, mine)) return;
     this.state.untilMs.set(monitor, this.local.nowMs + theirs.leftMs);
@@ -228,7 +228,7 @@ export class StandingRequests {
 
   #put(kind: StandingKind, name: string, request: StandingRequest): void {
     const { durable } = this.local;
-    // Heartbeats that were sent contain the former tree.
+    // Don't change the object in place: heartbeats that were already sent share it.
     durable.standing = { ...durable.standing, [kind]: { ...durable.standing?.[kind], [name]: request } };
     this.local.remember();
   }
@@ -245,7 +245,7 @@ export class StandingRequests {
           : info({ kind: "operator-undrains", drained: name, by }),
       );
     }
-    // It may be over on the clock of the server that tells of it.
+    // The suspension may have expired already on the peer that reports it.
     if (on && forMs === 0) return;
     this.local.say(
       on
@@ -255,7 +255,7 @@ export class StandingRequests {
   }
 }
 
-/** Removes requests about names that the file no longer has. Another thing may get the same name later. */
+/** Removes requests about names that are no longer configured, because the names may be reused. */
 export function forgetUnknown(durable: DurableState, spec: ClusterSpec): void {
   for (const kind of STANDING_KINDS) {
     const requests = Object.entries(durable.standing?.[kind] ?? {});

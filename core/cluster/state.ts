@@ -1,12 +1,15 @@
 /**
- * The whole memory of an engine from one step to the next, as one tree of plain data: records, lists, maps and sets of
- * names. So an engine can be printed, compared and forked.
+ * The entire state of an engine between two steps, as one tree of plain data: objects, arrays, maps and sets of
+ * strings. An engine can therefore be printed, compared and forked.
  *
- * The parts of an engine (`parts.ts`) keep nothing themselves. Each has its branch of this tree and the arguments of
- * its constructor. A copy of the tree with new parts over it is another engine that goes on in the same way. This would
- * lose a changing field that is not in the tree; `tests/unit/cluster/state_test.ts` notices it.
+ * The engine's components (`parts.ts`) have no state of their own, only their branch of this tree and their constructor
+ * arguments. So a copy of the tree with new components is another engine that behaves identically. A mutable field
+ * outside the tree would be lost in such a copy; `tests/unit/cluster/state_test.ts` detects that. Copies share the
+ * heartbeats of other servers, which never change.
  *
- * Copies share the heartbeats of other servers, which never change.
+ * Some fields keep older names, because `baton debug state` prints them and some are persisted: `editions` are the
+ * configuration revisions, `copies` the replicas of mirrored data, and fields that begin with `told` or `said` hold
+ * what was last logged.
  *
  * @module
  */
@@ -60,32 +63,34 @@ export interface EngineStart {
   me: string;
   /** Different at every start. */
   incarnation: string;
-  /** The durable memory of the run before. */
+  /** The state that the previous agent has persisted. */
   durable: DurableState;
   /** False if there was none: at a first start, or after a lost disk. */
   remembers: boolean;
   /** The time of a monotonic clock, in milliseconds. */
   nowMs: number;
-  /** The seed of the random pauses between claims. */
+  /** The seed of the random delays between claims. */
   seed: number;
-  /** The number of shutdowns and reboots by final actions within the last hour. Left out: none. */
+  /** The number of shutdowns and reboots by final actions within the last hour. Default: none. */
   powerActions?: number;
-  /** True if Baton only reports what would end a machine, this one or another. Left out: it ends the machine. */
+  /** True if Baton only reports shutdowns, reboots and fencing instead of executing them. Default: false. */
   noPower?: boolean;
-  /** Different at every boot of the machine. Left out: the system can't tell, so no group can be frozen. */
+  /** The machine's boot ID. Absent if the system has none, in which case no group can be frozen. */
   boot?: string;
-  /** The newest cluster version of this agent, for simulations of earlier releases. Left out: that of this code. */
+  /**
+   * The newest cluster version that this agent supports, for simulating earlier releases. Default: that of this code.
+   */
   speaks?: number;
-  /** The names of the machine (`files/replacements.ts`). Left out: it has none. */
+  /** The machine's identifiers (`files/replacements.ts`), if it has any. */
   machine?: readonly string[];
-  /** The groups that the agent has not swept, because it is newly installed (`groups/adoption.ts`). Left out: none. */
+  /** The groups for which a newly installed agent has skipped the startup cleanup (`groups/adoption.ts`), if any. */
   preexisting?: Readonly<Record<string, Preexisting>>;
 }
 
-/** The tree. The file that uses a branch describes it. */
+/** The state tree. Each branch is described in the file that uses it. */
 export interface EngineState {
   local: LocalState;
-  /** The memory by which this server decides. `disk` has the part of it that is on the disk. */
+  /** The state that is persisted, including pending changes. `disk` has what is already on the disk. */
   durable: DurableState;
   disk: DiskState;
   voterSet: VoterSetState;
@@ -119,7 +124,7 @@ export interface EngineState {
   starts: StartsState;
   leave: LeaveState;
   ending: EndingState;
-  /** In the order of the file. */
+  /** In the order of the configuration. */
   monitors: MonitorState[];
   maintenance: MaintenanceState;
   repairs: RepairsState;
@@ -134,17 +139,17 @@ export function newState(start: EngineStart): EngineState {
   const { spec, me } = start;
   if (!spec.servers.includes(me)) throw new Error(`${me} is not one of the servers ${spec.servers.join(", ")}`);
   const durable = copyOf(start.durable);
-  // A memory that may be older than the latest vote (a copy, after a torn file) counts as none. The server asks the
-  // others instead.
+  // State that may be older than the latest vote (a backup, after a torn write) counts as none. The server learns the
+  // votes from its peers instead.
   if (!start.remembers) {
     delete durable.voteTransfer.closed[me];
     delete durable.vouched;
-    // These votes may have been given back since. Their owners ask for them.
+    // These votes may have been returned since. Their owners will request them.
     durable.voteTransfer.held = {};
   }
   const own = newLocal(start);
   const local = new Local(spec, own, durable);
-  // This must run before anything changes in what was read.
+  // This must run before anything changes the state that was read.
   const disk = newDisk(local);
   if (!start.remembers) local.data.doubt();
   forgetUnknown(durable, spec);
@@ -199,18 +204,21 @@ export function newState(start: EngineStart): EngineState {
 
 /** Returns a copy for another engine. */
 export function forkOf(state: EngineState): EngineState {
-  // The heartbeats are most of a state. Frozen data is shared.
+  // The heartbeats are most of the state, and `copyOf` shares objects that `Object.freeze` has made immutable.
   for (const { heartbeat } of state.peers.values()) Object.freeze(heartbeat);
   return copyOf(state);
 }
 
-/** Gives the state the groups and monitors of `spec` (`files/adopt.ts`). The groups in `anew` begin again. */
+/**
+ * Updates the state to the groups and monitors of a reloaded `spec` (`files/adopt.ts`). `resetGroups` get a fresh
+ * state.
+ */
 export function extend(state: EngineState, spec: ClusterSpec, anew: readonly string[]): void {
   forgetUnknown(state.durable, spec);
   const names = new Set(spec.groups.map(({ name }) => name));
   state.groups = state.groups.filter(({ name }) => names.has(name) && !anew.includes(name));
   for (const name of state.adoption.keys()) {
-    // The agent sweeps a group that begins again.
+    // The agent runs the startup cleanup for a group that is reset.
     if (!names.has(name)) state.adoption.delete(name);
     else if (anew.includes(name)) state.adoption.set(name, "stopping");
   }
@@ -222,7 +230,9 @@ export function extend(state: EngineState, spec: ClusterSpec, anew: readonly str
   }
   const order = [...names];
   state.groups.sort((a, b) => order.indexOf(a.name) - order.indexOf(b.name));
-  for (const name of state.repairs.keys()) if (!spec.monitors.some((one) => one.name === name)) state.repairs.delete(name);
+  for (const name of state.repairs.keys()) {
+    if (!spec.monitors.some((one) => one.name === name)) state.repairs.delete(name);
+  }
   // The counts of the remaining monitors stay.
   state.monitors = spec.monitors.map(({ name }) =>
     state.monitors.find((monitor) => monitor.name === name) ?? newMonitor(name)

@@ -1,20 +1,20 @@
 /**
- * The state of an engine as text, the same for equal states: JSON with names in alphabetical order, maps as records and
- * sets as lists.
+ * Serializes an engine's state (`state.ts`) as canonical text, so that equal states give equal text: JSON with sorted
+ * keys, maps as objects and sets as arrays.
  *
- * ## Which numbers are times
+ * ## Which numbers are timestamps
  *
- * Every number whose name ends in `Ms`, and each in a list or map with such a name, is a time, except for the durations
- * in {@linkcode LENGTHS}. It is on the clock of the server itself. Only a time beside an `incarnation` is on the clock
- * of the server under whose name it is kept. The facts of a reason, which has a `kind`, are durations. Two engines in
- * the same state at different times differ in nothing else (`tests/unit/cluster/state_test.ts` checks this for all
- * fields).
+ * Every number whose name ends in `Ms`, and each one in an array or map with such a name, is a timestamp, except for
+ * the durations in {@linkcode DURATION_FIELDS}. Timestamps are on the server's own clock, except that one next to an
+ * `incarnation` field is on the clock of the server under whose name it is stored. The fields of a reason (an object
+ * with a `kind`) are durations. Two engines in the same state at different times differ only in their timestamps
+ * (`tests/unit/cluster/state_test.ts` checks this for all fields).
  *
  * @module
  */
 import type { EngineState } from "./state.ts";
 
-/** Names of numbers that are durations, not times. */
+/** The fields that are durations, not timestamps. */
 const LENGTHS: ReadonlySet<string> = new Set([
   "detectionMs",
   "intervalMs",
@@ -39,7 +39,7 @@ const LENGTHS: ReadonlySet<string> = new Set([
   "tookMs",
 ]);
 
-/** Names of messages for people. Nothing is decided by their content, at most by whether they are there. */
+/** The fields that hold messages for people. No decision depends on their content, at most on their presence. */
 const SAID: ReadonlySet<string> = new Set([
   "crowded",
   "message",
@@ -51,16 +51,16 @@ const SAID: ReadonlySet<string> = new Set([
   "why",
 ]);
 
-/** The clock of the facts of a reason: none. */
+/** The clock of a reason's fields, which are never timestamps. */
 const NO_CLOCK = "";
 
-/** The form of the text. */
+/** The options of {@linkcode stateText}. */
 export interface StateTextOptions {
   /**
-   * Replaces a time on the clock of `server`, for example by how long ago it was. Left out: the time itself is written.
+   * Maps a timestamp on the clock of `server` to the number to write, such as its age. Default: the timestamp itself.
    */
   time?: (ms: number, server: string) => number;
-  /** True to write only whether a message for people is there. Reasons contain times by which nothing is decided. */
+  /** True to write only whether a message is present. Reasons contain times on which no decision depends. */
   brief?: boolean;
 }
 
@@ -75,14 +75,14 @@ interface Field {
   label: string;
   isTime: boolean;
   isSaid: boolean;
-  /** The names in the latest record there, in their order. Mostly the next record has the same names. */
+  /** The keys of the latest object in this field, as found and sorted. The next object usually has the same keys. */
   names: readonly string[];
   sorted: readonly string[];
 }
 
 const FIELDS = new Map<string, Field>();
 
-/** Returns the properties of a field. They are the same for each text, so they are remembered. */
+/** Returns the properties of a field. They depend only on its name, so they are cached. */
 function fieldOf(name: string): Field {
   const known = FIELDS.get(name);
   if (known) return known;
@@ -92,7 +92,9 @@ function fieldOf(name: string): Field {
   return field;
 }
 
-/** Returns the names in alphabetical order. Sorting is most of the work, and mostly the order is already known. */
+/**
+ * Returns the names in alphabetical order. Sorting is most of the work, so the previous result is reused if possible.
+ */
 function inOrder(names: readonly string[], field: Field): readonly string[] {
   if (names.length !== field.names.length || names.some((name, index) => name !== field.names[index])) {
     field.names = names;
@@ -101,10 +103,10 @@ function inOrder(names: readonly string[], field: Field): readonly string[] {
   return field.sorted;
 }
 
-/** The place of a value. */
+/** The context of a value in the tree. */
 interface Place {
   field: Field;
-  /** True if the value is a time, or contains times. */
+  /** True if the value is a timestamp, or contains timestamps. */
   isTime: boolean;
   /** The nearest name of a server above the value. */
   under: string;
@@ -183,7 +185,7 @@ class Writer {
   }
 }
 
-// The state of an engine for people: each part is on one line if it fits, and times count from now.
+// The human-readable form of the state: each value is on one line if it fits, and times are relative to now.
 
 /** The longest line, in characters. */
 const WIDTH = 80;

@@ -3,9 +3,10 @@
  * them.
  *
  * A holder may serve until `leaseMs` after the *send* time of the latest heartbeat that a majority of votes confirmed.
- * It notices the end of this time after at most `pauseMs`, and has stopped everything after another `stopMs`. A voter
- * gives the group to another server only when the holder has been silent to it for `detectionMs` on its own clock. The
- * rates of clocks differ from true time by at most `drift`. So nothing of the holder is left by then if
+ * It notices the expiry after at most `pauseMs` (the tolerated stall), and has stopped everything after another
+ * `stopMs`. A voter gives the group to another server only when the holder has been silent for `detectionMs` on the
+ * voter's own clock. Clock rates differ from true time by at most `drift`. So the holder has stopped everything by then
+ * if
  *
  *     (leaseMs + pauseMs + stopMs) * (1 + drift) / (1 - drift) <= detectionMs                              (safety)
  *
@@ -16,7 +17,7 @@
  * (A confirmation travels in the peer's next heartbeat, hence 2. Each lost heartbeat costs one more interval.)
  *
  * The first is the rule for leases with clocks whose rates differ by a known bound: Gray and Cheriton, "Leases" (1989),
- * and Ongaro's thesis on Raft (2014), section 6.4. Here it also covers a pause of the agent and the time to stop.
+ * and Ongaro's thesis on Raft (2014), section 6.4. Here it also covers a stall of the agent and the time to stop.
  *
  * @module
  */
@@ -25,16 +26,16 @@ import type { Union } from "./reasons/kinds.ts";
 /** Times in milliseconds. */
 export interface Timing {
   /**
-   * The time between two heartbeats to the same peer. Shorter: failover is measured from fresher news, more packets.
-   * Longer: fewer lost packets are forgiven.
+   * The time between two heartbeats to the same peer. Shorter: more packets, and the detection time counts from a more
+   * recent heartbeat. Longer: fewer lost packets are tolerated.
    */
   intervalMs: number;
   /**
    * The time for which a confirmed heartbeat lets its sender serve. Shorter: a faster failover. Longer: more lost
-   * packets and slower networks are forgiven.
+   * packets and slower networks are tolerated.
    */
   leaseMs: number;
-  /** The longest time for which the agent may not run at all (garbage collection, a stolen CPU, a short VM pause). */
+  /** The longest tolerated stall of the agent (garbage collection, CPU steal, a short VM pause). */
   pauseMs: number;
   /** The time in which a server without a lease must stop its groups, including the final action. */
   stopMs: number;
@@ -42,17 +43,19 @@ export interface Timing {
   detectionMs: number;
 }
 
-/** The times of one group. They keep the safety inequality too. */
+/** The times of one group. They satisfy the safety inequality too. */
 export interface GroupTiming extends Timing {
   /** The part of `stopMs` that the group's stop commands have together, beyond their usual share; 0 without `stopTime`. */
   stopTimeMs: number;
-  /** True if the usual shares are too short to ask anything to stop: without a `stopTime`, the kill comes first. */
+  /** True if the usual shares are too short for a graceful stop: without a `stopTime`, the kill comes first. */
   killsFirst: boolean;
-  /** A longer wait that voters owe while the lease changes its times (`files/retiming.ts`). Left out: it does not. */
+  /**
+   * A longer wait that voters must promise while the lease changes its timing (`files/retiming.ts`). Otherwise absent.
+   */
   owedMs?: number;
 }
 
-/** The presets. `relaxed` has the guide's numbers: a heartbeat each 3 s, a time-out of 30 s. */
+/** The presets. `relaxed` has the numbers of NEC EXPRESSCLUSTER: a heartbeat every 3 s, and a timeout of 30 s. */
 export const TIMING_PRESETS: Readonly<Record<"fast" | "standard" | "relaxed", Timing>> = {
   fast: { intervalMs: 200, leaseMs: 1_200, pauseMs: 300, stopMs: 1_490, detectionMs: 3_000 },
   standard: { intervalMs: 1_000, leaseMs: 5_000, pauseMs: 1_000, stopMs: 3_970, detectionMs: 10_000 },
@@ -68,10 +71,10 @@ export const CLOCK_DRIFT = 0.001;
 /** The number of heartbeats in a row that may be lost without a healthy holder losing its lease. */
 export const LOST_HEARTBEATS = 2;
 
-/** Heartbeats are sent this many times as often while a long lease is at risk. */
+/** Heartbeats are sent this many times as often while an extended lease (see {@linkcode groupTiming}) is at risk. */
 export const HURRY = 8;
 
-/** The network round trip that is also forgiven, in milliseconds. It is far above anything inside one region. */
+/** The tolerated network round trip, in milliseconds. It is far above anything inside one region. */
 export const ROUND_TRIP_MS = 50;
 
 /** The smallest detection time, in milliseconds. Below it, a lease is too short for lost heartbeats and a round trip. */
@@ -80,8 +83,8 @@ export const MIN_DETECTION_MS = 500;
 export const MAX_DETECTION_MS = 600_000;
 
 /**
- * Returns the timing for a detection time of `detectionMs` (500 to 600,000). The lease gets half of it, a pause a
- * tenth, and stopping the rest; a heartbeat is sent each twelfth.
+ * Returns the timing for a detection time of `detectionMs` (500 to 600,000). The lease gets half of it, a stall a
+ * tenth, and stopping the rest. The heartbeat interval is a twelfth.
  */
 export function timingFor(detectionMs: number): Timing {
   const usable = Math.floor((detectionMs * (1 - CLOCK_DRIFT)) / (1 + CLOCK_DRIFT));
@@ -96,13 +99,13 @@ export function timingFor(detectionMs: number): Timing {
   };
 }
 
-/** An inequality that a timing breaks, with the value to change and the facts. */
+/** An inequality that a timing violates, with the key to change and the values involved. */
 export type TimingProblem =
   & { key: keyof Timing }
   & Union<{
-    /** The value is no number above 0. */
+    /** The value is not a positive number. */
     "not-positive": { value: number };
-    /** The lease is too long for the detection time; it would have to be `neededMs`. */
+    /** The lease is too long for the detection time, which would have to be `neededMs`. */
     "two-carriers": { timing: Timing; neededMs: number };
     /** Between two confirmations `worstMs` may pass. An interval of `enoughMs` or less would do. */
     "lease-too-short": { timing: Timing; worstMs: number; enoughMs: number };
@@ -119,17 +122,17 @@ export function neededWaitMs(timing: Omit<Timing, "detectionMs"> & { owedMs?: nu
   return Math.max(safeDetectionMs(timing), timing.owedMs ?? 0);
 }
 
-/** The parts of a file from which the times of its groups follow. */
+/** The parts of a configuration from which the times of its groups are derived. */
 export interface ClusterTimes {
   timing: Timing;
-  /** The stop time that is enough to kill everything of a group. Left out: all groups have the lease of `timing`. */
+  /** The stop time that is enough to kill a whole group. If absent, all groups have the lease of `timing`. */
   killStopMs?: number;
 }
 
 /**
- * Returns the times of a group. One that needs little of the stop time gets the rest as its lease, and so rides out
- * longer blips: a group that Baton can end at once, and one whose `stopTime` the voters wait for in addition.
- * `promised`: they do.
+ * Returns the times of a group. A group that needs little of the stop time gets the rest as an *extended lease*, and so
+ * survives longer network interruptions. That applies to a group that Baton can kill at once, and to one with a
+ * `stopTime`, for which the voters wait in addition. `promised`: the voters have promised that additional wait.
  */
 export function groupTiming(
   { timing, killStopMs }: ClusterTimes,
@@ -145,9 +148,9 @@ export function groupTiming(
 }
 
 /**
- * Returns by how much longer a carrier may count on a voter that waits `detectionMs` for it, and not only the detection
- * time of `timing`, in milliseconds; 0 if the voter does not wait longer. The safety inequality holds with this time
- * added to the lease.
+ * Returns how much longer an active server may rely on a voter that waits `detectionMs` instead of the detection time
+ * of `timing`, in milliseconds; 0 if the voter does not wait longer. The safety inequality holds with this time added
+ * to the lease.
  */
 export function extraLeaseMs(detectionMs: number, timing: Pick<Timing, "detectionMs">): number {
   return Math.max(0, Math.floor((detectionMs - timing.detectionMs) * (1 - CLOCK_DRIFT) / (1 + CLOCK_DRIFT)));
@@ -163,7 +166,7 @@ export function worstConfirmationMs(timing: Pick<Timing, "intervalMs">): number 
   return timing.intervalMs * (2 + LOST_HEARTBEATS) + ROUND_TRIP_MS;
 }
 
-/** Returns the inequalities that `timing` breaks; none if it is sound. */
+/** Returns the inequalities that `timing` violates; none if it is valid. */
 export function checkTiming(timing: Timing): TimingProblem[] {
   const problems: TimingProblem[] = [];
   for (const key of ["intervalMs", "leaseMs", "pauseMs", "stopMs", "detectionMs"] as const) {

@@ -1,5 +1,7 @@
 /**
- * The whole cluster as one server sees it, as plain data for the status endpoint and the command line.
+ * Builds the view: the whole cluster as one server sees it, as plain data for the status endpoint and the command line.
+ * It is printed as JSON, so some fields keep older names: `carrier` is the active server, and `files` the
+ * configuration.
  *
  * @module
  */
@@ -55,7 +57,7 @@ export interface View {
     /** True when both sides of a network partition may get this vote. */
     weak: false;
   } | null;
-  /** Servers that are, or have to be, certainly off. Null if there is no fence. */
+  /** The servers that are, or have to be, confirmed off. Null if there is no fence. */
   fence: {
     required: boolean;
     targets: {
@@ -86,7 +88,7 @@ export interface View {
   monitors: MonitorView[];
 }
 
-/** The state of a change of the file. */
+/** The progress of a configuration change. */
 export interface FilesView {
   /** The generation of the configuration that removed this server. */
   removedBy: number | null;
@@ -105,7 +107,7 @@ export interface FilesView {
   retimes: string[];
 }
 
-/** A server as the viewing one hears it. */
+/** A server, as the responding server sees it. */
 export interface ServerView {
   /** The name in cluster.yaml. */
   name: string;
@@ -143,7 +145,7 @@ export interface ServerView {
   obstacles?: Obstacle[];
 }
 
-/** The late answers of a server. */
+/** The delay of a server's acknowledgements. */
 export interface LateView {
   /** The age of the heartbeats that the server acknowledges, in milliseconds. */
   tookMs: number;
@@ -482,7 +484,7 @@ function suspensionOf(parts: Parts, spec: MonitorSpec): { suspended?: Suspension
   };
 }
 
-/** Returns the servers that are not known to have heard of the latest standing request about `name`. */
+/** Returns the servers that are not known to have received the latest standing request about `name`. */
 function unheardBy({ local, peers, standing }: Parts, kind: StandingKind, name: string): string[] {
   return local.others.filter((server) => {
     const heartbeat = peers.fresh(server) ? peers.heartbeat(server) : undefined;
@@ -509,14 +511,14 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     const news = known ? peers.news(server, run.name) : undefined;
     return [server, news?.paused ? "offline-pending" : news?.status ?? "unknown"] as const;
   }));
-  // Beside a server that serves the group, another one may not have stopped yet.
+  // Prefer the server that serves the group: another one may not have finished stopping yet.
   const serves = local.spec.servers.find((server) => states.get(server) === "online");
   const carrier = serves ?? local.spec.servers.find((server) => {
     const state = states.get(server) ?? "unknown";
     return state !== "unknown" && mayBeActive(state);
   }) ?? null;
   const absent = carrier === null ? absentServers(parts, run) : [];
-  // A frozen group goes on although nobody hears its server.
+  // A frozen group keeps running although its server is unreachable.
   const restarting = carrier === null ? parts.restarts.of(run.name) : undefined;
   const pinned = local.pins.holder(run.name) ?? restarting?.server;
   const away = carrier === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
@@ -570,7 +572,9 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   };
 }
 
-/** Returns whether the silent holder of a stopped group may still run it. No claim is made that would find that out. */
+/**
+ * Returns whether the silent holder of a stopped group may still be running it. No claim is made that would find out.
+ */
 function mayIgnoreStop(
   { intents, voter, peers, waits, witness }: Parts,
   { name }: GroupRun,
@@ -625,24 +629,24 @@ function frozenView({ local, disk, peers, reminders }: Parts, { name }: GroupRun
       other === local.me ? (written?.number ?? 0) < number : peers.fresh(other) &&
         (peers.news(other, name)?.pins?.[server]?.number ?? 0) < number
     );
-  // A holder that forgets the confirmation would not leave the group running.
+  // Only a persisted confirmation counts: a holder that forgets it would not leave the group running.
   const confirmed = written?.number === number && written.boot !== undefined;
   return { server, confirmed, ending: !wanted, missing, leftMs };
 }
 
-/** Returns whether the agent of a server is not heard, for whatever reason. */
+/** Returns whether a server's agent is unreachable or has shut down. */
 function absentOf({ local, peers }: Parts, server: string): boolean {
   return server !== local.me && (!peers.fresh(server) || peers.left(server));
 }
 
-/** Returns the servers of a group of which nothing is known now. */
+/** Returns the servers of a group whose current state is unknown. */
 function absentServers({ local, peers, fencing }: Parts, { spec: { servers } }: GroupRun): string[] {
   return servers.filter((server) =>
     server !== local.me && !peers.fresh(server) && !peers.left(server) && !fencing.stopped(server)
   );
 }
 
-/** Returns the absent server that was the last to say that it carries the group. */
+/** Returns the absent server that most recently reported running the group. */
 function lastCarrier({ peers }: Parts, { name }: GroupRun, absent: readonly string[]): GroupView["lastKnown"] {
   const [last] = absent
     .filter((server) => mayBeActive(peers.news(server, name)?.status ?? "offline"))

@@ -1,5 +1,5 @@
 /**
- * The ports on this machine that monitors check.
+ * Finds the TCP ports on this machine that monitors connect to.
  *
  * @module
  */
@@ -10,7 +10,10 @@ import { observedBy } from "./coverage.ts";
 const LOOPBACK = /^(?:localhost|127(?:\.\d+){3}|\[?::1\]?)$/;
 
 /** Returns the TCP port that a monitor checks on loopback, if it does. */
-export function loopbackPort(monitor: Pick<MonitorConfig, "type" | "plugin" | "options">, server: string): number | undefined {
+export function loopbackPort(
+  monitor: Pick<MonitorConfig, "type" | "plugin" | "options">,
+  server: string,
+): number | undefined {
   if (!observedBy(monitor).connects) return undefined;
   const { url, host, port } = monitor.options.get(server) ?? {};
   if (url !== undefined) {

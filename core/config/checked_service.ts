@@ -10,9 +10,11 @@ import { observedBy } from "./coverage.ts";
 import { recovers } from "./recovery.ts";
 
 /**
- * Returns the group; undefined if the monitor checks something else. A monitor that runs on standbys too must pass
- * without the service, unless the group follows a service that chooses its server by itself: then the monitor is under
- * `healthy`, and connects to a port of this machine.
+ * Returns the group whose service the monitor checks; undefined if it checks something else.
+ *
+ * A monitor that also runs on standbys must pass without the service, so it does not normally count. The exception is a
+ * group that follows a service which chooses its server by itself: the monitor is then listed under `healthy`, and
+ * connects to a port of this machine.
  */
 export function serviceOf(monitor: MonitorConfig, groups: ClusterConfig["groups"]): string | undefined {
   const { name, timing, options, recovery: { target } } = monitor, { subject, showsOutage } = observedBy(monitor);

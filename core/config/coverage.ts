@@ -1,7 +1,7 @@
 /**
- * Relates monitors to what they check: the service of a group, and the resources whose downtime makes them fail. Those
- * monitors must not act during work on a resource, whether Baton notices the work by itself or `baton suspend` announces
- * it.
+ * Determines which resources a monitor *covers*: those whose downtime makes it fail. The monitor must not trigger
+ * recovery during maintenance on such a resource, whether Baton detects the maintenance by itself or `baton suspend`
+ * announces it.
  *
  * @module
  */
@@ -13,7 +13,7 @@ import type { ClusterConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
 type Config = Pick<ClusterConfig, "groups" | "monitors">;
 
-/** Returns what the type of a monitor observes, and what follows from that. */
+/** Returns what a monitor's type observes (its subject), and the traits that follow from that. */
 export function observedBy(
   { type, plugin }: Pick<MonitorConfig, "type" | "plugin">,
 ): SubjectTraits & { subject: MonitorSubject } {
@@ -22,8 +22,8 @@ export function observedBy(
 }
 
 /**
- * Returns the resources that a monitor covers: its own, and if it asks a service, those that start earlier. A monitor
- * of a whole group covers all but the addresses.
+ * Returns the resources that a monitor covers: its own and, if it depends on a running service, those that start
+ * earlier. A monitor of a whole group covers all but the addresses.
  */
 export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): ResourceConfig[] {
   const units = observedBy(monitor).subject === "service-manager" ? groups.flatMap(({ resources }) => resources) : [];
@@ -36,7 +36,9 @@ export function coveredBy(monitor: MonitorConfig, { groups }: Pick<Config, "grou
   return resources.filter(({ address }, at) => at === own || (isWide && !address && (own < 0 || at < own)));
 }
 
-/** Returns whether a monitor may ask a service. One under `healthy` decides the placement instead. */
+/**
+ * Returns whether a monitor may depend on a running service. One listed under `healthy` decides the placement instead.
+ */
 export function asksService(monitor: MonitorConfig, { groups }: Pick<Config, "groups">): boolean {
   return observedBy(monitor).needsService && !groups.some(({ healthy }) => healthy?.monitors.includes(monitor.name));
 }

@@ -1,5 +1,6 @@
 /**
- * `monitors`: the periodic checks, and the recovery after their failures.
+ * Parses the `monitors` section of `cluster.yaml`: the periodic checks, and the recovery after their failures. Also
+ * derives each monitor's grace period, and warns of surprising defaults.
  *
  * @module
  */
@@ -27,10 +28,10 @@ const MONITOR_DEFAULTS = {
   timing: "always",
 } as const satisfies MonitorDefaults;
 
-/** The longest time of a monitor: a day. */
+/** The upper limit of a monitor's durations. */
 const DAY_MS = 86_400_000;
 
-/** The keys that companions also have. */
+/** The keys that companions (the automatic monitors that come with a resource) also have. */
 export const COMMON_MONITOR_KEYS = {
   interval: {
     type: "duration",
@@ -159,7 +160,7 @@ async function readMonitor(
   };
 }
 
-/** Returns the times and counts: from the file, else from the plugin, else the defaults. */
+/** Returns the times and counts: from the configuration, else from the plugin, else the defaults. */
 export function monitorTimes(
   values: {
     interval?: number;
@@ -180,18 +181,18 @@ export function monitorTimes(
   };
 }
 
-// Finds the monitors that a start waits for, and for how long (`core/cluster/recovery/grace.ts`).
+// The grace period: which monitors a start waits for, and for how long (`core/cluster/recovery/grace.ts`).
 
 /**
- * Returns the monitor with its grace (the time-out of its target's activation, for a group the longest one), and with
- * the parts of its recovery that no explicit value fixes.
+ * Returns the monitor with its grace period, which is the activation timeout of its target (for a group, the longest
+ * one). Also sets which parts of its recovery may adapt, because no explicit value fixes them.
  */
 export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]): MonitorConfig {
   const { name, checks, companion, graceless, startDelayMs, recovery } = monitor;
   const target = checks ?? recovery.target;
   const group = groups.find((one) => "group" in target && one.name === target.group);
   if (group === undefined || graceless || !(checks || recovers(recovery))) return monitor;
-  // It has to pass on a standby too, so it waits for no start.
+  // Such a monitor has to pass on a standby too, so it does not wait for a start.
   if (group.healthy?.monitors.includes(name)) return monitor;
   const resources = group.resources.filter((one) => !("resource" in target) || one.name === target.resource);
   // A `check` that does not pass fails the activation, which may have actions of its own.
@@ -202,16 +203,17 @@ export function withGrace(monitor: MonitorConfig, groups: readonly GroupConfig[]
   const adaptive = {
     shortRestart: !actsOnFailedStart && !resources.some(({ explicitTimeout }) => explicitTimeout),
     oneRestart: !monitor.explicitReactivations,
-    keepsService: recovery.finalAction === "none" && !actsOnFailedStart && !checksStorage && !observedBy(monitor).isConclusive,
+    keepsService: recovery.finalAction === "none" && !actsOnFailedStart && !checksStorage &&
+      !observedBy(monitor).isConclusive,
   };
   if (checks || startDelayMs > 0) return { ...monitor, adaptive };
   return { ...monitor, adaptive, graceMs: Math.max(...resources.map(({ activateTimeoutMs }) => activateTimeoutMs)) };
 }
 
-// Warns of monitors of a service for which a default does what hardly anybody means. The defaults stay, because files
-// rely on them. To write the key, with any value, ends the warning.
+// Warnings about service monitors for which a default does what hardly anybody intends. The defaults stay, because
+// existing configurations rely on them. Setting the key explicitly, to any value, ends the warning.
 
-/** The options with the time after which a type that connects reports a hang as an error. */
+/** The options that set the timeout after which a type that connects reports a hang as an error. */
 const PROBE_TIMEOUTS: readonly string[] = ["connectTimeout", "requestTimeout"];
 
 /** Returns the warnings about the monitors under `at`, the key `monitors`. */
@@ -246,7 +248,7 @@ function queriesService(monitor: MonitorConfig): boolean {
   return needsService && !isConclusive;
 }
 
-/** Returns whether a check of a service that hangs lasts until the time-out of the monitor. */
+/** Returns whether a check of a hung service lasts until the monitor's timeout. */
 function waitsForHang(monitor: MonitorConfig): boolean {
   const { plugin, options, timeoutMs } = monitor;
   return !observedBy(monitor).connects || plugin.remote !== undefined ||

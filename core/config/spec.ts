@@ -1,3 +1,8 @@
+/**
+ * Converts the parsed configuration into the spec, the plain data by which the engine decides (`core/cluster/spec.ts`).
+ *
+ * @module
+ */
 import { declaredIn, defined, without } from "../base/defined.ts";
 import { duration } from "../base/durations.ts";
 import { CLUSTER_KEYS } from "../cluster/keys.ts";
@@ -97,7 +102,9 @@ export function firstPreactivated({ resources }: GroupConfig): ResourceConfig[] 
   return resources.filter(({ plugin }, index) => plugin.preactivate && !resources.slice(0, index).some(isBarrier));
 }
 
-/** Returns whether nothing may be preactivated before a resource is up. A user's program may rely on the order. */
+/**
+ * Returns whether no address may be preactivated before this resource is up. A user's program may rely on the order.
+ */
 function isBarrier(resource: ResourceConfig): boolean {
   return resource.options.keys().map((server) => traitsOf(resource, server))
     .some(({ programs, storage }) => programs || storage);

@@ -1,6 +1,6 @@
 /**
- * The areas in which causes lie, and the types that can meet them. Many types give the same number, and an operator who
- * asks about a port need not read about AWS.
+ * Groups the possible causes that `baton explain` lists into areas, and says which areas apply to each plugin type.
+ * Many types share an error code, and an operator who asks about a port check need not read about AWS.
  *
  * @module
  */
@@ -17,8 +17,8 @@ export const AREAS: Readonly<Record<Area, string>> = {
 const AWS: readonly Area[] = ["aws", "machine"];
 
 /**
- * The areas in which the failures of each built-in type can have their cause. Null: in any, as for a drop-in. The table
- * is here because `baton explain` knows only the name of a type, which may come from another server.
+ * The areas in which the failures of each built-in type can have their cause. Null means any area, as for a drop-in.
+ * The table is here because `baton explain` knows only the name of a type, which may come from another server.
  */
 export const AREAS_OF_TYPES: Readonly<Record<string, readonly Area[] | null>> = {
   "aws-az": AWS,
@@ -48,14 +48,14 @@ export const AREAS_OF_TYPES: Readonly<Record<string, readonly Area[] | null>> = 
   "tcp": ["network"],
 };
 
-/** Puts causes into an area. A cause that names its own keeps it. */
+/** Assigns an area to the causes that don't have one yet. */
 export function inArea(area: Area, causes: readonly Cause[]): Cause[] {
   return causes.map((cause) => ({ area, ...cause }));
 }
 
 /**
- * Returns whether a type can meet a cause. Every type can meet a cause without an area. Without a type, nothing is left
- * out.
+ * Returns whether a cause can apply to a type. A cause without an area applies to every type, and without a type, every
+ * cause applies.
  */
 export function canMeet(type: string | undefined, { area }: Cause): boolean {
   if (type === undefined || area === undefined) return true;

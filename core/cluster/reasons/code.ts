@@ -1,10 +1,10 @@
 /**
- * The words by which lines of the journal are sorted. `baton explain` takes them. The kind of a reason says exactly
- * what has happened.
+ * The codes that categorize journal entries, and that `baton explain` takes. Several kinds of entry may share a code;
+ * the `kind` says exactly what happened.
  *
  * @module
  */
-/** The words, in the order of a trace. */
+/** The codes, roughly in the order in which they appear in a journal. */
 export type ReasonCode =
   | "started"
   | "peer-heard"

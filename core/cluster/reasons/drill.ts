@@ -1,8 +1,8 @@
-/** The events of drills in the journal. */
+/** The journal events of `baton drill`, the failover rehearsal. */
 
 /**
- * How a drill takes a group from its carrier. `move`: in order. `agent`: the agent there is killed. `isolation`: it
- * neither sends nor hears anything for a while. `power`: the fence stops its machine.
+ * How a drill takes a group from its active server. `move`: a graceful switchover. `agent`: the agent there is killed.
+ * `isolation`: the agent sends and receives nothing for a while. `power`: the fence powers off its machine.
  */
 export type DrillHow = "move" | "agent" | "isolation" | "power";
 
@@ -11,23 +11,26 @@ export interface DrillResult {
   group: string;
   by: string;
   how: DrillHow;
-  /** The server that lost the group. */
+  /** The active server that lost the group. */
   carrier: string;
-  /** True if a probe has measured the outage; false if it follows from the history. */
+  /** True if a probe has measured the outage; false if it was derived from the history. */
   probed: boolean;
-  /** For how long clients were without the group; null if it is not known, or goes on. */
+  /** How long clients were without the service; null if that is unknown, or the outage continues. */
   outageMs: number | null;
   /** The longest outage that `baton check` promises. */
   promisedMs: number;
-  /** The longest outage with which the drill has passed: what is promised, or less if the operator wanted less. */
+  /** The longest outage with which the drill passes: `promisedMs`, or less if the operator set a lower limit. */
   limitMs: number;
 }
 
-/** The kinds of events of a drill, and their facts. */
+/** The journal events of a drill, by kind. */
 export interface DrillHappenings {
-  /** `by` rehearses the loss of `carrier`, or a move away from it. `forMs`: the length of an isolation, else null. */
+  /**
+   * Operator `by` rehearses the loss of the active server (`carrier`), or a switchover. `forMs`: the length of an
+   * isolation, else null.
+   */
   "drill": { group: string; by: string; how: DrillHow; carrier: string; forMs: number | null };
   "drill-ended": DrillResult;
-  /** The server of this agent sends and hears again after a drill. */
+  /** The isolation is over: this server sends and receives again. */
   "isolation-ended": { me: string };
 }

@@ -1,5 +1,6 @@
 /**
- * The reasons about what follows a failed stop: a blocked group, or a power action.
+ * The journal events and reasons for what follows a failed stop: a power action (shutdown or reboot), or a *blocked*
+ * group, which stays reserved for its server until the stop succeeds (`groups/blocks.ts`).
  *
  * @module
  */
@@ -8,12 +9,12 @@
 export interface FailedCommand {
   resource: string;
   command?: string;
-  /** Left out: it had not ended. */
+  /** The exit status. Absent if the command had not exited. */
   status?: number;
   stderr: string;
 }
 
-/** The lines of the journal. `Why` is a parameter because that type includes {@linkcode FailedStopWhys}. */
+/** The journal events. `Why` is a parameter because that type includes {@linkcode FailedStopWhys}. */
 export interface FailedStopHappenings<Why> {
   "blocked": { group: string; me: string; why: Why };
   "unblocked": { group: string };
@@ -37,7 +38,7 @@ export interface FailedStopWhys {
   "block-unconfirmed": { group: string };
 }
 
-/** The words of the journal's lines for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const FAILED_STOP_CODES = {
   "unblocked": "blocked",
   "stop-killed": "recovery",

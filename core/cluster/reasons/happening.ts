@@ -1,8 +1,10 @@
 /**
- * The events that an engine, or the agent around it, writes into the journal.
+ * The events that the engine and the agent write to the journal, as interfaces that map each `kind` to its fields.
+ * Kinds and fields are stored, so some keep older names: `file` is the configuration, `carrier` the active server,
+ * `swept` the startup cleanup, `emergency-stop` self-fencing, and `dual-active` split brain.
  *
- * Each line of the journal already has the `server` that wrote it, the `time`, and the sentence as `text`, so no fact
- * has one of these names. `me` is the server that writes, `peer` another server.
+ * Every journal line already has `server` (its author), `time` and `text` (the message), so no event may use these
+ * field names. `me` is the server that writes, and `peer` is another server.
  *
  * @module
  */
@@ -17,7 +19,7 @@ import type { ReasonCode } from "./code.ts";
 import type { Carrier, Condition, Obscurity, Step, Why } from "./why.ts";
 import type { RestartHappenings } from "./restart.ts";
 
-/** The facts of a group when something happens to it. */
+/** The fields of an event that concerns a group. */
 interface OfGroup {
   group: string;
   epoch?: number;
@@ -33,7 +35,7 @@ interface OfMonitor {
   monitor: string;
 }
 
-/** A failure in words from outside. */
+/** A failure reported by a plugin, AWS or the operating system. */
 interface Failed {
   failure: Said;
 }
@@ -43,7 +45,7 @@ interface PeerHappenings {
   "peer-heard": { peer: string; again: boolean };
   "peer-understood": { peer: string };
   "peer-silent": { peer: string; forMs: number };
-  /** `frozen`: groups that go on there without an agent. Left out: there is none. */
+  /** `frozen`: groups that keep running there without an agent, if any. */
   "peer-left": { peer: string; frozen?: readonly string[]; restarts?: true };
   "peer-unclear": { peer: string; unclear: Said & { cause: Obscurity } };
   /** `peer` acknowledges a heartbeat that was not sent yet. */
@@ -53,7 +55,7 @@ interface PeerHappenings {
 
 interface VoteHappenings {
   "votes-same": { peer: string };
-  /** `counted`: its votes still count here, because the two files differ by one vote at most. */
+  /** `counted`: the peer's votes still count here, because the two configurations differ by at most one vote. */
   "votes-differ": { peer: string; surplus: readonly string[]; missing: readonly string[]; counted: boolean };
   "peer-late": { me: string; peer: string; tookMs: number; detectionMs: number };
   "times-fit": { peer: string; detectionMs: number };
@@ -68,10 +70,10 @@ interface VoteHappenings {
   "granted": OfGroup & { peer: string; epoch: number };
   "refused": { group: string; peer: string; asked: number; why: Why };
   "vote-given": { me: string; to: string };
-  /** This memory is older than the vote transfer. */
+  /** This server's durable state is older than the vote transfer. */
   "vote-given-forgotten": { me: string; to: string };
   "vote-given-unconfirmed": { me: string; to: string };
-  /** The others would need the vote, but a server without memory can't give it away. */
+  /** The others would need this server's vote, but a server that has lost its state can't transfer it. */
   "vote-kept": { me: string; unheard: readonly string[] };
   "vote-held": { me: string; votes: readonly string[] };
   "vote-not-taken": { me: string; peer: string; group: string };
@@ -96,13 +98,13 @@ interface GroupHappenings {
   "sweep-failed": OfGroup & Failed & { blocked?: boolean };
   "claim": OfGroup & { me: string; why: Why };
   "claim-lost": OfGroup & { why: Why };
-  /** `cause`: a `failover` takes the group from another server, unless an operator has asked for that `move`. */
+  /** `cause`: taking the group from another server is a `failover`, or a `move` if an operator requested it. */
   "won": OfGroup & { me: string; why: Why; votes: readonly string[]; total: number; cause: Coming };
   "epoch-raised": OfGroup & { me: string; peer: string };
   "activated": OfResource;
-  /** `next`: the number of the next try, of `tries`. Left out: there is none. */
+  /** `next`: the number of the next attempt, out of `tries`. Absent if there is none. */
   "activation-failed": OfResource & Failed & { next?: number; tries: number };
-  /** The final action of the resource says `continue`. */
+  /** The group continues without the resource, because its final action is `continue`. */
   "left-out": OfResource;
   "online": OfGroup & { tookMs: number };
   "online-without": OfGroup & { without: readonly string[] };
@@ -111,17 +113,18 @@ interface GroupHappenings {
   "deactivated": OfResource;
   "deactivation-failed": OfResource & Failed & { again: boolean };
   "released": OfGroup;
-  /** `switchAgoMs`: the agent stood still, and the dead man's switch acted so long ago; null if it did not. */
+  /** This server gives up the group, because a server that can't read its heartbeats may start it. */
   "group-yielded": { group: string; epoch: number; me: string; is: Condition };
   "emergency-stop-relaxed": { group: string; epoch: number };
   "emergency-stop-resumed": { group: string; epoch: number; why: Why };
+  /** `switchAgoMs`: how long ago the dead man's switch fired while the agent was stalled; null if it did not. */
   "lease-lost": OfGroup & { why: Why; switchAgoMs: number | null; pauses?: true };
   "emergency-stopped": OfGroup;
-  /** `again`: why the emergency stop is tried again. Left out: the machine ends. */
+  /** `again`: why self-fencing is retried. Absent if the last resort (shutdown or reboot) follows. */
   "emergency-stop-failed": OfGroup & { why: Why; again?: Why };
   "emergency-stop-withheld": OfGroup & { why: Why; again: Why };
   "dual-active": OfGroup & { carriers: readonly Carrier[]; stops: string | null };
-  /** The wait for another group is over; `starts`: the group starts all the same. */
+  /** The wait for another group has timed out. `starts`: the group starts anyway. */
   "start-wait": { group: string; wait: Why; withinMs: number; starts: boolean };
   "stop-wait": { group: string; after: readonly string[] };
   "stop-wait-over": { group: string; after: readonly string[]; withinMs: number };
@@ -129,14 +132,14 @@ interface GroupHappenings {
   "operator-restarts": { group: string; target: string; by: string };
   "operator-stops": { group: string; by: string };
   "operator-moves": { group: string; by: string; to: string };
-  /** The group can't be moved to the wanted server now. */
+  /** The group can't be moved to the requested server now. */
   "move-waits": { group: string; to: string; is: Condition | null };
   "intents-ended": { group: string; version: number };
   "operator-resets": { group: string; by: string };
   "operator-drains": { drained: string; by: string; reason: string | null };
   "operator-undrains": { drained: string; by: string };
   "version-raised": { version: number; by: string };
-  /** `to`: null if no server can take the group, and it stops all the same. */
+  /** `to`: null if no server can take the group, and it stops anyway. */
   "drain-moves": { group: string; drained: string; to: string | null };
   /** The group stays on the drained server for now. */
   "drain-waits": { group: string; drained: string; why: Why };
@@ -160,31 +163,31 @@ interface EditionHappenings {
 interface FreezeHappenings {
   "operator-freezes": { group: string; by: string; reason?: string; forMs?: number };
   "operator-thaws": { group: string; by: string };
-  /** The carrier can't freeze the group. */
+  /** The active server can't freeze the group. */
   "freeze-refused": { group: string; why: Why };
   /** The group needs no lease and no agent from now on. */
   "frozen": OfGroup & { me: string };
-  /** The agent goes on with a frozen group that it has found running. */
+  /** The agent has taken control of a frozen group that it found running. */
   "adopted": OfGroup;
-  /** Nobody can see whether a resource of the frozen group runs, so it is left as it is. */
+  /** Baton can't determine whether a resource of the frozen group is running, so it leaves the group as it is. */
   "adoption-waits": { group: string; resource: string } & Failed;
-  /** `thawed`: the group is not to be frozen any more, so it starts again. */
+  /** `thawed`: the freeze has been lifted, so the group starts again. */
   "not-adopted": OfGroup & Failed & { thawed: boolean };
   /** The dead man's switch could not be armed, so the group stays frozen. */
   "not-guarded": OfGroup & Failed;
-  /** The next agent could not notice that `cluster.yaml` describes the group differently. */
+  /** The group's definition could not be saved, so the next agent would not notice a change in `cluster.yaml`. */
   "freeze-not-noted": { group: string; message: string };
   "thawed": { group: string; me: string };
-  /** `by` is certain that `peer` is off, where the group was frozen. */
+  /** Operator `by` has confirmed that `peer`, on which the group was frozen, is off. */
   "pin-ended": { group: string; peer: string; by: string };
 }
 
 interface CopyHappenings {
-  /** From now on only the copies of the servers `current` have every confirmed write. */
+  /** From now on, only the replicas on the servers in `current` have every acknowledged write. */
   "data-current": OfGroup & { epoch: number; current: readonly string[] };
-  /** A majority remembers that the copies of the servers `without` are old, so writes go on. */
+  /** A majority has persisted that the replicas on the servers in `without` are stale, so writes resume. */
   "goes-on-without": OfGroup & { without: readonly string[]; votes: readonly string[] };
-  /** `me` may carry the group although only `peer` may have some of its writes. */
+  /** `me` may run the group, although some writes may exist only on `peer`. */
   "operator-discards": { group: string; by: string; peer: string; me: string };
 }
 
@@ -193,10 +196,10 @@ interface MonitorHappenings {
   "monitor-released": OfMonitor & { by: string };
   /** `forMs`: null if the suspension has no end. */
   "monitor-suspended": OfMonitor & { by: string; reason: string | null; forMs: number | null };
-  /** `by`: null if the time of the suspension is over. */
+  /** `by`: null if the suspension has expired. */
   "monitor-resumed": OfMonitor & { by: string | null };
   "monitor-slow": OfMonitor & { tookMs: number; ofMs: number };
-  /** The failure does not count yet. It is the `number`th in a row, of `of`. */
+  /** A tolerated failure: number `failures` in a row, of the `of` that put the monitor in error. */
   "monitor-failed": OfMonitor & Failed & { failures: number; of: number };
   "monitor-error": OfMonitor & Failed;
   /** The first failure after a start. Failures do not count for `leftMs` more. */
@@ -206,10 +209,10 @@ interface MonitorHappenings {
   "monitor-warning": OfMonitor & Failed;
   "monitor-unknown": OfMonitor & Failed;
   "monitor-normal": OfMonitor & { again: boolean };
-  /** `first`: the script before the step. */
+  /** `first`: the step's script runs first, and the step itself follows. */
   "recovery": OfMonitor & { taken: Step; first: boolean };
   "recovery-moves": OfMonitor & { taken: Step; groups: readonly { group: string; to: string }[] };
-  /** The recovery begins again and again, and repairs nothing. */
+  /** The recovery keeps repeating without fixing anything. */
   "recovery-loops": OfMonitor & { times: number };
   "recovery-script-ended": OfMonitor & { before: Step["step"] | null };
   "recovery-script-failed": OfMonitor & Failed & { before: Step["step"] | null };
@@ -231,7 +234,7 @@ interface OfAction {
 }
 
 interface FinalHappenings {
-  /** `instead`: the action in the file, if no other server could carry. */
+  /** `instead`: the configured action, if it was replaced because no other server could run the groups. */
   "final-action": OfAction & { instead?: string };
   "final-action-suppressed": OfAction & { because: Why };
   "final-action-withheld": OfAction;
@@ -257,34 +260,34 @@ export interface Unprepared extends Failed {
   name: string;
 }
 
-/** Why the history of a server can't be written now: because of its disk, its file or its thread. */
+/** Why a server's history database can't be written now: because of its disk, its file or its thread. */
 export interface HistoryTrouble {
   kind: "full" | "damaged" | "other-version" | "failed" | "slow" | "no-thread";
-  /** Words of the system; for `slow`, empty. */
+  /** The system's error message; empty for `slow`. */
   message: string;
 }
 
 /**
- * The credentials of a request to the API: the token that only this server's own commands can read, a token of `baton
- * token`, no token, a wrong one, or one that was not looked at, because too many wrong ones came from its address.
+ * The credentials of an API request. `own`: the token that only this server's own commands can read. `view`, `operate`:
+ * a token from `baton token`. `blocked`: the token was not checked, because too many wrong ones came from its address.
  */
 export type Credentials = "own" | "view" | "operate" | "none" | "wrong" | "blocked";
 
-/** The events in the agent around the engine. */
+/** The events of the agent, outside the engine. */
 interface AgentHappenings {
-  /** The result of the check whether the fence could stop `peer`. */
+  /** The result of checking whether the fence could power off `peer`. */
   "fence-ready": { fence: string; peer: string; found: Said };
   "fence-unready": { fence: string; peer: string; status: "warning" | "error" | "unknown"; found: Said };
-  /** `message`: whether a server could take the group, in the words of its preflight. */
+  /** `message`: the preflight's report on whether the server could take over the group. */
   "preflight-ready": { group: string; message: string };
   "preflight-unready": { group: string; message: string };
   /** `waiting`: servers that do not have the first key yet. */
   "key-changed": { accepted: number; waiting: readonly string[] };
   "key-unusable": { message: string };
   /**
-   * Somebody who calls himself `by` has requested an operation over the API, from the address `from`. `token`: absent
-   * in records of agents that did not note it. `asked`: the fields of the request. `refused`: why it was refused; null
-   * if it was accepted.
+   * An operation was requested over the API from the address `from`. `by`: the name that the caller gave. `token`:
+   * absent in records of agents that did not log it. `asked`: the fields of the request. `refused`: why it was refused;
+   * null if it was accepted.
    */
   "operation": {
     operation: string;
@@ -296,9 +299,11 @@ interface AgentHappenings {
     group?: string;
     monitor?: string;
   };
-  /** An operation was refused because of its token. `unrecorded`: so many before it have no line of their own. */
+  /**
+   * An operation was refused because of its token. `unrecorded`: the number of earlier refusals that were not logged.
+   */
   "operation-denied": { operation: string; from: string; token: Credentials; unrecorded: number };
-  /** Wrong tokens have come from an address, which is not heard for a while. */
+  /** Wrong tokens have come from an address, which is now blocked for `forMs`. */
   "tokens-refused": { from: string; count: number; forMs: number };
   /** The tokens of the API, or its certificate, can't be read; the earlier ones stay in use. */
   "access-unusable": { message: string };
@@ -306,13 +311,11 @@ interface AgentHappenings {
   "state-folder-back": { dir: string };
   "history-waits": { problem: HistoryTrouble };
   "history-back": unknown;
-  /** The file of the history made no sense. It is now at `path`, and a new one has begun. */
+  /** The history file was corrupt. It was moved to `path`, and a new one was created. */
   "history-damaged": { path: string };
-  /** The state can't be written, so the agent ends. */
+  /** The state can't be written, so the agent exits. */
   "state-lost": { message: string };
-  /**
-   * Something failed in the agent that must not fail; `again`: it failed while the agent was leaving because of that.
-   */
+  /** An internal error in the agent. `again`: a second one, during the shutdown that the first one caused. */
   "broken": { message: string; again: boolean };
   "check-leftovers": OfMonitor & { count: number; processes: string };
   /** The group is down, but processes that were started for it still run. */
@@ -326,54 +329,54 @@ interface AgentHappenings {
   "file-set-aside": { path: string; kept: string };
   "file-warning": { path: string; message: string };
   "file-not-taken-up": { why: FileWait };
-  /** No agent can start with the new file, so this one runs the previous one, which `before` holds. */
+  /** No agent can start with the new configuration, so this one runs the previous one, which is at `before`. */
   "file-rejected": { digest: string; why: StartFailure; before: string };
   /** A group does not start with the configuration of this generation. */
   "change-failed": { generation: number; failure: FailedChange };
-  /** A resource or the witness can't load what it needs to be quick later. */
+  /** A resource or the witness failed to preload what it needs to act quickly later. */
   "not-prepared": Unprepared & { about: ReasonCode; group?: string };
-  /** The mirror of the resource `name` does not do what it has to do on this server. */
+  /** The mirror of the resource `name` is failing on this server. */
   "mirror-failed": Unprepared & { group: string };
-  /** The file has no such mirror on this server any more, so the agent has taken it down. */
+  /** The mirror is no longer configured on this server, so the agent has taken it down. */
   "mirror-removed": { name: string };
   "mirror-not-removed": Unprepared;
 }
 
-/** The state that an agent finds from the one before it. */
+/** Problems with the state that the previous agent has persisted. */
 interface MemoryHappenings {
   /** The file is renamed to `kept`. */
   "state-unreadable": { path: string; message: string; kept: string };
   "state-missing": { path: string };
-  /** The state was written on another machine, or by an earlier life of this one. */
+  /** The state was written on another machine, or by an earlier instance of this one. */
   "state-elsewhere": { me: string; path: string; message: string };
-  /** The saved requests of operators about `names` can't be true. These are groups, servers and monitors. */
+  /** The saved operator requests about `names` (groups, servers and monitors) are invalid, and were dropped. */
   "wishes-forgotten": { path: string; names: readonly string[] };
 }
 
 /** The watchdog, and the dead man's switches of the groups. */
 interface SafeguardHappenings {
   "watchdog-not-set": { device: string; message: string };
-  /** Its driver never lets it be stopped. */
+  /** The watchdog's driver never allows it to be stopped. */
   "watchdog-unstoppable": { device: string };
-  /** It is not required, so the agent, or the group that starts, goes on without it. */
+  /** The watchdog is not required, so the agent, or the group that is starting, continues without it. */
   "watchdog-unused": { without: "agent" | "group"; message: string };
-  /** It is not fed any more, so it resets the machine. */
+  /** The watchdog is no longer fed, so it will reset the machine. */
   "watchdog-starves": { device: string; resetMs: number };
   "watchdog-not-fed": { device: string; message: string };
   "watchdog-withheld": { device: string };
 }
 
-/** The reasons for which a packet, a question or a connection is not taken in. */
+/** Why a packet, an RPC request or a connection from another agent is rejected. */
 export interface Refusals {
   "other-version": unknown;
   "no-key": unknown;
-  /** Its sender has the key, but its content can't be a heartbeat of this version. */
+  /** The sender has the cluster key, but the content is not a valid heartbeat of this version. */
   "unreadable": { message: string };
-  /** The question was changed on its way, or is for another server. */
+  /** The request was modified in transit, or is addressed to another server. */
   "not-sealed": unknown;
   "no-peer": { peer: string };
   "no-peer-address": unknown;
-  /** It was sealed by `peer`, and names another server. */
+  /** It was authenticated as coming from `peer`, but names another server as its sender. */
   "other-sender": { peer: string };
   /** A second server has the name of `peer`. */
   "second-sender": { peer: string };
@@ -382,14 +385,14 @@ export interface Refusals {
 /** One of {@linkcode Refusals}. */
 export type Refusal = Union<Refusals>;
 
-/** Trouble on the interconnect. `times`: how often since the last line about the same. */
+/** Errors on the interconnect. `times`: the number of occurrences since the last entry about the same error. */
 interface TrafficHappenings {
   /** `from`: the address of the latest sender. */
   "traffic-refused": { what: "packet" | "question" | "connection"; why: Refusal; from?: string; times: number };
   "heartbeat-too-large": { maxBytes: number; times: number };
   "packets-dropped": { peer: string; waiting: number; times: number };
   "packet-not-sent": { what: string; address: string; message: string; times: number };
-  /** More kinds of trouble than are told apart. */
+  /** Further errors, beyond the number of distinct errors that are counted separately. */
   "more-trouble": { times: number };
 }
 
@@ -404,7 +407,7 @@ interface DropInHappenings {
   "drop-in-outdated": { dropIn: string; message: string };
 }
 
-/** The kinds of events, and their facts. */
+/** All journal events: a map from each kind to its fields. */
 export interface Happenings
   extends
     EngineHappenings,
@@ -420,15 +423,17 @@ export interface Happenings
     TrafficHappenings,
     DropInHappenings {}
 
-/** An event. */
+/** A journal event. */
 export type Happening = Union<Happenings>;
 
-/** Trouble on the interconnect, as it is counted. */
+/** An error on the interconnect, without the fields that vary between its occurrences. */
 export type Trouble = Union<
   {
     [Kind in keyof TrafficHappenings]: Omit<TrafficHappenings[Kind], "times" | "from">;
   }
 >;
 
-/** The kinds that tell of an operator's request. They share one code, and their sentences are in the table of operations. */
+/**
+ * The kinds that report an operator's request. They share one code, and their messages are in the table of operations.
+ */
 export type OperatorKind = Extract<keyof Happenings, `operator-${string}`>;

@@ -1,13 +1,13 @@
 /**
- * The common form of all reasons: a kind, and the facts that this kind has.
+ * The common form of all reasons and journal events: a `kind`, and the fields that belong to that kind.
  *
- * Other versions of Baton read them too, so the facts of a kind never change their meaning. A reason with another
- * meaning gets a kind of its own. A reader shows a kind that it does not know by its name.
+ * Other releases of Baton read them too, so the fields of a kind never change their meaning. A new meaning gets a new
+ * kind. A reader that does not know a kind displays its name.
  *
  * @module
  */
 
-/** Any one of the kinds in a map of kinds to their facts. */
+/** Turns a map from kinds to their fields into a union that is discriminated by `kind`. */
 export type Union<Kinds> = {
   [Kind in keyof Kinds]: {
     /**

@@ -2,16 +2,16 @@ import { RECOVERY_CODES, type RecoveryHappenings } from "./recovery.ts";
 import { SERVICE_CODES, type ServiceHappenings } from "./service.ts";
 import { REPAIR_CODES, type RepairHappenings } from "./repair.ts";
 
-/** The lines of the journal about receivers of notifications. */
+/** The journal events about receivers of notifications. The type also bundles the events of recovery and services. */
 export interface NotifyHappenings extends RecoveryHappenings, RepairHappenings, ServiceHappenings {
-  /** The first failure of several in a row; `message` has words from outside. */
+  /** The first of a series of failures. `message`: the underlying error. */
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };
-  /** The memory of the agent before can't be read. */
+  /** The notification state that the previous agent saved can't be read. */
   "notifications-forgotten": { path: string; message: string };
 }
 
-/** Their words for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const NOTIFY_CODES = {
   ...REPAIR_CODES,
   ...SERVICE_CODES,

@@ -1,17 +1,18 @@
 /**
- * The reasons about pauses, and about the clean-up of a fenced group.
+ * The journal events and reasons about pauses, and about the cleanup of a fenced group. A pause is self-fencing that
+ * halts a group's processes so that they can resume (`stopping/pauses.ts`).
  *
  * @module
  */
 import type { Said } from "./kinds.ts";
 
-/** The lines of the journal. `Why` is a parameter because that type includes {@linkcode PauseWhys}. */
+/** The journal events. `Why` is a parameter because that type includes {@linkcode PauseWhys}. */
 export interface PauseHappenings<Why> {
   "paused": { group: string; epoch: number; limitMs: number };
   "resumed": { group: string; epoch: number; forMs: number };
-  /** The processes are killed without being thawed. */
+  /** The paused processes are killed without being resumed. */
   "pause-ended": { group: string; epoch: number; why: Why };
-  /** The clean-up is repeated after `inMs`. */
+  /** The cleanup is retried after `inMs`. */
   "cleanup-failed": { group: string; epoch: number; why: Why; inMs: number };
 }
 
@@ -19,7 +20,7 @@ export interface PauseHappenings<Why> {
 export interface PauseWhys {
   "resumed": { forMs: number };
   "pause-expired": { limitMs: number };
-  /** The server has had quorum for so long, but not the confirmations that it needs to resume. */
+  /** The server has had quorum for `withinMs`, but not the confirmations that it needs to resume. */
   "pause-unconfirmed": { withinMs: number };
   "pause-failed": { failure: Said };
   "resume-failed": { failure: Said };

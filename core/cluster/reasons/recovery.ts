@@ -1,12 +1,12 @@
 import type { Said } from "./kinds.ts";
 
 /**
- * Why a group counts as serving although its check fails. `refused`: the check's own credentials or trust are wrong.
- * `unrecovered`: the recovery has not made it pass.
+ * Why a group counts as serving although its check fails. `refused`: the check's own credentials or certificate trust
+ * are wrong. `unrecovered`: recovery has not made the check pass.
  */
 export type Kept = "refused" | "unrecovered";
 
-/** The lines of the journal about a recovery that is cut short or held back. Times are in milliseconds. */
+/** The journal events about a recovery that is cut short or deferred. Times are in milliseconds. */
 export interface RecoveryHappenings {
   /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
@@ -15,7 +15,7 @@ export interface RecoveryHappenings {
   "recovery-deferred": { monitor: string; because: "mirror" | "starting" | "overload" | "progress" };
 }
 
-/** Their words for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const RECOVERY_CODES = {
   "restart-given-up": "monitor",
   "service-kept": "monitor",

@@ -1,6 +1,6 @@
 import type { Said } from "./kinds.ts";
 
-/** The lines of the journal about repairs in place. */
+/** The journal events about repairs of a cloud address without a restart (`recovery/repairs.ts`). */
 export interface RepairHappenings {
   /**
    * The fault that `failure` describes has ended now. It began between the latest check that passed (null: none has
@@ -21,5 +21,5 @@ export interface RepairHappenings {
   "repair-failed": { group: string; resource: string; monitor: string; failure: Said };
 }
 
-/** Their words for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const REPAIR_CODES = { "repaired": "recovery", "repair-failed": "recovery" } as const;

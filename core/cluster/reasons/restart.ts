@@ -1,5 +1,5 @@
 /**
- * The reasons about a restart of the agent under running groups (`freeze/restarts.ts`).
+ * The journal events and reasons about restarting the agent while its groups keep running (`freeze/restarts.ts`).
  *
  * @module
  */
@@ -7,14 +7,17 @@
 /** Why a restart stops the groups after all. */
 export type RestartObstacle = "earlier-release" | "unconfirmed" | "watchdog" | "configuration";
 
-/** The lines of the journal. */
+/** The journal events. */
 export interface RestartHappenings {
-  /** The group fails over unless the next agent has it within this time. The switch stops it after `switchMs`. */
+  /**
+   * The group fails over unless the next agent takes control within `withinMs`. Its dead man's switch stops it after
+   * `switchMs`.
+   */
   "restart-keeps": { group: string; epoch: number; withinMs: number; switchMs: number };
   "restart-stops": { cause: RestartObstacle };
   /** Systemd runs the agent, but its cgroup names no service. */
   "own-unit-unknown": unknown;
-  /** `switchAgoMs`: about when the switch of `peer` began to stop the group. */
+  /** `switchAgoMs`: roughly how long ago the dead man's switch on `peer` began to stop the group. */
   "restart-expired": { group: string; peer: string; switchAgoMs: number };
   "inherited": { group: string; epoch: number };
 }

@@ -1,17 +1,17 @@
 import type { Stray } from "../protocol/trouble.ts";
 
-/** The lines of the journal about what the checks and probes say of a service. Times are in milliseconds. */
+/** The journal events about whether a service is serving, as checks and probes show. Times are in milliseconds. */
 export interface ServiceHappenings {
   /**
    * The group is online and does not serve. That began between the latest check that passed (null: none has since its
    * start) and the first one that failed.
    */
   "service-fails": { group: string; epoch: number; monitor: string; passedAgoMs: number | null; failedAgoMs: number };
-  /** `again`: it had failed; otherwise it has needed time after its start. `kept`: its check still fails. */
+  /** `again`: the service had failed; otherwise it was slow to start. `kept`: its check still fails. */
   "service-answers": { group: string; epoch: number; monitor: string; agoMs: number; again: boolean; kept?: true };
   /** A resource runs here although its group is offline here. */
   "stray": { group: string; resource: string; me: string; is?: Stray };
-  /** Checks fail, and somebody's `work` on the service explains it. No recovery begins for up to `limitMs`. */
+  /** Checks fail, but an administrator's `work` on the service explains it. No recovery begins for up to `limitMs`. */
   "maintenance-wait": {
     group: string;
     epoch: number;
@@ -27,7 +27,7 @@ export interface ServiceHappenings {
 /** `dropped`: the resource was stopped or paused for another reason, or its monitors were suspended. */
 export type MaintenanceOutcome = "back" | "failed" | "timeout" | "dropped";
 
-/** Their words for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const SERVICE_CODES = {
   "service-fails": "monitor",
   "service-answers": "monitor",

@@ -1,27 +1,33 @@
 import type { Blindness } from "../stopping/sight.ts";
 
-/** The lines of the journal about dead man's switches, and about the processes that have to end with a group. */
+/**
+ * The journal events about dead man's switches (the processes that stop a group if its agent dies or hangs), and about
+ * processes that must exit with their group.
+ */
 export interface SwitchHappenings {
   /** The agent of `peer` has died, and its switch has stopped and released the group. */
   "peer-died": { peer: string; group: string; epoch: number };
   /** The switch has fired although the agent runs and has a lease. */
   "switch-fired": { group: string; epoch: number };
-  /** A command that ends the agent's service may end the switch too. */
+  /** A command that stops the agent's service may kill the switch too. */
   "switch-tied": { group: string; message: string };
   "switch-lost": { group: string; message: string };
-  /** If the agent dies, the switch releases the group; or it does not, because it can't see a resource end. */
+  /**
+   * If the agent dies, the switch releases the group. With `switch-blind` it can't, because it can't verify a
+   * resource's stop.
+   */
   "switch-sees": { group: string };
   "switch-blind": { group: string; resource: string; blindness: Blindness };
-  /** The group gives up its long lease, because a kill would not reach all of a resource. */
+  /** The group gives up its extended lease, because a kill would not reach all processes of a resource. */
   "lease-shortened": { group: string; resource: string; blindness: Blindness };
-  /** The stop of a resource has ended, and its processes have not. */
+  /** A resource's stop has finished, but its processes have not exited. */
   "members-awaited": { group: string; resource: string; processes: string };
   "members-ended": { group: string; resource: string; processes: string; signal: "SIGTERM" | "SIGKILL" };
-  /** A stop has failed at the start of an agent, where nothing can have been left. */
+  /** A stop has failed during the startup cleanup, and is ignored because nothing can have been left running. */
   "stop-excused": { group: string; resource: string; message: string };
 }
 
-/** Their words for `baton explain`. */
+/** The codes of these events for `baton explain`. */
 export const SWITCH_CODES = {
   "switch-tied": "safeguard",
   "switch-lost": "safeguard",
@@ -34,7 +40,7 @@ export const SWITCH_CODES = {
   "stop-excused": "leftovers",
 } as const;
 
-/** Returns whether a line only informs, and asks nothing of an operator. */
+/** Returns whether an entry is purely informational, and needs no action from an operator. */
 export function isRoutine({ kind }: { kind: string }): boolean {
   return ["switch-sees", "switch-blind", "lease-shortened", "members-awaited", "stop-excused"].includes(kind);
 }

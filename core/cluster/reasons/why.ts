@@ -1,5 +1,9 @@
 /**
- * The reasons why a group is where it is, what it waits for, and why a request was refused.
+ * The reasons (`Why`) why a group is where it is, what it waits for, and why a request was refused. Each interface maps
+ * a `kind` to its fields.
+ *
+ * Kinds and fields are stored and sent, so some keep older names: `file` is the configuration, `copy` a replica,
+ * `carrier` the active server, `sweep` the startup cleanup, and `dual-active` split brain.
  *
  * @module
  */
@@ -11,12 +15,12 @@ import type { PauseWhys } from "./pause.ts";
 import type { RestartWhys } from "./restart.ts";
 
 /**
- * The condition of a server. It does not contain the server's name. So the same condition can stand in a list of
- * servers and in a sentence.
+ * The condition of a server. It omits the server's name, so that it can be used both in a list of servers and in a
+ * message.
  */
 export type Condition = Union<Conditions>;
 
-/** The kinds of {@linkcode Condition}, and their facts. */
+/** The kinds of {@linkcode Condition}, and their fields. */
 export interface Conditions {
   // As a peer.
   "left": unknown;
@@ -24,15 +28,15 @@ export interface Conditions {
   "off": unknown;
   "unheard": unknown;
   "silent": { forMs: number };
-  /** The server is heard, but does not hear `whom`. */
+  /** The server's heartbeats arrive, but it does not receive those of `whom`. */
   "deaf": { whom: string };
-  /** The server confirms, but only heartbeats that were sent so long ago. */
+  /** The server confirms only heartbeats that were sent `agoMs` ago. */
   "confirms-late": { agoMs: number };
-  /** The server has promised the group to another one, or under another epoch than the one `asked` for. */
+  /** The server has promised the group to another one, or under a different epoch than the requested one (`asked`). */
   "promised": { epoch: number; holder: string; asked: number };
   "has-other-file": { group: string };
 
-  // As a voter. `why` is null if the server has just given its vote away.
+  // As a voter. `why` is null if the server has just transferred its vote.
   "has-no-vote": { why: Why | null };
   "sees-minority": { votes: readonly string[]; total: number; needed: number };
 
@@ -42,49 +46,54 @@ export interface Conditions {
   /** The server failed to start the group, and tries again after `forMs`. */
   "cools-down": { forMs: number };
   /**
-   * An exclusion rule keeps the group away from the groups that run there, always or only if another server could have
-   * it.
+   * An exclusion rule separates the group from `groups`, which run there: always (`excluded`), or only if another
+   * server could take it (`crowded`).
    */
   "excluded": { group: string; groups: readonly string[]; rule: string };
   "crowded": { groups: readonly string[]; rule: string };
-  /** A monitor that the group needs to be well is in error there. */
+  /** A monitor that the group requires (`healthy`) is in error there. */
   "unwell": { monitor: string };
-  /** Such a monitor is not in error there, but has not passed either. This only holds a failback back. `forMs`: how long it must pass. */
+  /**
+   * Such a monitor is not in error there, but has not passed either. This only delays a failback. `forMs`: how long it
+   * must pass.
+   */
   "unchecked": { monitor: string; forMs?: number };
   /** An operator has drained the server. */
   "drained": { by: string; reason: string | null };
-  /** The group is known not to work there. This only holds planned changes back. */
+  /** The group is known not to work there. This only blocks planned moves. */
   "unfit": { obstacle: Obstacle };
   "has-errors": { count: number };
   "not-ready": unknown;
-  /** The server `to` runs a release that can't hear this one, and would carry beside it. */
+  /** The server `to` runs a release that can't read this one's heartbeats, and would run the group at the same time. */
   "yields": { to: string };
-  /** It lacks this generation of the file, or does not run it yet. */
+  /** The server lacks this generation of the configuration, or does not run it yet. */
   "old-file": { generation: number };
   "removed": { generation: number };
-  /** It keeps the group down until it runs a new file. */
+  /** The server keeps the group down until it runs a new configuration. */
   "makes-way": unknown;
   "held-back": { why: Why };
 
-  // With mirrored data. The copies are those of the group on its servers.
+  // About the server's replica of the group's mirrored data.
   "copy-unseen": unknown;
   "copy": { state: CopyState };
   /**
-   * Only the copies of the servers `current` have everything, as a carrier has recorded under `epoch`. `replaced`: the
-   * server was one of them, with another volume.
+   * Only the replicas on the servers in `current` have every write, as an active server recorded under `epoch`.
+   * `replaced`: the server is among them, but with a different volume.
    */
   "copy-behind": { current: readonly string[]; epoch: number; replaced: boolean; since?: string };
-  /** The copy lacked something while the mirror was connected, and no carrier has seen it whole since. */
+  /** The replica missed writes while the mirror was connected, and no active server has seen it up to date since. */
   "copy-lacks": unknown;
-  /** The server may have forgotten that its copy lacks something, and the other one is not connected or replaced. */
+  /**
+   * The server may have forgotten that its replica missed writes, and the other replica is disconnected or replaced.
+   */
   "copy-doubted": unknown;
-  /** Nobody has recorded yet which copies have everything, and this one is not connected to another. */
+  /** There is no record yet of which replicas are current, and this one is not connected to another. */
   "copies-apart": unknown;
-  /** No vote would remember it if `peer` had gone on alone. */
+  /** If `peer` had continued alone, no vote would have a record of it. */
   "copy-unsure": { peer: string };
-  /** The same, and `peer` is heard, but has lost its memory. */
+  /** The same, where `peer` is reachable but has lost its state. */
   "copy-unremembered": { peer: string };
-  /** Only these votes would remember it if another server had gone on alone. */
+  /** If another server had continued alone, only these votes would have a record of it. */
   "copy-forgotten": { votes: readonly string[]; needed: number };
 
   // Slow.
@@ -95,44 +104,44 @@ export interface Conditions {
 }
 
 /**
- * The cause for which a server is not understood: another key, a second server with that name, a path for small packets
- * only, or the content.
+ * Why a server's packets can't be used: a different cluster key, a second server with the same name, a network path
+ * that drops large packets, or invalid content.
  */
 export type Obscurity = "key" | "name" | "size" | "content";
 
 /**
- * A packet in the name of a server that was not taken in; `message` is in the words of the part that could not read it.
+ * A packet in the name of a server that could not be used. `message` is the error of the component that rejected it.
  */
 export type Unclear = { cause: Obscurity; message: string } | { cause: "impossible" };
 
-/** The author of a wish for a group: an operator, by the given name, or a part of the cluster. */
+/** Who requested a group's desired state: an operator's name, or a component of the cluster. */
 export type Asker = string | Union<Askers>;
 
-/** The kinds of {@linkcode Asker} besides operators, and their facts. */
+/** The kinds of {@linkcode Requester} besides operators, and their fields. */
 export interface Askers {
   "failback": unknown;
   /** The recovery of a monitor on `server`. */
   "recovery": { monitor: string; server: string };
   "final-action": { server: string };
-  /** The drain of `server`, which the operator `by` asked for. */
+  /** The drain of `server`, which the operator `by` requested. */
   "drain": { server: string; by: string };
-  /** The start of a resource failed for good. */
+  /** The start of a resource failed, including all retries. */
   "start-failed": { resource: string; server: string };
   /** The group that had to be online before it did not come online within `withinMs`. */
   "start-wait": { group: string; withinMs: number };
-  /** The carrier could not freeze the group. */
+  /** The active server could not freeze the group. */
   "freeze-refused": { server: string; why: Why };
-  /** Two servers carried the group. */
+  /** Split brain: two servers ran the group. */
   "dual-active": { carriers: readonly Carrier[] };
 }
 
-/** A server that carries a group, and the epoch. */
+/** An active server of a group, and its epoch. */
 export interface Carrier {
   server: string;
   epoch: number;
 }
 
-/** A step of a monitor's recovery: the `number`th of its kind, of `of`. */
+/** A step of a monitor's recovery. It is attempt `number` of at most `of` steps of its kind. */
 export type Step =
   | { step: "script" | "reactivation" | "failover"; number: number; of: number }
   | { step: "finalAction"; action: string };
@@ -142,13 +151,13 @@ interface GroupWhys {
   "agent-started": unknown;
   "never-active": unknown;
   "sweep-failed": { group: string; failure: Said; blocked?: boolean };
-  /** `placement` named this server; `before` says what became of the former carrier. */
+  /** Placement chose this server. `before`: what happened to the previous active server. */
   "chosen": { placement: Why; before: Why | null };
   "start-failed": { resource: string; failure: Said };
   "stop-failed": { resource: string; failure: Said };
   "left-over": { group: string; failure: Said };
   "stop-timeout": { group: string; withinMs: number };
-  /** An emergency stop has failed and is tried again, because of `again`. */
+  /** Self-fencing has failed. `again`: why it is retried. */
   "stop-again": { failure: Why; again: Why };
   "stopped": { by: Asker };
   "moved": { by: Asker; to: string };
@@ -166,19 +175,19 @@ interface GroupWhys {
 
 /** The reasons that have to do with a freeze. */
 interface FreezeWhys {
-  /** The group is pinned to `server`, so no other server gets it. */
+  /** The group is frozen on `server`, so no other server gets it. */
   "frozen": { group: string; server: string };
   /** The agent has found the group running. */
   "adopted": unknown;
   "not-adopted": { failure: Said };
-  /** The agent looks whether the group still runs. `thawed`: it is not to be frozen any more. */
+  /** The agent is checking whether the group still runs. `thawed`: the freeze has been lifted. */
   "adoption-waits": { group: string; thawed: boolean };
-  /** Only these votes have written the pin. `alone`: only on the disk of the carrier. */
+  /** Only these votes have persisted the freeze. `alone`: it is only on the active server's disk. */
   "freeze-waits": { group: string; votes: readonly string[]; needed: number; alone: boolean };
-  /** The carrier waits for its lease and its dead man's switch. */
+  /** The active server waits for its lease and its dead man's switch. */
   /** `missing`: the servers whose confirmation would help. `voteAt`: the server that holds the vote of this one. */
   "thaw-waits": { group: string; missing?: readonly string[]; voteAt?: string };
-  /** Somebody was certain that this server is off. */
+  /** The freeze has ended, because this server was confirmed to be off. */
   "pin-ended": { group: string };
   "file-changes": unknown;
   "not-whole": { resources: readonly string[] };
@@ -200,7 +209,7 @@ interface ClaimWhys {
 interface WaitWhys {
   /** A resource of the group may still run in one of these. */
   "awaits-givers": { groups: readonly string[] };
-  /** These servers may still ask the former witness. */
+  /** These servers may still use the former witness. */
   "other-witness": { servers: readonly string[] };
   "manual-startup": unknown;
   "manual-failover": unknown;
@@ -211,11 +220,12 @@ interface WaitWhys {
   "epochs-ended": { epoch: number };
   "claim-pause": unknown;
   /**
-   * `server` would be named before this one. It gets `leftMs` more to be heard, to hear of the group, or to get ready.
+   * Placement prefers `server` to this one. It gets another `leftMs` to become reachable, to learn about the group, or
+   * to get ready.
    */
   "comes-before": { server: string; group: string; for: "to-be-heard" | "to-hear" | "to-get-ready"; leftMs: number };
   "comes-before-soon": { server: string };
-  /** `groups/adoption.ts`. */
+  /** The service was running on `server` before Baton was installed (`groups/adoption.ts`). */
   "runs-already": { server: string };
   "preexisting-elsewhere": { server: string };
   /** `on`: the server that `group` is on its way to; null if it is online nowhere. */
@@ -224,7 +234,7 @@ interface WaitWhys {
   /** The group has started here, and these monitors have not passed yet. */
   "awaits-monitors": { monitors: readonly string[] };
   "starts-at-once": { server: string; limit: number };
-  /** The server is late itself, or with the lease of a group that it carries. */
+  /** The server is lagging, either itself or with the lease of a group that it runs. */
   "late": { server: string; byMs: number; leftMs: number };
   "lease-late": { server: string; group: string; leftMs: number };
   /** The agent has just started, and its heartbeats are confirmed late. */
@@ -236,17 +246,17 @@ interface WaitWhys {
   "no-other-able": { before: readonly Passed[] };
 }
 
-/** The state of a server that has to be off first. */
+/** The fencing progress of a server that must be off before a claim. */
 export type FenceWait =
   & { server: string }
   & Union<{
     "stopping": { forMs: number };
-    /** `said`: the failure in words from outside, or why nobody is stopped. */
+    /** `said`: the fence's error message, or why no fencing was attempted. */
     "failed": { said: Why | string; inMs: number };
     "due": { inMs: number };
   }>;
 
-/** The server that placement names, and what became of the one before. */
+/** Which server placement chooses, and what happened to the previous active server. */
 interface PlacementWhys {
   "asked-for": { by: Asker; server: string };
   /** `before`: the servers that would have come first. */
@@ -269,10 +279,10 @@ export interface Passed {
 /** The reasons for which votes are missing. */
 interface VoteWhys {
   "witness-later-file": { generation: number };
-  /** Only these votes would agree to a claim; `third` says why the vote that belongs to no server is not among them. */
+  /** Only these votes would agree to a claim. `third`: why the vote of the witness or tie-breaker is not among them. */
   "too-few-agree": { votes: readonly string[]; total: number; needed: number; third: readonly Why[] };
   "never-confirmed": { needed: number; total: number };
-  /** A majority last confirmed the lease so long ago; `absent` says what kept the others from it. */
+  /** A majority last confirmed the lease `agoMs` ago. `absent`: why the other votes have not confirmed it since. */
   "last-confirmed": { needed: number; total: number; agoMs: number; limitMs: number; absent: readonly Why[] };
   "holds-itself": { holder: string | null; epoch: number };
   "may-be-active": { holder: string; epoch: number; silentMs: number; ofMs: number };
@@ -281,7 +291,7 @@ interface VoteWhys {
   "vote-given": { to: string };
   "no-tie-breaker": unknown;
   "tie-breaker-lost": unknown;
-  /** The tie-breaker was last reached so long ago; null: never. */
+  /** `agoMs`: the time since the tie-breaker was last reached; null if it never was. */
   "tie-breaker-reached": { agoMs: number | null };
   "tie-breaker-new": { forMs: number; ofMs: number };
   "tie-breaker-other-times": { server: string };
@@ -298,12 +308,12 @@ interface VoteWhys {
   "witness-silent": unknown;
 }
 
-/** The reasons for which another server is stopped. */
+/** The reasons about fencing another server. */
 interface FenceWhys {
   "to-take-over": { group: string };
   "carried-and-silent": { group: string };
   "might-fence": { server: string; group: string };
-  /** Nobody is stopped because of `--no-power`; an operator may say that `server` is off. */
+  /** No server is fenced, because of `--no-power`. An operator may confirm that `server` is off. */
   "confirm-by-hand": { me: string; server: string };
   "confirmed-by": { by: string };
   "instance-terminated": { instance: string };
@@ -317,7 +327,7 @@ interface FinalWhys {
   "power-limit": { server: string; times: number; limit: number };
   /** A majority confirms that no other server has the group, so the machine may stay on. */
   "still-confirmed": unknown;
-  /** The machine should end, and does not because of `--no-power`. */
+  /** The machine should shut down or reboot, but `--no-power` prevents that. */
   "power-withheld": { action: string; group: string };
   "no-other-target": unknown;
 }
@@ -336,7 +346,7 @@ interface RefusalWhys {
   "intents-ended": { group: string; version: number };
   "not-off": { server: string; heardAgoMs: number };
   "nothing-waits": unknown;
-  /** A server without memory needs what `server` remembers, whether that is off or not. */
+  /** A server without state needs the vote records of `server`, whether or not that server is off. */
   "off-is-not-enough": { server: string };
   /** This server's vote is with `holder`, which could use it again after a boot. */
   "vote-is-away": { holder: string };
@@ -346,31 +356,31 @@ interface RefusalWhys {
   "unknown-server": { server: string; servers: readonly string[] };
   /** `of`: the server, monitor or group that the request is about. */
   "requests-ended": { of: string; version: number };
-  /** `server`: null while no server has written the pin yet. */
+  /** `server`: null while no server has persisted the freeze yet. */
   "is-frozen": { group: string; server: string | null };
   "not-frozen": { group: string };
   "not-online": { group: string };
   "not-mirrored": { group: string };
-  /** The request is for another server; `servers` could keep their copy. */
+  /** The request must go to another server. `servers`: those that could keep their replica. */
   "not-to-discard": { group: string; server: string; servers: readonly string[] };
-  /** `server` carries the group, so nothing has to be given up. */
+  /** `server` runs the group, so there is nothing to discard. */
   "discards-nothing": { group: string; server: string };
-  /** `server` runs, and is not understood. */
+  /** `server` is running, but its packets can't be used. */
   "is-there": { server: string; unclear: Unclear };
-  /** `server` may carry the group out of sight, so nobody knows yet what would be given up. */
+  /** `server` may still be running the group unseen, so it is not yet known what would be discarded. */
   "may-still-write": { server: string; why: Why };
   /** `server` is silent, and neither a fence nor an operator has confirmed that it is off. */
   "not-off-for-certain": { server: string };
-  /** `server` is heard, and has everything. */
+  /** `server` is reachable, and has a current replica. */
   "has-all-data": { group: string; server: string };
-  /** The servers in `old` do not speak the cluster version; nothing is known of those in `unheard`. */
+  /** The servers in `old` don't support the cluster version. The version of those in `unheard` is unknown. */
   "version-held-back": { version: number; old: readonly string[]; unheard: readonly string[] };
   /** The group would stop, and could not start again. */
   "move-held": { group: string; why: Why };
   "agent-stopping": unknown;
 }
 
-/** The kinds of {@linkcode Why}, and their facts. */
+/** The kinds of {@linkcode Why}, and their fields. */
 export interface Whys
   extends
     GroupWhys,

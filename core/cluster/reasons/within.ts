@@ -3,8 +3,8 @@ import type { Askers, Conditions, Whys } from "./why.ts";
 type Kinds = Whys & Conditions & Askers;
 
 /**
- * Returns the first reason of a kind in `reason`: `reason` itself, or one nested in it at any depth. A caller that
- * looks for a cause need not know the way to it.
+ * Returns the first reason of a given kind in `reason`: `reason` itself, or one nested in it at any depth. This lets a
+ * caller search for a cause without knowing the path to it.
  */
 export function within<Kind extends keyof Kinds>(reason: unknown, kind: Kind): Kinds[Kind] | undefined {
   if (typeof reason !== "object" || reason === null) return undefined;
