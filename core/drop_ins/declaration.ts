@@ -1,5 +1,6 @@
 /**
- * The declaration of a plugin as data: everything except its functions.
+ * The declaration of a drop-in plugin as plain data: everything except its functions. The plugin is loaded in a
+ * separate host process, which sends this declaration to the agent.
  *
  * @module
  */
@@ -7,7 +8,7 @@ import type { Claim, MonitorDefaults, MonitorSubject, Plugin, PluginKind } from 
 import { parseOption } from "../plugin/option_values.ts";
 import type { OptionSpec, OptionSpecs } from "../plugin/options.ts";
 
-/** An option; its regular expression is text. */
+/** An option, with its regular expression as text. */
 type OptionData = Omit<OptionSpec, "pattern"> & { pattern?: { source: string; flags: string; expected: string } };
 
 /** The declaration of a plugin. */
@@ -56,8 +57,8 @@ function optionData({ pattern, ...spec }: OptionSpec): OptionData {
 }
 
 /**
- * Returns the options for reading the configuration, without their regular expressions, which could run for ever. The
- * host checks those (`brokenRules`).
+ * Returns the option specs with which the agent parses the configuration. They omit the regular expressions, which
+ * could run for ever; the host checks those (`validateOptions`).
  */
 export function optionSpecs({ options }: Declaration): OptionSpecs {
   return Object.fromEntries(Object.entries(options).map(([name, { pattern: _, ...spec }]) => [name, spec]));
@@ -69,9 +70,8 @@ export function hasOwnRules({ functions, options }: Declaration): boolean {
 }
 
 /**
- * Returns why an agent that has read its file with the declaration `before` can't continue with `now`, as a clause
- * without a subject. Undefined when it can. New optional options, other descriptions and other default times are
- * compatible.
+ * Returns why an agent that parsed its configuration with the declaration `before` can't continue with `now`, or
+ * undefined if it can. New optional options, changed descriptions and changed default times are compatible.
  */
 export function incompatibility(before: Declaration, now: Declaration): string | undefined {
   for (const member of ["kind", "vote", "observes", "address", "claims"] as const) {
@@ -96,7 +96,7 @@ export function incompatibility(before: Declaration, now: Declaration): string |
   return demanded && `the required option \`${demanded[0]}\` was added`;
 }
 
-/** Returns everything of an option except its description, as text: equal for equal rules. */
+/** Serializes an option without its description, so that options with equal rules compare equal. */
 function rules({ description: _, ...spec }: OptionData): string {
   return JSON.stringify(Object.entries(spec).sort(([a], [b]) => a < b ? -1 : 1));
 }

@@ -1,3 +1,9 @@
+/**
+ * The agent's record of one drop-in, a plugin that the user supplies as a file and that runs in a separate host
+ * process: its declaration, its files and its usage statistics.
+ *
+ * @module
+ */
 import { join } from "node:path";
 import type { PluginContext, PluginKind } from "../plugin/contract.ts";
 import type { PluginSettings } from "../plugin/settings.ts";
@@ -10,7 +16,7 @@ type ContextExtras = Pick<CallFacts, "reason" | "epoch" | "lostServer" | "target
   everywhere?: ReadonlyMap<string, Record<string, unknown>>;
 };
 
-/** The latest misbehaviour of a drop-in. */
+/** The latest misbehaviour of a drop-in, and how often it has misbehaved. */
 export interface Misdeed {
   /** The wall clock time, ISO 8601. */
   time: string;
@@ -60,7 +66,7 @@ export interface DropInState {
   outdated: string | null;
 }
 
-/** The member `origin` of a drop-in's proxy: all that is needed to deactivate it without the agent. */
+/** The `origin` member of a drop-in's proxy: everything needed to deactivate its resources without the agent. */
 export interface DropInOrigin {
   file: string;
   settings: PluginSettings;
@@ -69,7 +75,7 @@ export interface DropInOrigin {
   addedOptions(): Record<string, unknown>;
 }
 
-/** A drop-in of one agent. */
+/** The agent's record of one loaded drop-in. */
 export class DropIn {
   calls = 0;
   failures = 0;
@@ -77,16 +83,16 @@ export class DropIn {
   longestMs: number | null = null;
   misdeed: Misdeed | null = null;
   outdated: string | null = null;
-  /** The declaration with which the configuration was read. */
+  /** The declaration with which the configuration was parsed. */
   declaration!: Declaration;
-  /** The declaration of a later version that has taken its place. A later file may use its options. */
+  /** The declaration of a newer version that has replaced it. A new configuration may use its options. */
   latest: Declaration | undefined;
   /** Options that were added by the version in use, with their defaults. */
   added: Record<string, unknown> = {};
-  /** Its files, and their fingerprint when they were loaded. */
+  /** The drop-in's source files, and their fingerprint when they were loaded. */
   files: string[] = [];
   fingerprint = "";
-  /** The latest fingerprint that was rejected, or that is still changing. */
+  /** The fingerprint at the latest poll. It may belong to a rejected version, or to files that are still changing. */
   seen = "";
 
   #folderMade = false;
@@ -100,20 +106,20 @@ export class DropIn {
   ) {}
 
   /**
-   * True for checks, which share a process. A drop-in that decides about a group has its own, so that no check can
-   * delay it.
+   * True for monitors, which share a host process. Any other drop-in affects decisions about a group and has its own
+   * host, so that no monitor can delay it.
    */
   get shares(): boolean {
     return this.kind === "monitor";
   }
 
-  /** Its own folder. */
+  /** The drop-in's data directory. */
   get folder(): string | undefined {
     const { stateDir } = this.settings;
     return stateDir === undefined ? undefined : join(stateDir, ...(this.shares ? ["monitors"] : []), this.type);
   }
 
-  /** Creates its folder once. If that fails, the drop-in reports it when it writes there. */
+  /** Creates the data directory once. A failure is ignored: the drop-in gets an error when it writes there. */
   async makeFolder(): Promise<void> {
     if (this.#folderMade || this.folder === undefined) return;
     this.#folderMade = true;
@@ -128,12 +134,12 @@ export class DropIn {
     this.longestMs = Math.max(this.longestMs ?? 0, this.latestMs);
   }
 
-  /** Records that it misbehaved. */
+  /** Records that the drop-in misbehaved. */
   wrong(reason: string): void {
     this.misdeed = { time: new Date().toISOString(), reason, count: (this.misdeed?.count ?? 0) + 1 };
   }
 
-  /** Returns the parts of a context that the plugin gets. */
+  /** Returns the parts of a context that are sent to the plugin. */
   facts(context: PluginContext): CallFacts {
     const { options, name, server, group, environment, servers, leaseRemainingMs } = context;
     const { everywhere, targetOptions, ...more } = context as unknown as ContextExtras;
@@ -161,7 +167,7 @@ export class DropIn {
   }
 }
 
-/** Returns a text that changes whenever one of the files does. */
+/** Returns a string that changes whenever one of the files changes. */
 export async function fingerprintOf(files: readonly string[]): Promise<string> {
   const seen = await Promise.all(files.map(async (file) => {
     try {

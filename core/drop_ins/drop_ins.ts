@@ -1,10 +1,11 @@
 /**
- * The drop-ins of one agent: assigns them to hosts, and isolates those that misbehave.
+ * Manages the drop-ins (user-supplied plugins) of one agent: assigns them to hosts, the child processes that run their
+ * code, and isolates those that misbehave.
  *
- * Checks with the same permissions share a host; every resource, tie-breaker and fence has its own. A host that
- * misbehaves is killed at once, with everything that it has started. The drop-in that caused it then gets a host of its
- * own. If the cause is not known, the drop-ins whose code was running (or all of them, if none was) are divided into
- * two hosts, again and again until the culprit is alone.
+ * Monitors with the same permissions share a host; every resource, tie-breaker and fence has its own. A host that
+ * misbehaves is killed at once, with every process that it has started. The drop-in at fault then gets a host of its
+ * own. If it is not known which one that is, the drop-ins whose code was running (or all of them, if none was) are
+ * split between two hosts, repeatedly, until the culprit is alone.
  *
  * @module
  */
@@ -30,35 +31,33 @@ import { proxyOf } from "./proxy.ts";
 import { SpawnQueue } from "./spawn_queue.ts";
 import { type Usage, usageOf } from "./usage.ts";
 
-/** The parts of the program that drop-ins need. */
+/** The dependencies of {@linkcode DropIns}. */
 export interface DropInsParts {
   log: (name: string) => PluginLog;
-  /** Receives every event that an operator should know. */
+  /** Receives the events for the journal. */
   report?: (happening: Happening) => void;
-  /** The command line of a host; absent: this program. */
+  /** The command line of a host. Default: this program. */
   command?: readonly [string, ...string[]];
-  /** Throws when one of these files should not be run. Absent: every file is run. */
+  /** Throws if one of these files is not safe to run. Default: every file is trusted. */
   trust?: (type: string, files: readonly string[]) => Promise<void>;
   /** The time limit for loading a drop-in, in milliseconds. */
   loadMs?: number;
 }
 
-/** The default time limit for loading a drop-in, in milliseconds. */
 const LOAD_MS = 10_000;
-/** The time between two checks for new versions of the files, in milliseconds. */
+/** The interval between checks for new versions of the files. */
 const WATCH_MS = 2_000;
-/** The time between two checks of the hosts' memory, in milliseconds. */
 const MEASURE_MS = 250;
-/** The longest pause before the host of a drop-in that decides about a group restarts, in milliseconds. */
+/** The longest delay before restarting the host of a drop-in that affects decisions about a group. */
 const URGENT_PAUSE_MS = 1_000;
-/** The time that a replaced host gets to finish its calls, in milliseconds. */
+/** The time that a replaced host gets to finish its calls. */
 const RETIRE_MS = 60_000;
 /** Resolved early: once an upgrade has replaced the executable, the system no longer reports a usable path. */
 const DEACTIVATE = ownCommand([DEACTIVATE_COMMAND]);
 
 /** The drop-ins of one agent. */
 export class DropIns {
-  /** Receives what an operator should know; may be set later. */
+  /** Receives the events for the journal; may be set later. */
   report: (happening: Happening) => void;
   readonly #cells = new Set<HostSupervisor>();
   readonly #types = new Map<string, DropIn>();
@@ -67,7 +66,7 @@ export class DropIns {
   readonly #stop = new AbortController();
   readonly #timers: ReturnType<typeof setInterval>[] = [];
   readonly #retiring = new Set<Promise<void>>();
-  /** The order of the requests to the machine. Those that decide about a group do not wait for those of checks. */
+  /** Queues for requests that start a program. They are separate so that monitors can't delay other drop-ins. */
   readonly #turns = { checks: new SpawnQueue(), decisions: new SpawnQueue() };
   readonly #versions = new NewVersions({
     dropIns: () => this.#types.values(),
@@ -103,7 +102,7 @@ export class DropIns {
       dropIn.files = files;
       dropIn.fingerprint = dropIn.seen = await fingerprintOf(files);
     } catch (error) {
-      // A drop-in that hangs while it is loaded must not delay its neighbours.
+      // A drop-in that hangs while it is loaded must not delay the others in its host.
       if (error instanceof Fault) dropIn.cell.running?.fall(error.message, type);
       dropIn.cell.types.delete(type);
       this.#types.delete(type);
@@ -112,7 +111,7 @@ export class DropIns {
     return this.#proxy(dropIn, kind);
   };
 
-  /** Loads a drop-in of any kind to inspect it. It can't be called. */
+  /** Loads a drop-in of any kind to inspect its declaration. The returned plugin can't be called. */
   async describe(type: string, file: string): Promise<Plugin> {
     this.#measure();
     const cell = new HostSupervisor(`describe ${file}`, (of) => this.#start(of));
@@ -124,7 +123,7 @@ export class DropIns {
       const message = `the plugin "${type}" can't be called: it was loaded only to read its description and options`;
       return proxyOf(type, declaration, () => Promise.reject(new Error(message)));
     } finally {
-      // Otherwise, inspecting a folder would leave as many processes as there are files.
+      // Otherwise, inspecting a directory would leave as many processes as there are files.
       await host.close();
     }
   }
@@ -136,7 +135,7 @@ export class DropIns {
     }));
   }
 
-  /** Loads the new versions at once, because `baton apply` has written their files whole. */
+  /** Loads new versions at once. For use after `baton apply`, which has written the files completely. */
   renew(): Promise<void> {
     return this.#watching = this.#watching.then(() => this.#versions.look(true)).catch(() => {});
   }
@@ -164,7 +163,7 @@ export class DropIns {
     });
   }
 
-  /** Ends all hosts. */
+  /** Shuts down all hosts. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     for (const timer of this.#timers) clearInterval(timer);
@@ -175,8 +174,8 @@ export class DropIns {
   }
 
   /**
-   * Throws when the drop-in, or a file that it imports, should not be run. Checked before it runs, because code that
-   * has run could hide that.
+   * Throws if the drop-in, or a file that it imports, is not safe to run. This is checked before loading, because code
+   * that has already run could hide the problem.
    */
   async #trust({ type, file }: Pick<DropIn, "type" | "file">): Promise<void> {
     await this.parts.trust?.(type, await importedFiles(file));
@@ -222,7 +221,7 @@ export class DropIns {
     return { type, kind, file, baseDir: dirname(file) };
   }
 
-  /** Returns the signal for work without a deadline of its own. */
+  /** Returns a timeout signal for work that has no deadline of its own. */
   #within(): AbortSignal {
     return AbortSignal.any([this.#stop.signal, AbortSignal.timeout(this.parts.loadMs ?? LOAD_MS)]);
   }
@@ -230,7 +229,7 @@ export class DropIns {
   #cellFor(kind: PluginKind, file: string, settings: PluginSettings): HostSupervisor {
     if (kind !== "monitor") return this.#newCell(file, URGENT_PAUSE_MS);
     const key = permissionKey(settings, file, realPath(file));
-    // A cell that was divided accepts no new drop-ins.
+    // The supervisors created by a split have unique keys, so they accept no new drop-ins.
     return [...this.#cells].find((cell) => cell.key === key) ?? this.#newCell(key);
   }
 
@@ -240,7 +239,7 @@ export class DropIns {
     return cell;
   }
 
-  /** Starts a host for the drop-ins that are in the cell now. */
+  /** Starts a host for the supervisor's current drop-ins. */
   async #start(cell: HostSupervisor): Promise<HostProcess> {
     this.#stop.signal.throwIfAborted();
     const [type = ""] = cell.types;
@@ -277,10 +276,10 @@ export class DropIns {
     return [...this.#cells].find(({ running }) => running === host);
   }
 
-  /** Handles a host that can't continue. */
+  /** Handles a host that has failed: isolates the culprit, or splits the suspects. */
   #fell(host: HostProcess, reason: string, type: string | undefined, suspects: string[]): void {
     const cell = this.#cellOf(host);
-    // It was replaced already, or never used.
+    // The host was already replaced, or never used.
     if (!cell) return;
     cell.drop(host);
     const known = type !== undefined && cell.types.has(type) ? [type] : suspects.filter((each) => cell.types.has(each));
@@ -293,7 +292,7 @@ export class DropIns {
     for (const each of half) this.#move(each, cell, apart);
   }
 
-  /** Handles a drop-in whose call does not end after an abort, while the others in its host still work. */
+  /** Handles a drop-in whose call does not return after an abort, while its host still works. */
   #overran(host: HostProcess, type: string, reason: string): void {
     const cell = this.#cellOf(host);
     if (!cell || !cell.types.has(type)) return;
@@ -324,7 +323,7 @@ export class DropIns {
     this.#types.get(type)!.cell = to;
   }
 
-  /** Lets a host finish its calls, and then ends it. */
+  /** Lets a host finish its calls, and then shuts it down. */
   #retire(host: HostProcess): void {
     const retiring: Promise<void> = this.#finish(host).finally(() => this.#retiring.delete(retiring));
     this.#retiring.add(retiring);
@@ -335,12 +334,12 @@ export class DropIns {
     try {
       while (host.busy > 0 && performance.now() < untilMs) await pause(50, this.#stop.signal);
     } catch {
-      // The agent stops.
+      // The agent is stopping.
     }
     await host.close();
   }
 
-  /** Starts to check the memory of the hosts. */
+  /** Starts the periodic check of the hosts' memory. */
   #measure(): void {
     if (this.#measures) return;
     this.#measures = true;
@@ -361,21 +360,21 @@ export class DropIns {
   }
 }
 
-// Determines the command, the permissions and the folders of a host.
+// Determines the command, the permissions and the directories of a host.
 
-/** Added to the nice value of hosts with checks only, so that the agent has priority. */
+/** Added to the nice value of hosts that run monitors, so that the agent has priority. */
 const CHECK_NICE = 5;
 
 /**
- * Returns the parts of a host for the given drop-in. `common` is true when others with the same permissions may join
- * it.
+ * Returns the launch settings of a host for the given drop-in. `isShared` is true if other drop-ins with the same
+ * permissions may join it.
  */
 export async function hostParts(
   { settings: { allow, memoryMb }, folder: own, file, kind, shares }: DropIn,
   common: boolean,
   command: readonly [string, ...string[]] = hostCommand(),
 ): Promise<Omit<HostPipeParts, "onMessage" | "broke" | "line">> {
-  // Drop-ins that share a process can't be separated within it, so they share the parent folder.
+  // Drop-ins that share a process can't be separated within it, so they share the parent directory.
   const folder = own !== undefined && common ? dirname(own) : own;
   const scratch = await Deno.makeTempDir({ prefix: "baton-host-" });
   return {
@@ -407,7 +406,7 @@ function hostCommand(): [string, ...string[]] {
   ];
 }
 
-/** Returns the target of a path, without links. */
+/** Resolves symbolic links. Returns the path unchanged if that fails. */
 export function realPath(file: string): string {
   try {
     return Deno.realPathSync(file);
@@ -419,38 +418,38 @@ export function realPath(file: string): string {
 // Watches the files of drop-ins. A changed file is loaded in a new host, which replaces the old one only when
 // everything works.
 
-/** The parts that this module needs. */
+/** The dependencies of {@linkcode DropInReloader}. */
 export interface NewVersionsParts {
   /** Returns all loaded drop-ins. */
   dropIns(): Iterable<DropIn>;
-  /** Starts a host for the drop-ins of a cell. */
+  /** Starts a host for the drop-ins of a supervisor. */
   start(cell: HostSupervisor): Promise<HostProcess>;
   /** Returns the request that loads a drop-in. */
   request(dropIn: DropIn): LoadRequest;
-  /** Throws when the current version of the drop-in, or a file that it imports, should not be run. */
+  /** Throws if the current version of the drop-in, or a file that it imports, is not safe to run. */
   trust(dropIn: DropIn): Promise<void>;
   /** Returns a signal with the time limit for loading. */
   within(): AbortSignal;
-  /** Lets a host finish its calls, and then ends it. */
+  /** Lets a host finish its calls, and then shuts it down. */
   retire(host: HostProcess): void;
   /** Reports an event to the operator. */
   report(happening: Happening): void;
-  /** Aborts when the agent ends. */
+  /** Aborts when the agent stops. */
   stop: AbortSignal;
 }
 
-/** Finds new versions and starts to use them. */
+/** Detects changed drop-in files and reloads them. */
 export class NewVersions {
   constructor(private readonly parts: NewVersionsParts) {}
 
-  /** Checks the files for changes, and replaces old versions. */
+  /** Checks the files for changes and reloads the changed drop-ins. `isComplete`: no file is still being written. */
   async look(isWhole = false): Promise<void> {
     for (const dropIn of this.parts.dropIns()) {
       if (this.parts.stop.aborted) return;
       const fingerprint = await fingerprintOf(dropIn.files);
       const settled = isWhole || fingerprint === dropIn.seen;
       dropIn.seen = fingerprint;
-      // A half-written file must not be loaded, so it has to look the same twice.
+      // A half-written file must not be loaded, so two consecutive polls must find the same fingerprint.
       if (!settled || fingerprint === dropIn.fingerprint) continue;
       dropIn.fingerprint = fingerprint;
       await this.#reload(dropIn);
@@ -474,7 +473,7 @@ export class NewVersions {
       dropIn.added = Object.fromEntries(Object.entries(declaration.fallback).filter(([name]) => isAdded(name)));
       dropIn.latest = declaration;
       dropIn.outdated = null;
-      // The drop-in may have moved to another cell meanwhile; its next host loads the new file anyway.
+      // The drop-in may have moved to another supervisor meanwhile; its next host loads the new file anyway.
       const before = dropIn.cell === cell ? cell.replace(host) : host;
       if (before) retire(before);
       report({ kind: "drop-in-renewed", dropIn: type });

@@ -1,5 +1,6 @@
 /**
- * Loads the code that hosts drop-ins when the first one is asked for. Most clusters have none, and don't pay for it.
+ * Imports the code that runs drop-ins (user-supplied plugins) only when the first one is loaded. Most clusters have
+ * none, and don't pay for it.
  *
  * @module
  */
@@ -7,10 +8,10 @@ import type { Happening } from "../cluster/reasons/happening.ts";
 import type { DropInState } from "./drop_in.ts";
 import type { DropIns, DropInsParts } from "./drop_ins.ts";
 
-/** The part of {@linkcode DropIns} that an agent and the loader of its file need. */
+/** The part of {@linkcode DropIns} that an agent and its configuration loader need. */
 export type DropInHosts = Pick<DropIns, "load" | "report" | "watch" | "renew" | "states" | "close">;
 
-/** Stands for a {@linkcode DropIns} that is made by the first `load`. */
+/** A lazy wrapper that creates the {@linkcode DropIns} on the first `load`. */
 export class DropInsOnDemand implements DropInHosts {
   report: (happening: Happening) => void;
   #making: Promise<DropIns> | undefined;

@@ -2,8 +2,8 @@ import type { Ec2 } from "../aws/ec2.ts";
 import type { Ec2Inspection } from "../aws/inspection.ts";
 
 /**
- * The EC2 calls that drop-ins can request; true for those that change something. `satisfies` keeps the list equal to
- * the interface.
+ * The EC2 calls that drop-ins can request from the agent: `looks` marks read-only calls, `changes` all others.
+ * `satisfies` keeps the list equal to the interface.
  */
 export const EC2_CALLS = {
   vpcCidrs: "looks",
@@ -31,7 +31,7 @@ export const EC2_CALLS = {
   stopInstance: "changes",
 } as const satisfies Record<Exclude<keyof Ec2, "assuming">, "changes" | "looks">;
 
-/** The same for the calls of a preflight. */
+/** The calls that drop-ins can request during a preflight. Only the keys matter. */
 export const INSPECTIONS = {
   endpoint: 1,
   credentials: 1,

@@ -1,5 +1,5 @@
 /**
- * Converts errors to data and back, to pass them from one process to another.
+ * Serializes errors, to pass them between the agent and the host process of its drop-ins.
  *
  * @module
  */
@@ -18,11 +18,10 @@ export interface Failure {
   symptom?: string;
   remedy?: string;
   uncertain?: boolean;
-  /** For a type that can't be used. */
+  /** For a `PluginError`: the place in the source file. */
   place?: { file?: string; line?: number; column?: number };
 }
 
-/** Most characters of a message. */
 const MAX_MESSAGE = 2_000;
 
 /** Converts any thrown value to data. Never throws. */
@@ -56,7 +55,7 @@ export function errorOf(failure: Failure, type = ""): Error {
     case "fault": {
       const code = Number.isSafeInteger(failure.code) && failure.code! > 0 ? failure.code! : 99;
       const remedy = typeof failure.remedy === "string" ? cut(failure.remedy) : "";
-      // A word that this version does not know is harmless.
+      // A symptom that this version does not know is harmless.
       const symptom = soundSymptom(failure.symptom) as Symptom | undefined;
       return new Fault(code, message, { symptom, remedy, uncertain: failure.uncertain === true });
     }

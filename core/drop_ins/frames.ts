@@ -1,12 +1,13 @@
 /**
- * Messages on a pipe. Each has a head, the length of its JSON text in four bytes, and the text. Only a host and its
- * agent know the head of that host's messages, so that other output is told apart: plugins can write to the host's
- * standard output.
+ * The framing of messages on the pipes between an agent and the host process of its drop-ins. A frame consists of a
+ * head, the length of the JSON text in four bytes, and the text. The head of a host's frames is a random marker that
+ * only that host and its agent know. It distinguishes frames from anything that plugins write to the host's standard
+ * output.
  *
  * @module
  */
 
-/** Most bytes in the text of a message; the agent's thread reads that in a few milliseconds. */
+/** The maximum size of a message's JSON text. The agent's thread parses that much in a few milliseconds. */
 export const MAX_FRAME_BYTES = 256 * 1024;
 /** The length of the head of a host's messages, in bytes. */
 export const HEAD_BYTES = 16;
@@ -34,7 +35,7 @@ export function encodeFrame(message: unknown, head: Uint8Array = new Uint8Array(
 export class FrameReader {
   #bytes: Uint8Array = new Uint8Array(0);
 
-  /** `stray` is called with the bytes between messages, which only a plugin can have written. */
+  /** `onStrayBytes` is called with the bytes between frames, which only a plugin can have written. */
   constructor(private readonly head: Uint8Array, private readonly stray: (bytes: Uint8Array) => void) {}
 
   /** Returns the messages that are complete now. Throws when the stream can't be decoded. */
@@ -89,14 +90,14 @@ function tail(bytes: Uint8Array, wanted: Uint8Array): number {
   return 0;
 }
 
-/** Limits an amount per period of time. */
+/** A rate limiter with a fixed window. */
 export class Flow {
   #untilMs = 0;
   #sum = 0;
 
   constructor(private readonly limit: number, private readonly stretchMs: number) {}
 
-  /** Returns false when the amount exceeds the limit of the current period. */
+  /** Returns false when the amount exceeds the limit of the current window. */
   take(amount: number): boolean {
     const nowMs = performance.now();
     if (nowMs >= this.#untilMs) {

@@ -1,3 +1,9 @@
+/**
+ * The main thread of a host, the child process that runs drop-in plugins. It relays messages between the agent and the
+ * plugin thread, runs the programs that plugins request, and detects a blocked plugin thread.
+ *
+ * @module
+ */
 import { fileURLToPath } from "node:url";
 import { measured } from "../base/durations.ts";
 import os from "node:os";
@@ -14,18 +20,18 @@ import type { Ask, FromHost, FromThread, HostPermissions, ThreadStart, ToHost, T
 import { Silence } from "./silence.ts";
 import { killTree } from "../os/kill_tree.ts";
 
-/** The time between two checks whether the event loop of the plugins' thread runs, in milliseconds. */
+/** The interval between pings, which check that the event loop of the plugin thread runs. */
 const PING_MS = 500;
-/** The silence after which the thread counts as stuck, in milliseconds. */
+/** The thread counts as stuck when it has not answered pings for this long. */
 const STUCK_MS = 3_000;
-/** The same for the confirmation of an abort. */
+/** The thread also counts as stuck when it has not acknowledged an abort for this long. */
 const DEAF_MS = 600;
 /**
- * Most messages that may wait for the pipe to the agent. Further log lines are dropped; any other message ends the
- * host.
+ * The maximum number of messages queued for the pipe to the agent. Further log lines are dropped; any other message
+ * marks the host as failed.
  */
 const MAX_UNSENT = 1_000;
-/** The time limit for the last message, in milliseconds. */
+/** How long an exiting host waits for its last message to be written. */
 const LAST_WORDS_MS = 200;
 
 /** The main thread of a host. */
@@ -36,7 +42,7 @@ export class HostMain {
   readonly #environments = new Map<number, Record<string, string>>();
   /** The running programs, by the request that started them. */
   readonly #programs = new Map<number, AbortController>();
-  /** Aborts that the plugins' thread has not confirmed yet. */
+  /** Aborts that the plugin thread has not acknowledged yet. */
   readonly #aborting = new Map<number, ReturnType<typeof setTimeout>>();
   readonly #pids = new Set<number>();
   #permissions: HostPermissions = { net: false, run: false, read: [], write: [], env: false };
@@ -62,7 +68,7 @@ export class HostMain {
     });
   }
 
-  /** Handles a message of the agent. */
+  /** Handles a message from the agent. */
   receive(message: ToHost): void {
     switch (message.t) {
       case "hello":
@@ -80,7 +86,7 @@ export class HostMain {
     this.#sendToThread(message);
   }
 
-  /** Reports once that this host can't continue. */
+  /** Reports to the agent, once, that this host can't continue. */
   fell(reason: string, type?: string): void {
     if (this.#fallen) return;
     this.#fallen = true;
@@ -91,7 +97,7 @@ export class HostMain {
   async end(): Promise<void> {
     clearInterval(this.#pinging);
     for (const pid of this.#pids) killTree(pid);
-    // The agent removes it otherwise, but not after it was killed.
+    // Normally the agent removes the directory, but it can't if it was killed.
     if (this.#scratch !== "") await Deno.remove(this.#scratch, { recursive: true }).catch(() => {});
     const patience = new Promise<void>((resolve) => setTimeout(resolve, LAST_WORDS_MS));
     await Promise.race([this.#sent, patience]);
@@ -102,7 +108,7 @@ export class HostMain {
     this.#scratch = scratch;
     try {
       if (nice > 0) os.setPriority(nice);
-      // When memory runs out, the kernel should kill a check and its programs before the agent and the service.
+      // When memory runs out, the kernel should kill a monitor and its programs before the agent and the service.
       if (nice > 0 && Deno.build.os === "linux") Deno.writeTextFileSync("/proc/self/oom_score_adj", "500");
     } catch {
       // Not required for the host to work.
@@ -152,8 +158,8 @@ export class HostMain {
   }
 
   /**
-   * Handles a message of the plugins' thread. Drops messages of a wrong form, because a plugin may have found a way to
-   * send one.
+   * Handles a message from the plugin thread. Drops unexpected messages, because a plugin may have found a way to send
+   * one.
    */
   #heard(message: FromThread): void {
     switch (message.t) {
@@ -184,7 +190,7 @@ export class HostMain {
       case "log":
         break;
       default:
-        // Above all "begun", because the agent kills the processes that it names.
+        // In particular "begun", because the agent kills the processes that this message names.
         return;
     }
     this.#send(message);
@@ -231,7 +237,7 @@ export class HostMain {
     }
   }
 
-  /** The variables that the plugins may read; their programs get the same. */
+  /** Returns the environment variables that the plugins may read. Their programs get the same ones. */
   #allowed(): Record<string, string> {
     const { env } = this.#permissions;
     if (env === true) return Deno.env.toObject();

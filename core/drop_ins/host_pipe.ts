@@ -1,6 +1,6 @@
 /**
- * The process of a host and its pipes: messages in both directions, other output of plugins, and the end of the
- * process.
+ * Starts a host, the child process that runs drop-in plugins, and manages its pipes: messages in both directions, stray
+ * output of plugins, and the cleanup after the process has exited.
  *
  * @module
  */
@@ -15,48 +15,48 @@ import { type Child, spawn } from "../os/windows/spawn.ts";
 import { encodeFrame, Flow, FrameReader, HEAD_BYTES } from "./frames.ts";
 import type { FromHost, HostPermissions, ToHost } from "./protocol.ts";
 
-/** The parts of a host. */
+/** The launch settings and callbacks of a host. */
 export interface HostPipeParts {
   /** The program and its arguments. */
   command: readonly [string, ...string[]];
   permissions: HostPermissions;
-  /** The folder for temporary files while drop-ins load; removed when the host has ended. */
+  /** The directory for temporary files while drop-ins load; removed when the host has exited. */
   scratch: string;
   memoryMb: number;
   /** Added to its nice value, so that the agent has priority. */
   nice: number;
-  /** True when the dead man's switch kills it first: it must change nothing while its agent hangs. */
+  /** True if the dead man's switch kills the host first, because it must change nothing while its agent hangs. */
   guarded: boolean;
   onMessage(message: FromHost): void;
-  /** Is called when the host breaks the protocol, or has ended. */
+  /** Called when the host violates the protocol, or exits unexpectedly. */
   broke(reason: string): void;
-  /** Is called with each line of output that is not a message. */
+  /** Called with each line of output that is not a message. */
   line(text: string): void;
 }
 
-/** Most messages that may wait for the pipe. */
+/** The maximum number of messages queued for the pipe. */
 const MAX_UNSENT = 500;
-/** Most bytes and most messages that a host may send in a second. */
+/** The maximum number of bytes and of messages that a host may send per second. */
 const MAX_BYTES = 4 * 1024 * 1024;
 const MAX_MESSAGES = 4_000;
-/** Most bytes of other output in ten seconds. */
+/** The maximum number of bytes of stray output (anything but messages) in ten seconds. */
 const MAX_STRAY = 512 * 1024;
-/** Most lines of it that are logged in ten seconds. */
+/** The maximum number of lines of stray output that are logged in ten seconds. */
 const MAX_STRAY_LINES = 20;
-/** The time in which a host has to end by itself, in milliseconds. */
+/** The time that a host gets to exit by itself. */
 const CLOSE_MS = 500;
-/** The time for which output of an ended host is still read, in milliseconds. */
+/** How long output is still read after the host has exited. */
 const LAST_WORDS_MS = 100;
-/** The exit statuses with which V8 gives up: that of SIGTRAP in a shell, and STATUS_BREAKPOINT of Windows. */
+/** The exit statuses of a fatal V8 error: SIGTRAP as a shell reports it, and STATUS_BREAKPOINT on Windows. */
 const TRAPS = [133, 0x8000_0003];
-/** The time in which everything that the host has started has to be gone, in milliseconds. */
+/** The time limit for killing all processes that the host has left behind. */
 const SWEEP_MS = 2_000;
 
 /** The process of a host. */
 export class HostPipe {
-  /** 0 until the system has made the process. */
+  /** 0 until the process has been created. */
   pid = 0;
-  /** Resolves when the process and everything that it has started are gone, and its folder is removed. */
+  /** Resolves when the process and everything that it has started are gone, and its temporary directory is removed. */
   readonly ended: Promise<void>;
   readonly #child: HostChild;
   readonly #output: ReadableStreamDefaultReader<Uint8Array>;
@@ -117,7 +117,7 @@ export class HostPipe {
     this.#programs.clear();
   }
 
-  /** Asks the host to end, and waits a moment. */
+  /** Asks the host to exit, and waits briefly. */
   async close(): Promise<void> {
     this.#over = true;
     let timer: ReturnType<typeof setTimeout> | undefined;
@@ -133,7 +133,7 @@ export class HostPipe {
     try {
       await this.#input.write(bytes);
     } catch {
-      // The host has ended; `ended` reports it.
+      // The host has exited; `ended` reports it.
     } finally {
       this.#unsent -= 1;
     }
@@ -185,7 +185,8 @@ export class HostPipe {
   async #end(read: Promise<unknown>): Promise<void> {
     const { code, signal } = await this.#child.status;
     this.#hasEnded();
-    // The last output says more than the status. Processes that the host has started may hold the pipes open for ever.
+    // The last output explains more than the exit status. Processes that the host has started may hold the pipes open
+    // for ever.
     let timer: ReturnType<typeof setTimeout> | undefined;
     await Promise.race([
       read,
@@ -237,19 +238,17 @@ async function* chunksOf(reader: ReadableStreamDefaultReader<Uint8Array>): Async
   }
 }
 
-// Starts the process of a host.
-
 /** A host that runs, or is about to. */
 interface HostChild extends Pick<Child, "stdin" | "stdout" | "stderr"> {
   status: Promise<{ code: number; signal?: string | null }>;
-  /** Kills it with all that it has started. */
+  /** Kills the host and all processes that it has started. */
   kill(): void;
 }
 
 /** The exit status of a host that the system could not start, as a shell reports it. */
 const NOT_STARTED = 126;
 
-/** `env` has all of its variables. `begun` is called before it gets any input. */
+/** Starts a process. `env` is its complete environment. `onStarted` is called before it receives any input. */
 type Start = (
   command: readonly [string, ...string[]],
   env: Record<string, string>,
@@ -264,8 +263,8 @@ const inOwnGroup: Start = (command, env, begun) => {
 };
 
 /**
- * On Windows `Deno.Command` keeps a thread for each pipe, and Deno has only four for each processor. A few hosts would
- * take them all, and the agent could not write a vote any more.
+ * On Windows, `Deno.Command` occupies a thread for each pipe, and Deno has only four per processor. A few hosts would
+ * use them all, and the agent could no longer write a vote to disk.
  */
 const inOwnJob: Start = (command, env, begun) => {
   const [input, output, errors] = [new TransformStream(), new TransformStream(), new TransformStream()];

@@ -1,5 +1,6 @@
 /**
- * A host process from the agent's side: sends it calls, answers its requests, and detects misbehaviour.
+ * The agent's handle on a host, the child process that runs drop-in plugins: sends it calls, serves its requests, and
+ * detects misbehaviour.
  *
  * @module
  */
@@ -16,13 +17,13 @@ import { HostPipe, type HostPipeParts } from "./host_pipe.ts";
 import { type Ask, type CallFacts, type FromHost, type LoadRequest, MAX_LINE, type ToHost } from "./protocol.ts";
 import type { SpawnQueue } from "./spawn_queue.ts";
 
-/** The time that a plugin gets to answer after an abort, in milliseconds; less than the agent itself waits. */
+/** The time that a plugin gets to return after an abort. It is shorter than the agent's own wait. */
 const ABORT_GRACE_MS = 180;
-/** The additional time before a shared host is killed, in milliseconds, because machines are slow at times. */
+/** The additional time before a shared host is killed, because machines are slow at times. */
 const SHARED_GRACE_MS = 700;
-/** Most requests of a host at the same time. */
+/** The maximum number of concurrent requests from a host. */
 const MAX_ASKED = 64;
-/** Most lines of a host that are logged in a second. */
+/** The maximum number of a host's log lines per second. */
 const MAX_LINES = 20;
 
 /** One call of a drop-in. */
@@ -32,7 +33,7 @@ export interface HostCall {
   facts?: CallFacts;
   args: unknown[];
   signal: AbortSignal;
-  /** The context that answers the plugin's requests. */
+  /** The context in which the plugin's requests are served. */
   context?: PluginContext;
 }
 
@@ -45,10 +46,10 @@ export interface HostListener {
   fell(reason: string, type: string | undefined, suspects: string[]): void;
   /** Returns true when several drop-ins use this host. */
   shared(): boolean;
-  /** A call of `type` did not end after its abort, although the host itself works. */
+  /** A call to `type` did not return after its abort, although the host itself works. */
   overran(type: string, reason: string): void;
   log: PluginLog;
-  /** The order in which requests may start programs. */
+  /** The queue for requests that start a program. */
   turns: SpawnQueue;
 }
 
@@ -56,9 +57,9 @@ export interface HostListener {
 interface Pending {
   type: string;
   context?: PluginContext;
-  /** The plugins' thread has confirmed the abort. */
+  /** True once the plugin thread has acknowledged the abort. */
   heard: boolean;
-  /** Is called when the host has ended. */
+  /** Called when the host is gone. */
   lost(reason: string): void;
   onAnswer(message: FromHost): void;
 }
@@ -136,7 +137,7 @@ export class HostProcess {
     this.kill(reason);
   }
 
-  /** Lets the host end by itself, and kills it if it does not. Resolves when it is gone. */
+  /** Lets the host exit by itself, and kills it if it does not. Resolves when it is gone. */
   async close(): Promise<void> {
     await this.#pipe.close();
     this.kill("the agent shut the process down");
@@ -284,14 +285,14 @@ export class HostProcess {
   }
 }
 
-/** Returns the error for a caller whose host has ended. */
+/** Returns the error for a call whose host was killed. */
 function lostError(type: string, reason: string, aborted: unknown): unknown {
   if (aborted !== undefined) return lateError(type, reason, aborted);
   const message = `the process of the drop-in plugin "${type}" was killed: ${reason}`;
   return new Fault(FAULT_CODES.internal, message, { symptom: "plugin-failed", uncertain: true });
 }
 
-/** Returns the error for a caller that stops waiting. */
+/** Returns the error for an aborted call that did not return. */
 function lateError(type: string, reason: string, aborted: unknown): unknown {
   if (!isTimeout(aborted)) return aborted;
   return new Fault(FAULT_CODES.timeout, `Timeout occurred: ${aborted.message}; drop-in plugin "${type}": ${reason}`, {
@@ -300,10 +301,10 @@ function lateError(type: string, reason: string, aborted: unknown): unknown {
   });
 }
 
-// Answers the requests of drop-ins with the clients of the call's context. So the same deadlines, leases and
+// Serves the requests of drop-ins with the clients of the call's context, so that the same deadlines, leases and
 // restrictions for fences apply as for built-in types.
 
-/** The functions of the machine that drop-ins may use, with the types of their arguments. */
+/** The `Os` methods that drop-ins may call, with the types of their arguments. */
 const OS_CALLS: Readonly<Record<string, readonly ("string" | "number")[]>> = {
   nics: [],
   addAddress: ["string", "string"],
@@ -316,17 +317,17 @@ const OS_CALLS: Readonly<Record<string, readonly ("string" | "number")[]>> = {
   stopService: ["string"],
 };
 
-/** Those that change something. */
+/** The `Os` methods that change something. */
 const OS_CHANGES: readonly string[] = ["addAddress", "removeAddress", "announceAddress", "startService", "stopService"];
 
 const IMDS_CALLS = ["instanceId", "region", "availabilityZone"];
 
-/** Returns true when the agent has to start a program to answer. */
+/** Returns true if the agent has to start a program to serve the request. */
 function startsPrograms({ what }: Ask): boolean {
   return what.startsWith("os.");
 }
 
-/** Carries out a request of a drop-in. `context` is the agent's context of the call. */
+/** Executes a request of a drop-in. `context` is the agent's context of the call. */
 async function serve({ what, args }: Ask, context: PluginContext, signal: AbortSignal): Promise<unknown> {
   const [room, name = ""] = what.split(".", 2);
   if (room === "os" && Object.hasOwn(OS_CALLS, name)) {
@@ -350,7 +351,7 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
   throw new TypeError(`a drop-in plugin can't use ${what.slice(0, 80)}`);
 }
 
-/** Refuses changes by monitors and tie-breakers: without a lease or the order for a fence, nothing would limit them. */
+/** Refuses changes by monitors and tie-breakers: they have neither a lease nor a fence command to limit them. */
 function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
   if ("reason" in context || "target" in context) return;
   throw new Fault(FAULT_CODES.internal, `a drop-in plugin is not allowed to call ${what} from a read-only function`, {

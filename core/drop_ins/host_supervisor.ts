@@ -1,6 +1,6 @@
 /**
- * A group of drop-ins that share a host, and the life cycle of that host: it starts on first use, and restarts with
- * growing pauses after it had to be killed.
+ * Supervises one host, the child process that runs a set of drop-in plugins. The host starts on first use, and restarts
+ * with exponential backoff after it had to be killed.
  *
  * @module
  */
@@ -8,14 +8,14 @@ import { measured } from "../base/durations.ts";
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { HostProcess } from "./host_process.ts";
 
-/** The first and the longest pause before a host is restarted, in milliseconds. */
+/** The first and the longest delay before a host is restarted. */
 const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 60_000;
 
-/** Starts a host for a cell. */
+/** Starts a host for a supervisor's drop-ins. */
 export type StartHost = (cell: HostSupervisor) => Promise<HostProcess>;
 
-/** Drop-ins that share a host. */
+/** A set of drop-ins that share a host, and the life cycle of that host. */
 export class HostSupervisor {
   readonly types = new Set<string>();
   #host: HostProcess | null = null;
@@ -25,8 +25,8 @@ export class HostSupervisor {
   #reason = "";
 
   /**
-   * Only drop-ins with the same `key` may share the cell. `longestPauseMs` limits the pause between two starts. `alone`
-   * keeps others from joining.
+   * Only drop-ins with the same `key` may share the host. `maxRestartDelayMs` limits the backoff. `alone` keeps other
+   * drop-ins from joining.
    */
   constructor(
     readonly key: string,
@@ -45,7 +45,7 @@ export class HostSupervisor {
     return Math.max(0, this.#notBeforeMs - performance.now());
   }
 
-  /** Returns the host, and starts it if necessary. Throws while the pause after a failure lasts. */
+  /** Returns the host, and starts it if necessary. Throws during the backoff after a failure. */
   async host(): Promise<HostProcess> {
     if (this.#host) return this.#host;
     const pauseMs = this.pauseMs;
@@ -71,7 +71,7 @@ export class HostSupervisor {
     if (this.#host === host) this.#host = null;
   }
 
-  /** Records that a host had to be killed. The next one starts at once, later ones after growing pauses. */
+  /** Records that a host had to be killed. The first restart is immediate; later ones back off. */
   failed(reason: string): void {
     const pauseMs = this.#fails === 0 ? 0 : FIRST_PAUSE_MS * 2 ** (this.#fails - 1);
     this.#fails = Math.min(this.#fails + 1, 20);
@@ -79,12 +79,12 @@ export class HostSupervisor {
     this.#reason = reason;
   }
 
-  /** Records that a call succeeded. */
+  /** Records that a call succeeded, which resets the backoff. */
   went(): void {
     this.#fails = 0;
   }
 
-  /** Ends the host and starts no further one. */
+  /** Shuts down the host and prevents further starts. */
   async close(): Promise<void> {
     this.#notBeforeMs = Infinity;
     this.#reason = "the agent is stopping";

@@ -1,6 +1,6 @@
 /**
- * Calls a function of a drop-in with a context like that of a built-in type. Requests that need the agent's rights or
- * clients are sent to the agent; everything else happens here.
+ * Runs on the plugin thread of a host process, and calls a function of a drop-in with a context like that of a built-in
+ * type. Requests that need the agent's privileges or clients are forwarded to the agent; everything else happens here.
  *
  * @module
  */
@@ -24,7 +24,7 @@ import { withLastGoodAddresses } from "../base/resolver.ts";
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
 type PluginFunction = (...args: unknown[]) => unknown;
 
-/** The machine as the thread knows it. `local` only builds command lines. */
+/** What the plugin thread knows about the machine. `local` is only used to build command lines. */
 export interface Machine {
   local: Os;
   hostname: string;
@@ -47,7 +47,7 @@ export async function invoke(
   return await (plugin.kind === "quorum" || plugin.kind === "fence" ? withLastGoodAddresses(call) : call());
 }
 
-/** The memory of this thread. Its drop-ins use objects of their own as keys, so they can't collide. */
+/** The plugin memory of this thread. Drop-ins use their own objects as keys, so they can't collide. */
 const MEMORY: PluginMemory = new Map();
 
 function contextOf(
@@ -100,7 +100,7 @@ function contextOf(
   return context;
 }
 
-/** Returns an object whose functions send requests. The last argument of each contains its signal. */
+/** Returns an RPC stub with one method for each name. The last argument of each method contains its signal. */
 function asked(names: string[], ask: (name: string, args: unknown[], signal: AbortSignal) => Promise<unknown>): object {
   return Object.fromEntries(names.map((name) => [
     name,
@@ -111,13 +111,13 @@ function asked(names: string[], ask: (name: string, args: unknown[], signal: Abo
   ]));
 }
 
-/** Returns EC2 with the rights of `role`, or those of the agent. */
+/** Returns an EC2 client that forwards to the agent, with the permissions of `role` or else those of the agent. */
 function askedEc2(ask: AskFor, role: string | null = null): Ec2 {
   const calls = asked(Object.keys(EC2_CALLS), (name, args, signal) => ask(`ec2.${name}`, [role, ...args], signal));
   return { ...calls, assuming: (roleArn: string) => askedEc2(ask, roleArn) } as Ec2;
 }
 
-/** Returns the machine. Command lines are built here; everything else is requested from the agent. */
+/** Returns an `Os` that builds command lines locally and forwards everything else. */
 function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: AskFor): Os {
   const refused = (what: string) => {
     throw new Fault(FAULT_CODES.internal, `a drop-in plugin can't use ${what}`, {
@@ -150,10 +150,10 @@ function askedOs({ local, hostname }: Machine, callSignal: AbortSignal, ask: Ask
   };
 }
 
-// Checks the options of a drop-in by its own rules: regular expressions and `validate`. Both are its code, and a bad
-// expression can run for ever just like a bad loop, so they run in its host and never in the agent.
+// Validates the options of a drop-in against its own rules: regular expressions and `validate`. Both are the drop-in's
+// code, and a bad expression can run for ever just like a bad loop, so they run in its host and never in the agent.
 
-/** Returns the problems of parsed options, as sentences. */
+/** Returns a message for each problem with the parsed options. */
 async function brokenRules(plugin: Plugin, options: Record<string, unknown>): Promise<string[]> {
   const broken = Object.entries(plugin.options).flatMap(([name, spec]) =>
     spec.pattern !== undefined && Object.hasOwn(options, name) ? mismatches(name, spec, options[name]) : []
@@ -164,7 +164,7 @@ async function brokenRules(plugin: Plugin, options: Record<string, unknown>): Pr
 
 function mismatches(name: string, spec: OptionSpec, value: unknown): string[] {
   const { pattern } = spec;
-  // A path is absolute by now, whatever it was relative to.
+  // Checked as a plain string: a path has already been made absolute.
   const text: OptionSpec = {
     type: "string",
     description: "",

@@ -1,6 +1,7 @@
 /**
- * The host process of drop-ins: the same executable, started again by the agent. Its main thread runs no plugin code,
- * so it always answers, can kill the programs of plugins, and ends when the agent is gone.
+ * The entry point of a host, the child process that runs drop-in plugins. It is the same executable, started again by
+ * the agent. Its main thread runs no plugin code, so it always responds, can kill the programs of plugins, and exits
+ * when the agent is gone.
  *
  * @module
  */
@@ -9,7 +10,9 @@ import { FrameReader, HEAD_BYTES } from "./frames.ts";
 import { HostMain } from "./host_main.ts";
 import type { ToHost } from "./protocol.ts";
 
-/** Runs until standard input ends, because the agent has ended or no longer needs the host. Returns the exit status. */
+/**
+ * Runs until standard input closes, because the agent has exited or no longer needs the host. Returns the exit status.
+ */
 export async function main(): Promise<number> {
   const input = Deno.stdin.readable.getReader();
   let host: HostMain | undefined;

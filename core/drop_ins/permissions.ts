@@ -1,5 +1,6 @@
 /**
- * The permissions of drop-ins: those that `plugins` in `cluster.yaml` grants, and little else.
+ * Derives the Deno permissions of drop-in plugins: those that `plugins` in `cluster.yaml` grants, and little else. Also
+ * rewrites Deno's permission errors into advice for the user.
  *
  * @module
  */
@@ -8,8 +9,8 @@ import { type Allow, allowed, type PluginSettings } from "../plugin/settings.ts"
 import type { HostPermissions } from "./protocol.ts";
 
 /**
- * Returns the permissions of a host whose drop-ins are in `files`. `folder` is writable; `scratch` is the folder for
- * temporary files while they load.
+ * Returns the permissions of a host process whose drop-ins are in `files`. `directory` is their writable data
+ * directory; `scratch` holds temporary files while they load.
  */
 export function permissionsOf(
   allow: Allow,
@@ -28,7 +29,7 @@ export function permissionsOf(
   };
 }
 
-/** Returns a text that is equal for drop-ins that may share a process. `real` is the file that `file` leads to. */
+/** Returns a key that is equal for drop-ins that may share a process. `real` is `file` with its links resolved. */
 export function permissionKey({ allow, memoryMb, stateDir }: PluginSettings, file: string, real = file): string {
   const { net, run, read, env } = allowed(allow);
   return JSON.stringify([dirname(file), dirname(real), stateDir, memoryMb, net, run, read, env]);
@@ -44,7 +45,7 @@ const DECISIVE = /^(?:PATH|BASH_ENV|(?:LD|DYLD)_.*)$/i;
 
 /**
  * Returns a variable that the plugin may not set for its programs, or undefined. Otherwise a plugin that may start only
- * some programs could turn them into any other: with a file of the same name in its own folder, or with a library of
+ * some programs could turn them into any other: with a file of the same name in its own directory, or with a library of
  * its own.
  */
 export function decisiveVariable(
@@ -59,11 +60,11 @@ function list(value: boolean | readonly string[]): boolean | string[] {
   return value.length === 0 ? false : [...value];
 }
 
-/** The runtime's refusal, with its advice for people who start or compile it themselves. */
+/** Matches Deno's permission error, including its advice about flags, which does not apply to Baton's users. */
 const REFUSAL =
   /Requires (\w+) access(?: to "([^"]*)"| to [^,]*)?, (?:run again with the --allow-\w+ flag|specify the required permissions during compilation using `[^`]*`)/g;
 
-/** The runtime's names of permissions -> the action, and its object if the runtime names none. */
+/** Deno's name of a permission -> a verb, and the object to use if the error names none. */
 const ACTIONS: Readonly<Record<string, readonly [string, string]>> = {
   net: ["access", "the network"],
   run: ["run", "programs"],
@@ -71,7 +72,7 @@ const ACTIONS: Readonly<Record<string, readonly [string, string]>> = {
   write: ["write to", "files"],
 };
 
-/** Says in plain words what the runtime refused. */
+/** Describes in plain words the action that Deno refused. */
 function actionOf(right: string, subject: string | undefined): string {
   if (right === "env") {
     return `access ${subject === undefined ? "environment variables" : `the environment variable ${subject}`}`;
@@ -83,7 +84,7 @@ function actionOf(right: string, subject: string | undefined): string {
   return verb === undefined ? `use the runtime's ${right} permission${detail}` : `${verb} ${subject ?? anything}`;
 }
 
-/** Returns a text of the drop-in `type` in which each refusal of the runtime names the `allow` line that it needs. */
+/** Rewrites each permission error in a message of the drop-in `type`, so that it names the `allow` line to add. */
 export function withAllowLines(text: string, type: string): string {
   return text.replace(REFUSAL, (_, right: string, subject: string | undefined) => {
     const refused = `the drop-in plugin is not allowed to ${actionOf(right, subject)}`;

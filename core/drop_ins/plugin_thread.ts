@@ -1,5 +1,6 @@
 /**
- * The plugins' thread: loads drop-ins, calls them, and reports the results.
+ * The plugin thread of a host process: loads drop-ins, calls them, and reports the results to the host's main thread.
+ * It also keeps the drop-ins that share the thread from tampering with each other.
  *
  * @module
  */
@@ -16,7 +17,7 @@ import { invoke, type Machine } from "./invoke.ts";
 import { type FromThread, MAX_ANSWER, MAX_LINE, type ThreadStart, type ToHost, type ToThread } from "./protocol.ts";
 import { Asking } from "./requests.ts";
 
-/** The objects that every object of a thread inherits from. */
+/** The built-in objects that all code in a thread shares. */
 const SHARED = {
   "Object.prototype": Object.prototype,
   "Array.prototype": Array.prototype,
@@ -35,8 +36,8 @@ const SHARED = {
 const { defineProperty, getOwnPropertyDescriptor } = Object;
 
 /**
- * Freezes the parts that carry the messages of this thread. A plugin that replaced one of them could get hold of
- * `port`, and answer for its neighbours.
+ * Locks the objects that transport this thread's messages. A plugin that replaced one of their members could get hold
+ * of `port`, and forge the results of other plugins.
  */
 function lockMessages(port: MessagePort): void {
   const carriers = [Event, EventTarget, MessageEvent, Map].map((each) => each.prototype);
@@ -48,7 +49,7 @@ function lockMessages(port: MessagePort): void {
       defineProperty(object, key, { configurable: false, ...("value" in member ? { writable: false } : {}) });
     }
   }
-  // The runtime assigns properties of each message, which would call a setter that is inherited.
+  // The runtime assigns properties of each message, which would call an inherited setter.
   for (const key of Reflect.ownKeys(new MessageEvent("message"))) {
     if (key in MessageEvent.prototype) continue;
     const set = function (this: object, value: unknown) {
@@ -56,7 +57,7 @@ function lockMessages(port: MessagePort): void {
     };
     defineProperty(MessageEvent.prototype, key, { set });
   }
-  // The function is inherited, so a plugin could insert another one in between.
+  // The method is inherited, so a plugin could otherwise shadow it in the prototype chain.
   defineProperty(port, "dispatchEvent", { value: EventTarget.prototype.dispatchEvent });
 }
 
@@ -129,7 +130,9 @@ export class PluginThread {
     this.#post({ t: "ready" });
   }
 
-  /** Reports that this thread can't be trusted any more. The stack of the error shows the drop-in that caused it. */
+  /**
+   * Reports that this thread can't be trusted any more. The stack of the error identifies the drop-in that caused it.
+   */
   fell(what: string, error: unknown): void {
     const { message } = failureOf(error);
     const stack = stackOf(error);
@@ -163,7 +166,7 @@ export class PluginThread {
       this.#plugins.set(type, { plugin, path: decodeURI(new URL(href).pathname) });
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
-        // Its neighbours must not be blamed for later errors.
+        // Fail the host, so that its other drop-ins are not blamed for later errors.
         this.#post({
           t: "fell",
           reason: `while loading, it modified ${changed}, a JavaScript built-in that plugins must not change`,
@@ -200,7 +203,7 @@ export class PluginThread {
       });
       const changed = this.#primordials.changed();
       if (changed !== undefined) {
-        // No answer can be trusted now. Any drop-in whose code was running may be the cause.
+        // No result can be trusted now. Any drop-in whose code was running may be the cause.
         const others = [...this.#calls.values()].some((each) => each.type !== type);
         this.#post({
           t: "fell",
@@ -221,20 +224,20 @@ export class PluginThread {
     }
   }
 
-  /** Records whose code runs now, until the event loop continues. That identifies code that blocks it. */
+  /** Records which call is running, until the event loop continues. This identifies code that blocks the loop. */
   #enter(id: number): void {
     Atomics.store(this.#running, 0, id);
     setTimeout(() => Atomics.compareExchange(this.#running, 0, id, 0), 0);
   }
 }
 
-/** Returns the kind of a default export. Without a valid one, returns a kind for which the export is rejected. */
+/** Returns the kind of a default export. If it has no valid kind, returns one for which the shape check fails. */
 function kindOf(value: unknown): PluginKind {
   const { kind } = (value ?? {}) as { kind?: unknown };
   return kind === "resource" || kind === "quorum" || kind === "fence" ? kind : "monitor";
 }
 
-/** Returns the stack of a thrown value, with paths for its places. A plugin may have created or changed it. */
+/** Returns the stack of a thrown value, with its URLs percent-decoded. A plugin may have created or changed it. */
 function stackOf(error: unknown): string {
   try {
     if (!(error instanceof Error)) return "";
@@ -252,11 +255,11 @@ function stackOf(error: unknown): string {
 
 type Level = "debug" | "info" | "warn";
 
-/** Most lines that are kept of one second; the others are counted. */
+/** The maximum number of console lines per second. Further lines are only counted. */
 const MAX_LINES = 20;
 const LEVELS = { debug: "debug", trace: "debug", log: "info", info: "info", warn: "warn", error: "warn" } as const;
 
-/** Sends the output of plugins to the log, at most {@linkcode MAX_LINES} lines a second. */
+/** Redirects the console output of plugins to the log, at most {@linkcode MAX_LINES} lines per second. */
 function catchConsole(log: (level: Level, text: string) => void): void {
   let second = 0;
   let lines = 0;

@@ -1,5 +1,6 @@
 /**
- * The messages between an agent and the host process of its drop-ins.
+ * The messages between an agent and a host, the child process that runs its drop-in plugins. A host has a main thread,
+ * and a plugin thread that runs the plugins' code.
  *
  * @module
  */
@@ -10,9 +11,9 @@ import type { Failure } from "./failure.ts";
 /** The hidden command that starts the executable as a host. */
 export const HOST_COMMAND = "__plugin-host";
 
-/** Most characters of JSON in a plugin's answer. */
+/** The maximum number of JSON characters in a plugin's result. */
 export const MAX_ANSWER = 64 * 1024;
-/** Most characters in a line of a plugin's log. */
+/** The maximum number of characters in a plugin's log line. */
 export const MAX_LINE = 1_000;
 
 /**
@@ -34,7 +35,7 @@ export interface CallFacts {
   server: string;
   group?: string;
   servers?: string[];
-  /** The rest of the lease when the call began, in milliseconds. Absent when there is no lease to respect. */
+  /** The remaining lease time when the call began, in milliseconds. Absent when there is no lease to respect. */
   leaseLeftMs?: number;
   lostServer?: string;
   /** For a preflight: the options of all servers. */
@@ -46,7 +47,7 @@ export interface CallFacts {
   targetOptions?: Record<string, unknown>;
   /** Variables for every program that is started during the call. */
   environment?: Record<string, string>;
-  /** The drop-in's own folder. */
+  /** The drop-in's data directory. */
   folder?: string;
 }
 
@@ -68,7 +69,7 @@ export type ToHost =
   | { t: "abort"; id: number; failure: Failure }
   | Reply;
 
-/** The answer to an {@linkcode Ask}. */
+/** The response to a {@linkcode PluginRequest}. */
 export type Reply = { t: "reply"; id: number; value?: unknown; failure?: Failure };
 
 /** A request of a plugin to the agent, or to the main thread of its host. */
@@ -87,39 +88,39 @@ export type FromHost =
   | { t: "loaded"; id: number; declaration?: Declaration; files?: string[]; failure?: Failure }
   /** `json` is the result of the function; absent when it has none. */
   | { t: "done"; id: number; json?: string; failure?: Failure }
-  /** Confirms an abort, so that the thread does not count as stuck. */
+  /** Acknowledges an abort, so that the thread does not count as stuck. */
   | { t: "aborting"; id: number }
   | Ask
   | { t: "unask"; id: number }
   | { t: "log"; call: number; level: "debug" | "info" | "warn"; text: string }
   /** The result of a program that ran for a call, with its last output. */
   | { t: "ran"; call: number; program: string; status: number; lines: string[] }
-  /** Reports the programs that run for plugins. */
+  /** A program that runs for a plugin has started (`begun`) or exited (`ended`). */
   | { t: "begun"; pid: number }
   | { t: "ended"; pid: number }
-  /** The host can't continue. `type` is the drop-in that caused it, if known. */
+  /** The host has failed and can't continue. `type` is the drop-in that caused it, if known. */
   | { t: "fell"; reason: string; type?: string };
 
-// The messages between the two threads of a host: those of the agent, and a few of their own.
+// The messages between the two threads of a host: those above, and a few of their own.
 
-/** Starts the plugins' thread. */
+/** The message that starts the plugin thread. */
 export interface ThreadStart {
   /** Carries all other messages. Plugins can reach the thread's own message functions, but not this port. */
   port: MessagePort;
-  /** One number: the call whose code is running; 0 when that is not known. */
+  /** One integer: the ID of the call whose code is running; 0 if unknown. */
   running: SharedArrayBuffer;
   permissions: HostPermissions;
   scratch: string;
   /** True when the program can import TypeScript from disk; a thread can't find that out itself. */
   typescript: boolean;
-  /** The folder of the simulated machine; empty: the real one. */
+  /** The directory of the simulated machine; empty for the real machine. */
   machine: string;
   hostname: string;
   mainModule: string;
 }
 
-/** Messages to the plugins' thread. */
+/** Messages to the plugin thread. */
 export type ToThread = Exclude<ToHost, { t: "hello" }> | { t: "ping" };
 
-/** Messages from the plugins' thread. */
+/** Messages from the plugin thread. */
 export type FromThread = Exclude<FromHost, { t: "begun" | "ended" }> | { t: "ready" } | { t: "pong" };

@@ -1,6 +1,6 @@
 /**
- * Represents a drop-in as an ordinary plugin whose functions run in a host. The results are validated here, because no
- * compiler has checked the drop-in against the contract.
+ * Represents a drop-in as an ordinary plugin whose functions run in a host process. The results are validated here,
+ * because no compiler has checked the drop-in against the contract.
  *
  * @module
  */
@@ -23,9 +23,9 @@ import { withAllowLines } from "./permissions.ts";
 /** Calls a function of a drop-in. `context` is undefined for functions without one. */
 export type CallDropIn = (method: string, context: PluginContext | undefined, args: unknown[]) => Promise<unknown>;
 
-/** Most commands of the dead man's switch for one resource. */
+/** The maximum number of commands for the dead man's switch per resource, and of preflight findings. */
 const MAX_COMMANDS = 64;
-/** Most characters in a text of a drop-in. */
+/** The maximum length of a text from a drop-in. */
 const MAX_MESSAGE = 2_000;
 
 /** Returns the plugin for a declaration. */
@@ -118,7 +118,7 @@ function commandLines(type: string, method: string, value: unknown): GuardComman
   return value as unknown as GuardCommands;
 }
 
-/** Returns the evidence of a fence that the target is off; the agent refuses an empty one. */
+/** Validates a fence's evidence that its target is off. The agent refuses an empty string. */
 function proof(type: string, value: unknown): string {
   if (typeof value !== "string") {
     throw new TypeError(`stop() in the plugin "${type}" must return a string with evidence that the server is off`);

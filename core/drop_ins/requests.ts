@@ -1,20 +1,20 @@
 import { errorOf } from "./failure.ts";
 import type { FromThread, Reply } from "./protocol.ts";
 
-/** Asks for something outside the plugins' thread. Rejects with the reason of `signal` as soon as that aborts. */
+/** Sends a request out of the plugin thread. Rejects with the reason of `signal` as soon as it aborts. */
 export type AskFor = (what: string, args: unknown[], signal: AbortSignal) => Promise<unknown>;
 
-/** Most requests of one thread that may wait for their answers. */
+/** The maximum number of pending requests per thread. */
 const MAX_WAITING = 64;
 
-/** The requests of the plugins' thread to other threads and processes. */
+/** Tracks the plugin thread's requests to the host's main thread and to the agent, and matches their replies. */
 export class Asking {
   #next = 1;
   readonly #waiting = new Map<number, (reply: Reply) => void>();
 
   constructor(private readonly post: (message: FromThread) => void) {}
 
-  /** Returns the function for the requests of one call. */
+  /** Returns the function that sends the requests of one plugin call. */
   of(call: number): AskFor {
     return (what, args, signal) => {
       signal.throwIfAborted();

@@ -1,6 +1,6 @@
 /**
- * Measures how long the plugins' thread has left pings unanswered. The time in which the host had no processor does not
- * count, because no plugin is to blame for it.
+ * Measures how long the plugin thread of a drop-in host has left pings unanswered. Time that the host spent waiting for
+ * a processor does not count, because no plugin is to blame for it.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { readdirSync, readFileSync } from "node:fs";
 
 const THREADS = "/proc/self/task";
 
-/** Returns how long each thread of this process has waited for a processor, in milliseconds. Only Linux says so. */
+/** Returns how long each thread of this process has waited for a processor, in milliseconds. Linux only. */
 function runQueueTimes(): Map<string, number> {
   try {
     return new Map(
@@ -32,7 +32,7 @@ export class Silence {
     this.#unanswered = 0;
   }
 
-  /** Notes that a ping is due, and returns the silence so far, in milliseconds. */
+  /** Records that a ping is due, and returns how long pings have gone unanswered, in milliseconds. */
   pinged(): number {
     const missed = this.#unanswered++;
     if (missed === 0) return 0;

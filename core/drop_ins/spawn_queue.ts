@@ -1,17 +1,16 @@
 /**
- * Schedules requests that start a program in the agent's own process. Each start blocks the agent's thread for a
- * millisecond or more, and many at once for longer, so that heartbeats would have to wait.
+ * Throttles the requests of drop-ins that make the agent start a program. Each start blocks the agent's thread for a
+ * millisecond or more, so a burst of them would delay heartbeats.
  *
  * @module
  */
 import { later } from "../base/callbacks.ts";
 
-/** The length of the pause after a start, as a multiple of the time that the start took. */
+/** The delay after a start, as a multiple of the time that the start took. */
 const REST = 3;
-/** The longest pause, in milliseconds. */
 const LONGEST_REST_MS = 100;
 
-/** Lets requests begin one after the other, with a pause after each. Lanes take turns. */
+/** Admits requests one at a time, with a delay after each. Lanes (one per host) are served round-robin. */
 export class SpawnQueue {
   /** The waiting requests; the next lane is first. */
   readonly #lanes = new Map<object, (() => void)[]>();
@@ -44,7 +43,7 @@ export class SpawnQueue {
     });
   }
 
-  /** Resolves when no request waits or begins. */
+  /** Resolves when no request is waiting or starting. */
   async idle(): Promise<void> {
     if (this.#taken) await new Promise<void>((resolve) => this.#idle.push(resolve));
   }

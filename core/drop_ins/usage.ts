@@ -14,11 +14,11 @@ const TICKS = 100;
 export async function usageOf(pid: number, proc = "/proc"): Promise<Usage | undefined> {
   if (Deno.build.os === "windows") return usageOfProcess(pid);
   try {
-    // One after the other, so that no second read is left behind when the first fails.
+    // Sequential, so that no second read is left pending when the first fails.
     const status = await Deno.readTextFile(`${proc}/${pid}/status`);
     const stat = await Deno.readTextFile(`${proc}/${pid}/stat`);
     const kb = Number(/^VmRSS:\s+(\d+) kB/m.exec(status)?.[1] ?? NaN);
-    // The name is in brackets and may contain blanks.
+    // The process name is in parentheses and may contain spaces.
     const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
     const ticks = Number(fields[11]) + Number(fields[12]);
     if (!Number.isFinite(kb) || !Number.isFinite(ticks)) return undefined;

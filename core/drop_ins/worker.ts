@@ -1,7 +1,7 @@
 /// <reference lib="deno.worker" />
 /**
- * The thread of a host on which drop-ins run. It has only their permissions. Whatever it does, the main thread of the
- * host continues and can end the process.
+ * The entry point of the worker thread that runs drop-in plugins in a host process. It has only their permissions.
+ * Whatever it does, the host's main thread keeps running and can exit the process.
  *
  * @module
  */

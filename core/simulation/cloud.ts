@@ -1,6 +1,7 @@
 /**
- * The cloud's routes, which decide where clients really end up. A request that points its route to the server activates
- * an address. Requests can be refused, lost, unanswered, or take effect late. Monitors look at the state in the cloud.
+ * Simulates the cloud's route tables, which determine the server that clients really reach. An address is activated by
+ * a request that points its route to the server. Requests can be refused, lost or unanswered, or take effect late.
+ * Monitors poll the routes.
  *
  * @module
  */
@@ -9,7 +10,7 @@ import type { Random } from "./random.ts";
 import { Reach } from "./network.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The fate of requests. The shares exclude each other, in this order. */
+/** The latency and fault rates of cloud requests. The faults are mutually exclusive, and apply in this order. */
 export interface CloudManners {
   latencyMs: [number, number];
   /** Share of requests that are refused at once. */
@@ -33,17 +34,17 @@ export const PUNCTUAL: CloudManners = {
   deadlineMs: 1_000,
 };
 
-/** The time between two looks of a monitor, in milliseconds. */
+/** The interval between a monitor's checks. */
 const LOOK_MS = 1_000;
-/** The guide's code for a route that was changed. */
+/** The error code for a route that was changed. */
 const ROUTE_CHANGED = 8;
 
-/** All routes. */
+/** The simulated routes of all addresses. */
 export class Cloud extends Reach {
   manners: CloudManners = { ...PUNCTUAL };
   /** Address resource -> the server that its route points to. */
   readonly #routes = new Map<string, string>();
-  /** The number of changes of routes that are still to take effect. */
+  /** The number of route changes that have yet to take effect. */
   pending = 0;
   readonly #randoms = new Map<string, Random>();
 
@@ -57,8 +58,8 @@ export class Cloud extends Reach {
   }
 
   /**
-   * Sends the request that points the route to `machine`. The caller has checked the lease, and nobody can call the
-   * request back from now on. `done` gets the result that the server gets: undefined for success.
+   * Sends the request that points the route to `machine`. The caller has checked the lease, and from now on the request
+   * can't be cancelled. `done` receives the result as the server sees it: undefined for success.
    */
   point(machine: Server, resource: string, done: (problem?: string) => void): void {
     const { world, manners } = this;
@@ -90,10 +91,10 @@ export class Cloud extends Reach {
     });
   }
 
-  /** Looks at the route for a monitor of `machine` again and again, as long as the monitor runs. */
+  /** Polls the route for a monitor of `machine`, as long as the monitor runs. */
   watch(machine: Server, monitor: MonitorSpec): void {
     const { target } = monitor.recovery;
-    // A monitor with a grace asks the service (`services.ts`).
+    // A monitor with a grace period checks the service instead (`services.ts`).
     if (target.kind !== "resource" || monitor.graceMs !== undefined) return;
     const { resource } = target;
     const { life } = machine;

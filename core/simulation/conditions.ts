@@ -1,35 +1,46 @@
-/** Baton sees the processes of a service, or does not for a reason of `sight.ts`. It can't kill what it does not see. */
+/**
+ * The parameters that determine how slow and unreliable the resources of a simulated machine are.
+ *
+ * @module
+ */
+
+/**
+ * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `sight.ts`. Baton can't
+ * kill processes that it does not track.
+ */
 export const SIGHTS = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;
 
-/** One of {@linkcode SIGHTS}. */
+/** One of {@linkcode TRACKING_STATES}. */
 export type Sight = typeof SIGHTS[number];
 
-/** The duration of the work on resources, and how often it fails. Both are drawn for each order. */
+/**
+ * How long operations on a simulated machine's resources take, and how often they fail. Both are random per command.
+ */
 export interface Conditions {
   activateMs: [number, number];
   activateFails: number;
   deactivateMs: [number, number];
   deactivateFails: number;
-  /** The largest share of its budget that an emergency stop takes; above 1 it never ends in time. */
+  /** The range of the share of its budget that self-fencing takes; above 1 it never finishes in time. */
   emergencyStopShare: [number, number];
   /**
-   * The time that the service needs from the first request to stop, however often it is asked. Left out: it stops as
-   * the other manners say.
+   * The time that a slow service needs from the first stop request, however often that is repeated. Absent: the service
+   * is not slow, and the other fields determine its stop.
    */
   stopsMs?: number;
-  /** True if the stop command of such a service returns at once. */
+  /** True if the stop command of a slow service returns at once. */
   returnsEarly?: boolean;
-  /** The way in which Baton finds its processes. Left out: `no-member`. */
+  /** Whether Baton can track the slow service's processes. Default: `no-member`. */
   sight?: Sight;
-  /** The only group that is so slow. Left out: all are. */
+  /** The only group whose service is slow. Default: all groups. */
   slowGroup?: string | undefined;
-  /** True if the agent never gets to an emergency stop, so that not even its timeouts answer. */
+  /** True if the agent never begins self-fencing, so that not even its timeouts fire. */
   stalls?: boolean;
-  /** The time until killed processes have exited. Left out: none. */
+  /** The time until killed processes have exited. Default: 0. */
   exitMs?: number;
-  /** The time until a freeze takes effect. Left out: a few milliseconds. */
+  /** The time until the cgroup freezer has paused the processes. Default: a few milliseconds. */
   freezeMs?: number | undefined;
-  /** The additional time of each sweep. Left out: none. */
+  /** The additional duration of each startup cleanup. Default: 0. */
   sweepMs?: number;
 }
 

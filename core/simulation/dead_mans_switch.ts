@@ -1,6 +1,7 @@
 /**
- * The dead man's switch of one group. It runs the rules of the real one (`core/cluster/stopping/switch_rules.ts`) on a
- * simulated machine. Only votes move its deadline.
+ * Simulates the dead man's switch of one group: the process that stops the group if the agent dies or hangs. It runs
+ * the rules of the real one (`core/cluster/stopping/switch_rules.ts`) on a simulated machine. Only votes, by renewing
+ * the lease, extend its deadline.
  *
  * @module
  */
@@ -10,14 +11,14 @@ import type { GroupTiming } from "../cluster/timing.ts";
 import type { GroupHost } from "./group_host.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The machine is off after this share of the time for the last resort. */
+/** The machine is off after this share of the time allowed for the last resort (a reboot or shutdown). */
 const POWER_SHARE = 0.95;
-/** Stop commands that no service holds up are done within this share of the time until the deadline. */
+/** Stop commands that no slow service delays finish within this share of the time until the deadline. */
 const WORK_SHARE = 0.95;
 /** The shortest time between two checks of the deadline, and between two runs, in milliseconds. */
 const STEP_MS = 1;
 
-/** A switch that has fired, with those who wait for its end. */
+/** A switch that has fired, and the callbacks that wait for it to finish. */
 interface Firing {
   rules?: SwitchFiring;
   cancelRun(): void;
@@ -26,9 +27,11 @@ interface Firing {
 
 /** The switch of a group on a machine. */
 export class DeadMansSwitch {
-  /** The agent's word: it is in an emergency stop, or has fenced the group. */
+  /**
+   * What the agent has reported: nothing (`calm`), that it is self-fencing (`hurried`), or that the group is fenced.
+   */
   state: "calm" | "hurried" | "fenced" = "calm";
-  /** True from a confirmed pause until it resumes. The agent may then stall for a lease longer. */
+  /** True from a confirmed pause until the group resumes. The agent may then stall for one more lease time. */
   isPatient = false;
   /** When the last resort begins, in true time. */
   #deadlineMs = -Infinity;
@@ -36,14 +39,14 @@ export class DeadMansSwitch {
 
   constructor(
     private readonly group: string,
-    /** The times with which it was armed. */
+    /** The timing with which the switch was armed. */
     public timing: GroupTiming,
     private readonly host: GroupHost,
     private readonly machine: Server,
     private readonly world: Scene,
   ) {}
 
-  /** Lets the agent tell it the deadline that follows from the lease. `isOwn`: that agent has armed it. */
+  /** Extends the deadline according to the agent's lease. `isOwn`: the running agent armed this switch itself. */
   tell(isOwn: boolean): void {
     const { engine, clockMs, rate, spec } = this.machine;
     const leftMs = (engine?.leaseUntilMs(this.group) ?? -Infinity) - clockMs;
@@ -55,7 +58,9 @@ export class DeadMansSwitch {
     this.#firing?.rules?.postpone(this.#deadlineMs);
   }
 
-  /** Fires, unless it is at work. Its commands take `share` of the stop time. `down` runs when the group is down. */
+  /**
+   * Fires, unless it is already firing. Its commands take `share` of the stop time. `down` runs when the group is down.
+   */
   fire(share: number, down: () => void): void {
     if (this.#firing) return;
     const { machine, world, timing, state } = this;
@@ -96,13 +101,13 @@ export class DeadMansSwitch {
     });
   }
 
-  /** Runs `then` when it is not at work. */
+  /** Runs `then` as soon as the switch is not firing. */
   outlive(then: () => void): void {
     if (this.#firing) this.#firing.waiting.push(then);
     else then();
   }
 
-  /** Ends it: the group is down, or gets a new one. */
+  /** Disarms the switch, because the group is down or gets a new switch. */
   disarm(): void {
     const firing = this.#firing;
     this.#firing = null;
@@ -119,7 +124,7 @@ export class DeadMansSwitch {
       groups.some(({ name, servers }) => name === this.group && servers.length > 1);
   }
 
-  /** Sets a timer whose clock goes on during a suspension. */
+  /** Sets a timer whose clock keeps running while the machine sleeps. */
   #after(ms: number, then: () => void): () => void {
     const { machine, world } = this;
     let isSet = true;
@@ -131,7 +136,7 @@ export class DeadMansSwitch {
     return () => isSet = false;
   }
 
-  /** Nothing calls the last resort off once it has begun. */
+  /** Runs the last resort, which can't be cancelled once it has begun. */
   #endMachine(offMs: number): void {
     const { machine, world } = this;
     const { boots } = machine;

@@ -1,6 +1,6 @@
 /**
- * The cloud's power switch, which stops a server from outside. A request that was sent is carried out, whatever happens
- * to its sender. Two servers that fence each other can both go down.
+ * Simulates external fencing: a cloud API that powers off a server. A request that was sent is executed, whatever
+ * happens to its sender, so two servers that fence each other can both go down.
  *
  * @module
  */
@@ -9,25 +9,25 @@ import type { Random } from "./random.ts";
 import { Reach } from "./network.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The fate of fence requests. */
+/** The latency and fault rates of fence requests. */
 export interface FenceManners {
-  /** The time from the order until the request leaves the server, and from then until the target is off. */
+  /** The time from the engine's command until the request leaves the server, and from then until the target is off. */
   sendMs: [number, number];
   stopMs: [number, number];
   /** Share of requests that are refused. */
   fails: number;
-  /** Share of requests that stop the target only after the sender has given up, and how long after the order. */
+  /** Share of requests that stop the target only after the sender has given up, and how long after the command. */
   slow: number;
   slowMs: [number, number];
   /** Share of requests whose answer is lost after the target was stopped. */
   answerLost: number;
-  /** The time from the stop of the target until the sender hears of it. By then the target may run again. */
+  /** The time from the stop of the target until the sender gets the answer. By then the target may run again. */
   answerMs: [number, number];
   /** The time after which the sender gives up. */
   deadlineMs: number;
   /**
-   * True to refuse a server that is being stopped itself, as `aws-stop` does by the state in EC2. Left out: only a
-   * server that is off is refused.
+   * True to refuse requests from a server that is itself being stopped, as `aws-stop` does based on the state in EC2.
+   * Default: only a server that is already off can't fence.
    */
   spares?: boolean;
 }
@@ -44,14 +44,14 @@ export const SURE: FenceManners = {
   deadlineMs: 10_000,
 };
 
-/** The power switch of all servers. */
+/** The simulated fence device of all servers. */
 export class Fence extends Reach {
   manners: FenceManners = { ...SURE };
   /** The number of servers that the fence has really stopped so far. */
   stopped = 0;
-  /** The number of requests that are still to be carried out. */
+  /** The number of requests that have yet to take effect. */
   pending = 0;
-  /** Servers that are going down, and how often. */
+  /** Server -> the number of pending requests that stop it. */
   readonly #stopping = new Map<string, number>();
   readonly #randoms = new Map<string, Random>();
 
@@ -59,7 +59,7 @@ export class Fence extends Reach {
     super();
   }
 
-  /** Carries out an order of `machine`. */
+  /** Executes a fence command of `machine`. */
   fence(machine: Server, { server, request }: Extract<Command, { do: "fence" }>): void {
     const { world, manners } = this;
     let random = this.#randoms.get(machine.name);

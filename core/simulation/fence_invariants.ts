@@ -1,9 +1,9 @@
 /**
- * The invariants about groups that an engine knows to be fenced:
+ * The simulator's invariants for groups that an engine knows to be fenced (paused or killed, and so unable to act):
  *
- * - Their emergency stop does not fail, which would end the machine, and does not become an ordinary stop.
+ * - Their self-fencing does not fail, which would power off the machine, and is not relaxed into an ordinary stop.
  * - They are released only when everything is down.
- * - A pause ends with `maxPause`, and when the server leaves. No monitor of the group runs during it.
+ * - A pause ends after `maxPause`, and when the server leaves the cluster. No monitor of the group runs during it.
  *
  * @module
  */
@@ -11,26 +11,28 @@ import type { Event, Output } from "../cluster/events.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
-/** The facts about one life of an agent. */
+/** What is tracked for one run of an agent. */
 interface Agent {
   life: number;
   leaves: boolean;
-  /** The groups whose latest order is an emergency stop, and those of them that are fenced. */
+  /** The groups whose latest command is to self-fence, and those of them that are fenced. */
   stopping: Set<string>;
   fenced: Set<string>;
   /** Group -> since when it is paused, on the clock of the machine. */
   pausedMs: Map<string, number>;
 }
 
-/** Follows the fenced groups of all servers. */
+/** Tracks the fenced groups of all servers. */
 export class FenceInvariants {
-  /** The number of pauses that began, that ended with a thaw, and that ended with a kill. */
+  /** The number of pauses that began, that ended with a resume, and that ended with a kill. */
   readonly counts = { "paused": 0, "resumed": 0, "pause-ended": 0 };
   readonly #agents = new Map<Server, Agent>();
 
   constructor(private readonly world: Scene) {}
 
-  /** Checks the invariants after a step of an engine. `isBeforeStep`: the event belongs to a step that is yet to come. */
+  /**
+   * Checks the invariants after an engine step. `isBeforeStep`: the event is batched into a step that has not run yet.
+   */
   stepped(machine: Server, event: Event, { reasons, commands }: Output, isBeforeStep = false): void {
     const { life, name } = machine;
     let agent = this.#agents.get(machine);

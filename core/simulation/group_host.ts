@@ -1,10 +1,11 @@
 /**
- * One group on one machine, as the executor of stop plans finds it behind its port: what is up, what can act, and how
- * long each step takes. It decides nothing.
+ * Simulates one group on one machine for the real executor of stop plans (`core/cluster/stopping/executor.ts`): which
+ * resources are up, which can still act, and how long each step takes. It makes no decisions.
  *
- * Processes that outlive a stop can act, with the exceptions that `docs/safety.md` names. Of a service that Baton can't
- * see, a living agent has only the word of the stop command. After a switch, such a service has to end by itself within
- * the time that the other servers wait. And a service that somebody else thaws runs until that is noticed.
+ * Processes that outlive a stop count as able to act, with the exceptions that `docs/safety.md` names. If Baton can't
+ * track a service's processes, a running agent has to trust the stop command. After a stop by the dead man's switch,
+ * such a service has to exit by itself within the time that the other servers wait. And a paused service that an
+ * outsider unfreezes runs until that is noticed.
  *
  * @module
  */
@@ -38,23 +39,26 @@ const MEMBERS: Readonly<Record<Sight, Members>> = {
 
 /** The timeout of a stop without a deadline. */
 const STOP_TIMEOUT_MS = 1_800_000;
-/** The time until the kernel confirms a freeze, and until the agent notices that a pause has to end. */
+/** The time until the cgroup freezer confirms a pause, and until the agent notices that a pause has to end. */
 const [FREEZE_MS, NOTICE_MS] = [3, 10];
-/** A punctual stop uses at most this share of the timeout of its last try. */
+/** A stop with `isPunctual` uses at most this share of the timeout of its last attempt. */
 const PUNCTUAL_SHARE = 0.9;
 const UNSEEN = "Baton can't see all of its processes";
 
-/** One run of the executor, with what was drawn for it. */
+/** One run of the executor, with its randomly chosen duration and failures. */
 export interface StopJob extends Omit<StopRequest, "resources"> {
-  /** Left out: all resources. */
+  /** The only resource to stop. Default: all resources. */
   only?: string;
   /** The time that its stop commands take together, unless the service is slow. */
   workMs: number;
-  /** True if that work fits into the last try, however short that is. */
+  /** True if that work fits into the last attempt, however short that is. */
   isPunctual?: boolean;
   /** Returns the failure of a stop command that ends now. */
   failure?(): Failure | undefined;
-  /** For a dead man's switch: returns when other servers may begin, in true time. It does not hang with the agent. */
+  /**
+   * Only set for a dead man's switch, whose run does not hang with the agent. Returns when other servers may start the
+   * group, in true time.
+   */
   othersMs?(): number;
   report?(progress: StopProgress): void;
   done(left: StopFailure[]): void;
@@ -62,7 +66,7 @@ export interface StopJob extends Omit<StopRequest, "resources"> {
 
 interface Run {
   job: StopJob;
-  /** When its work is done, on the clock of the host. */
+  /** When the stop commands are done, as uptime of the machine. */
   readyMs: number;
   hasKilled: boolean;
 }
@@ -76,17 +80,19 @@ export class GroupHost {
   readonly up = new Set<string>();
   readonly started = new Set<string>();
   readonly #plan: PlannedResource[];
-  /** The resources that are up, but can't act. */
+  /** The resources that are up but can't act, and why. */
   readonly #inert = new Map<string, "removed" | "frozen" | "thawed" | "killed" | "excluded">();
-  /** The resources that were told to freeze, whether or not that has taken effect. */
+  /** The resources for which a pause was requested, whether or not it has taken effect. */
   readonly #freezing = new Set<string>();
-  /** When a slow service that was asked to stop will be down, and until when it outlives its stop; in true time. */
+  /**
+   * When a slow service that was asked to stop will be down, and until when it outlives its stop command; in true time.
+   */
   #downMs: number | undefined;
   #lingersMs = -Infinity;
   #lingersInSight = false;
   /** When killed processes have exited, in true time; undefined if none was killed. */
   #exitsMs: number | undefined;
-  /** Why the pause can't be held, and the step that waits for that. */
+  /** Why the pause can't be maintained, and the callback that ends the executor's `hold` step. */
   #disturbed: string | undefined;
   #endHold: (() => void) | undefined;
 
@@ -110,7 +116,7 @@ export class GroupHost {
     return stopsMs !== undefined && slowGroup === this.spec.name;
   }
 
-  /** True if the agent believes that it sees all processes. */
+  /** True if the agent believes that it tracks all processes. */
   get isVouchedFor(): boolean {
     return blindnessAfter(MEMBERS[this.#sight]) === undefined;
   }
@@ -119,17 +125,17 @@ export class GroupHost {
     return this.isSlow ? this.machine.manners.sight ?? "no-member" : "seen";
   }
 
-  /** True if a pause has frozen something, or has tried to. */
+  /** True if a pause has halted some processes, or has tried to. */
   get mayBeFrozen(): boolean {
     return this.#freezing.size > 0;
   }
 
-  /** True if nothing is left that Baton could know of. */
+  /** True if nothing that Baton could detect is left. */
   get isDown(): boolean {
     return this.up.size === 0 && !this.#hasMembers;
   }
 
-  /** True if nothing can act that Baton could know of, once the freezes in flight have taken effect. */
+  /** True if nothing that Baton could detect can act, once the requested pauses have taken effect. */
   get isFenced(): boolean {
     return [...this.up].every((name) => this.#inert.has(name) || this.#freezing.has(name)) && !this.#hasMembers;
   }
@@ -144,14 +150,17 @@ export class GroupHost {
     return [...this.up].filter((name) => !this.#inert.has(name));
   }
 
-  /** Returns how long one of these resources goes on stopping out of Baton's sight. */
+  /** Returns for how much longer one of these resources keeps stopping without Baton tracking it. */
   unseenForMs(resources: readonly { name: string }[]): number {
     const isStopping = this.#sight !== "seen" &&
       this.acting().some((name) => resources.some((one) => one.name === name));
     return isStopping ? Math.max(0, (this.#downMs ?? 0) - this.world.nowMs) : 0;
   }
 
-  /** Notes that the sweep of another group has stopped these resources. A service that has had its time is down then. */
+  /**
+   * Records that the startup cleanup of another group has stopped these resources. A slow service is then down only if
+   * its stop time has passed.
+   */
   sweptElsewhere(resources: readonly { name: string }[]): void {
     if (this.world.nowMs < (this.#downMs ?? Infinity)) return;
     for (const { name } of resources) this.up.delete(name);
@@ -163,7 +172,7 @@ export class GroupHost {
     this.#downMs = undefined;
   }
 
-  /** Undoes a pause. Returns why it can't. */
+  /** Undoes a pause. Returns the reason if that is not possible. */
   resume(): string | undefined {
     if (this.#exitsMs !== undefined) return "its processes have been killed";
     if (this.#disturbed !== undefined) return this.#disturbed;
@@ -178,7 +187,10 @@ export class GroupHost {
     this.#endHold?.();
   }
 
-  /** Lets somebody else thaw the processes. They count as acting unless they are killed within `withinMs`. */
+  /**
+   * Simulates an outsider unfreezing the paused processes. They count as acting unless they are killed within
+   * `withinMs`.
+   */
   thaw(withinMs: number): void {
     for (const [name, state] of this.#inert) {
       if (state !== "frozen") continue;
@@ -193,7 +205,7 @@ export class GroupHost {
     this.world.invariants.runsAgain(this.machine, this.spec.name);
   }
 
-  /** Runs the executor. Returns a function that cancels it, with its steps. */
+  /** Runs the executor. Returns a function that cancels it and its steps. */
   run(job: StopJob): () => void {
     const { machine } = this;
     const run: Run = { job, readyMs: machine.uptimeMs + job.workMs, hasKilled: false };
@@ -243,7 +255,7 @@ export class GroupHost {
 
   #fence(resource: string, how: "remove" | "freeze" | "kill"): string | undefined {
     if (how === "remove") return void this.#inert.set(resource, "removed");
-    // Processes that are frozen or killed don't leave their cgroup any more.
+    // Paused or killed processes can no longer leave their cgroup.
     const isInside = this.#inert.has(resource) || this.#freezing.has(resource);
     if (!isInside && !this.isVouchedFor) return UNSEEN;
     if (!isInside && this.#sight !== "seen") return undefined;
@@ -285,7 +297,7 @@ export class GroupHost {
   #stop({ name, address, storage, programs }: PlannedResource, run: Run, timeoutMs: number): Effect {
     const { job } = run;
     const isService = !address && !storage && this.up.has(name);
-    // The service manager thaws a unit in order to stop it.
+    // The service manager unfreezes a unit in order to stop it.
     if (isService && this.#inert.get(name) === "frozen") this.#wake(name);
     const isSeen = this.#sight === "seen";
     const slowMs = isService ? this.#ask() : 0;
@@ -315,7 +327,9 @@ export class GroupHost {
   }
 }
 
-/** Returns the traits of a resource, as far as the times of its group tell them. The first one holds mirrored data. */
+/**
+ * Derives the stop traits of a resource from its group's spec. In a mirrored group, the first resource holds the data.
+ */
 function traitsOf({ resources, mirrored, endsAtOnce, maxPauseMs }: GroupSpec, index: number): StopTraits {
   if (resources[index]!.address) return { fencedBy: "address" };
   if (mirrored && index === 0) return { fencedBy: maxPauseMs ? "exclusive-storage" : "stop", storage: true };

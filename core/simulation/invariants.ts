@@ -1,5 +1,9 @@
 /**
- * The invariants that hold at every moment. They are checked from outside, with a view of everything.
+ * The simulator's safety invariants, which must hold at every moment. They are checked from outside the engines, with a
+ * view of the whole simulated cluster. Most methods are hooks that the simulated machines call.
+ *
+ * A *pin* is the voters' record that a group is frozen on a server (`pins.ts`). A *block* pins a group whose new
+ * resource fails to stop (`blocks.ts`).
  *
  * @module
  */
@@ -11,62 +15,67 @@ import { FIRST_VERSION, versionOf } from "../cluster/votes/durable.ts";
 import { Violation } from "./trace.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The largest number of groups that may be on their way up on one server, whatever the engine takes for its bound. */
+/** The maximum number of groups that may be starting on one server, independent of the engine's own limit. */
 const MOST_AT_ONCE = 4;
-/** An invariant that did not hold. */
+/** A violated invariant. */
 export interface Broken {
-  /** Two servers carried a group, or something exceeded its bound. */
+  /** `two-carriers`: a group was active on two servers. `bound`: any other invariant. */
   kind: "two-carriers" | "bound";
   text: string;
 }
 
-/** The largest number of notes about two tolerated carriers. */
+/** The maximum number of tolerated violations that are recorded. */
 const MAX_TOLERATED = 100;
 
 /** Checks the invariants. */
 export class Invariants {
   /**
-   * The list for two carriers at once, which are noted here instead of thrown. This is for the history that a weak vote
+   * If set, violations are recorded here instead of thrown. This is for histories with a split brain that a weak vote
    * can't prevent.
    */
   tolerated: Broken[] | null = null;
-  /** True if the files may disagree about the group of a resource. Its name is then the same in all of them. */
+  /** True to also check each resource by name, because configurations may assign it to different groups. */
   byResource = false;
   /** The server whose disk was lost; null if there is none. It may have forgotten an epoch, or a freeze. */
   #forgetful: string | null = null;
   readonly #epochs = new Map<string, { epoch: number; server: string }>();
-  /** Server -> group -> when its first resource was last ordered up, on the server's clock. */
+  /** Server -> group -> when the start of its first resource was last commanded, on the server's clock. */
   readonly #begun = new Map<string, Map<string, number>>();
   /** Group -> the server that won it last, and the one on which it was online last. */
   readonly #won = new Map<string, string>();
   readonly #online = new Map<string, string>();
-  /** Drained server -> groups of which it has heard that they are online elsewhere, since it had them itself. */
+  /** Drained server -> the groups that it has seen online elsewhere since it last ran them itself. */
   readonly #heard = new Map<string, Set<string>>();
   /** Group -> the server on which it is frozen. Until somebody thaws it, no server may start it. */
   readonly #frozen = new Map<string, string>();
-  /** Groups whose freeze only the witness still knows. It has the pin, but not the wish of the operator. */
+  /** Groups whose freeze only the witness still remembers. The witness has the pin, but not the operator's request. */
   readonly #forgotten = new Set<string>();
-  /** Group -> the machine that activated something of it last. */
+  /** Group -> the machine that last activated one of its resources. */
   readonly #activated = new Map<string, Server>();
-  /** Address -> the machine that opened it last. */
+  /** Address -> the machine that last activated it. */
   readonly #opened = new Map<string, Server>();
   /** The machines and groups whose latest start job has not succeeded. */
   readonly #unfinished = new Set<string>();
   #broken = false;
-  /** Server -> the newest cluster version that any of its agents has spoken. */
+  /** Server -> the newest cluster version that any of its agents has supported. */
   readonly #spoken = new Map<string, number>();
-  /** The servers that have a history in a cluster of the first version, until that has risen. */
+  /**
+   * The servers whose disk shows that they have run in a cluster of the first version. Tracked until the version rises.
+   */
   readonly #old = new Set<string>();
-  /** The writes that give a server such a history, unless a power loss keeps them from its disk. */
+  /** The writes that make a server one of those, unless a power loss keeps them from reaching its disk. */
   readonly #oldWrites = new WeakSet<object>();
   #risen = false;
   #asked = false;
-  /** The servers whose removal an operator has begun. Its stamps raise the version, even if it then fails. */
+  /**
+   * The servers whose removal an operator has begun. The stamps that a removal writes to the witness raise the version,
+   * even if the removal then fails.
+   */
   readonly #unwanted = new Set<string>();
 
   constructor(private readonly world: Scene) {}
 
-  /** Notes that `server` loses its disk. Returns false if a disk was lost before: this may happen once in a history. */
+  /** Records that `server` loses its disk. Returns false if a disk was lost before: a history may lose only one. */
   loseDisk(server: string): boolean {
     if (this.#forgetful !== null) return false;
     this.#forgetful = server;
@@ -82,14 +91,14 @@ export class Invariants {
     return true;
   }
 
-  /** Notes that epochs may occur again, because a disk that alone may have known them is gone. */
+  /** Allows epochs to repeat, because the only disk that may have recorded them is gone. */
   forgetEpochs(): void {
     this.#epochs.clear();
   }
 
   /**
    * Checks that epochs only grow: no two servers activate under the same one, and none under an earlier one. A weak
-   * vote remembers no epoch, so with it this holds for each server by itself.
+   * vote remembers no epoch, so with it this only holds per server.
    */
   claimed(machine: Server, group: string, epoch: number): void {
     this.#activated.set(group, machine);
@@ -105,7 +114,7 @@ export class Invariants {
     if (untilMs <= machine.clockMs) this.#break(`${machine.name} activates ${group} without a lease`);
   }
 
-  /** Checks that an address skips its probe and its route only on the machine that has had it last. */
+  /** Checks that an address skips its probe and its route change only on the machine that activated it last. */
   opens(machine: Server, address: string, isKept: boolean): void {
     if (isKept && this.#opened.get(address) !== machine && !machine.spec.tieBreaker) {
       this.#break(`${machine.name} takes ${address} for its own, but has not had it last`);
@@ -113,7 +122,7 @@ export class Invariants {
     this.#opened.set(address, machine);
   }
 
-  /** Checks that a server invites the probe for an address only after it has removed that address. */
+  /** Checks that a server lets its successor probe for an address only after it has removed that address. */
   handsOver(machine: Server, { heartbeat }: Output): void {
     for (const { name: group, resources } of machine.spec.groups) {
       if (!heartbeat?.groups[group]?.handsOver) continue;
@@ -124,26 +133,26 @@ export class Invariants {
     }
   }
 
-  /** Notes whether a start job has yet to succeed before the group may be called online. */
+  /** Records whether a start job has yet to succeed before the group may be reported online. */
   unfinished(machine: Server, group: string, isUnfinished: boolean): void {
     this.#unfinished[isUnfinished ? "add" : "delete"](`${machine.name} ${group}`);
   }
 
-  /** Checks that paused processes run again only if no other server has had their group meanwhile. */
+  /** Checks that paused processes run again only if no other server has run their group meanwhile. */
   runsAgain(machine: Server, group: string): void {
     const latest = this.#activated.get(group) ?? machine;
     if (latest !== machine) this.#break(`${group} runs again on ${machine.name} after ${latest.name} has had it`);
     this.check();
   }
 
-  /** Checks the executor's word that a group is fenced. */
+  /** Checks the executor's report that a group is fenced. */
   fenced(machine: Server, group: string, isTrue: boolean): void {
     if (!isTrue) this.#break(`${machine.name} calls ${group} fenced while it can act`);
   }
 
   /**
-   * Checks that a server begins with only a few groups at a time. A group that does not come up counts for the
-   * detection time, so that it can't keep the others from coming up for ever.
+   * Checks that a server starts no frozen group, and only a few groups at a time. A group that does not come up counts
+   * only for the detection time, so that it can't block the others for ever.
    */
   begins(machine: Server, group: string, cause: Cause): void {
     const holder = this.#frozen.get(group);
@@ -160,7 +169,7 @@ export class Invariants {
     const rising = [...times].filter(([name, ms]) =>
       statusOf(name) === "online-pending" && machine.clockMs - ms < machine.spec.timing.detectionMs
     );
-    // Each group that has come up makes room for one more.
+    // Each group that has come up allows one more to start.
     const up = machine.spec.groups.filter(({ name }) => !["offline", "online-pending"].includes(statusOf(name)));
     if (rising.length > MOST_AT_ONCE + up.length) {
       this.#break(`${rising.length} groups are on their way up on ${machine.name} at once`);
@@ -168,8 +177,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that a drained server takes no group from another one, and that a suspended monitor recovers nothing. A
-   * drained server may start what it had last, as far as it has heard.
+   * Checks that a drained server takes no group from another server, and that a suspended monitor recovers nothing. A
+   * drained server may start a group that, as far as it knows, it ran last.
    */
   said(machine: Server, reasons: readonly Reason[]): void {
     if (machine.engine?.queries.drained(machine.as)) this.#listen(machine, machine.engine.queries);
@@ -191,13 +200,15 @@ export class Invariants {
     }
   }
 
-  /** Notes that the plan of an apply has told the operator of a higher cluster version, and whom it removes. */
+  /** Records that the plan of an apply has announced a higher cluster version, and which servers it removes. */
   announcesVersion(removed: readonly string[]): void {
     this.#asked = true;
     for (const server of removed) this.#unwanted.add(server);
   }
 
-  /** Checks that the way back stays open until an operator closes it, and all servers have had the later release. */
+  /**
+   * Checks that a downgrade stays possible until an operator rules it out and all servers have run the newer release.
+   */
   versions(machine: Server, { persist }: Pick<Output, "persist">): void {
     const { name, speaks, spec: { servers } } = machine;
     if (this.#risen) return;
@@ -222,19 +233,21 @@ export class Invariants {
     }
   }
 
-  /** Notes that the group needs neither a lease nor an agent any more, because others remember where it is. */
+  /**
+   * Records that the group is frozen: it needs neither a lease nor an agent, because the voters remember where it is.
+   */
   freezes(machine: Server, group: string): void {
     this.#frozen.set(group, machine.name);
     this.#forgotten.delete(group);
   }
 
-  /** Checks that nothing stops a frozen group. An agent that has lost its memory knows no better. */
+  /** Checks that nothing stops a frozen group. Not checked after a disk loss, which may have erased the freeze. */
   stops(machine: Server, group: string): void {
     if (this.#forgetful || this.#frozen.get(group) !== machine.name || !machine.active(group)) return;
     this.#break(`${machine.name} stops ${group}, which is frozen there`);
   }
 
-  /** Follows what an engine says of freezes and blocks, and checks it. */
+  /** Tracks and checks what an engine reports about freezes and blocks. */
   heard(machine: Server, { reasons }: Pick<Output, "reasons">): void {
     for (const reason of reasons) {
       if (reason.kind === "final-action" && reason.why.kind === "sweep-failed") this.#ends(machine, reason.why.group);
@@ -245,7 +258,7 @@ export class Invariants {
     }
   }
 
-  /** Notes which groups are online on other servers, as far as the drained `machine` knows. */
+  /** Records which groups are online on other servers, as far as the drained `machine` knows. */
   #listen({ name, as, spec: { groups } }: Server, queries: Queries): void {
     const heard = this.#heard.get(name) ?? new Set();
     this.#heard.set(name, heard);
@@ -256,7 +269,9 @@ export class Invariants {
     }
   }
 
-  /** Checks that a failed sweep does not end a machine on which a confirmed block keeps the group. */
+  /**
+   * Checks that a failed startup cleanup triggers no final action on a machine where the group has a confirmed block.
+   */
   #ends({ engine, name, as }: Server, group: string): void {
     const { disk, durable } = engine!.state();
     if ([disk.written, durable].every(({ pins }) => pins[group]?.[as]?.boot === BLOCK_CONFIRMED_BOOT)) {
@@ -277,8 +292,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that each group and each resource can act on one server. Only an activation or a thaw can break this, so the
-   * check runs then.
+   * Checks that each group and each resource can act on at most one server. Only an activation or the end of a pause
+   * can violate this, so the check runs then.
    */
   check(): void {
     this.#broken = false;
@@ -307,7 +322,7 @@ export class Invariants {
     }
   }
 
-  /** Notes how long a tolerated violation lasts. */
+  /** Repeats the check while a tolerated violation lasts, to record its duration. */
   follow(): void {
     if (this.#broken) this.check();
   }

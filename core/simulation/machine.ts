@@ -1,7 +1,7 @@
 /**
- * A simulated server: its own clock, a disk, power, its work, and an engine while the agent lives. It carries out the
- * engine's commands as the agent does. It can be slow for a while: then a write to the disk takes time, and events are
- * handled one after the other (`slow_processor.ts`).
+ * A simulated server: its own clock, a disk, power, its resources, and an engine while the agent runs. It executes the
+ * engine's commands as the real agent does. It can be slow for a while: then disk writes take time, and events queue up
+ * (`slow_processor.ts`). *True time* is the simulation's global time, as opposed to the machine's clock.
  *
  * @module
  */
@@ -28,11 +28,9 @@ import type { Surroundings } from "./surroundings.ts";
 import { Violation } from "./trace.ts";
 import { type Trouble, Work } from "./work.ts";
 
-/**
- * The largest number of events that wait for a process that does not run. A socket's receive buffer is limited as well.
- */
+/** The maximum number of events queued for a stalled process. A socket's receive buffer is limited as well. */
 const MAX_WAITING = 200;
-/** A disk that takes no time. */
+/** The duration of a write on a disk without latency. */
 const AT_ONCE: readonly [number, number] = [0, 0];
 /** The shortest sleep of a process, in milliseconds. */
 const LEAST_SLEEP_MS = 0.01;
@@ -40,62 +38,62 @@ const LEAST_SLEEP_MS = 0.01;
 /** One server of the simulated world. */
 export class Machine implements Server {
   engine: Engine | null = null;
-  /** The groups of which a copy runs since before the installation. */
+  /** The groups whose service was already running here before Baton was installed. */
   readonly preexisting = new Map<string, Preexisting>();
   /** The rate of its clock in true time. The clock also has an offset that no other server knows. */
   rate = 1;
   offsetMs = 0;
-  /** The true time until which it is stopped (SIGSTOP, a VM pause); -1 if it runs. */
+  /** The true time until which it is stalled (SIGSTOP, a VM pause); -1 if it runs. */
   pausedUntilMs = -1;
   disk: DurableState | null = null;
-  /** The range from which the duration of each write is drawn, in milliseconds. */
+  /** The range of the random duration of each disk write, in milliseconds. */
   syncMs: readonly [number, number] = AT_ONCE;
   powered = true;
-  /** The key that its agent runs with, and the one in its key file. */
+  /** The cluster key that its agent runs with, and the one in its key file. */
   key = 0;
   keyFile = 0;
-  /** The name that its agent uses. It is that of another server if somebody configured it so. */
+  /** The server name that its agent uses. It may be configured with the name of another server. */
   as: string;
   /** True if its agent is started with `--no-power`. */
   noPower = false;
-  /** The newest cluster version of the release that is installed, and of the one that runs. */
+  /** The newest cluster version that the installed release supports, and that the running one supports. */
   installed = NEWEST_VERSION;
   speaks = NEWEST_VERSION;
-  /** True if 0.2.0 is installed, and if it runs. */
+  /** Whether release 0.2.0 is installed, and whether it is the one that runs. */
   hasPrevious = false;
   isPrevious = false;
-  /** True if it is gone for good. */
+  /** True if it has been removed permanently. */
   retired = false;
   /** The monitors that the engine has started. */
   readonly monitors = new Set<string>();
-  /** The file that its agent reads when it starts. */
+  /** The committed configuration, which its agent reads when it starts. */
   file: ClusterSpec;
-  /** The file that it runs with. */
+  /** The configuration that its agent runs with. */
   spec: ClusterSpec;
-  /** The generation of `file`, its edition, and the place of that file's witness. */
+  /** The generation and revision of the committed configuration, and the location of its witness (see `place`). */
   applied: { generation: number; edition?: Edition | undefined; place: number } = { generation: 0, place: 0 };
-  /** A later file on its disk that it could commit, and the life in which it coordinates that. */
+  /** A newer configuration on its disk that it could commit, and the agent run in which it coordinates that change. */
   prepared: PreparedFile & { ownInLife?: number } | undefined;
-  /** The place of the witness that it asks. */
+  /** The location of the witness that it uses. Each number stands for a separate set of records. */
   place = 0;
-  /** The names of the machine. Undefined: nobody can tell it from another. */
+  /** The identifiers of the machine, such as its instance ID. Undefined: it can't be distinguished from another. */
   names: readonly string[] | undefined;
-  /** True if the others reach it under the name that it uses. */
+  /** True if it replaces the server whose name it uses, so that the others reach it under that name. */
   succeeds = false;
-  /** Is told of each step before its heartbeat is sent. */
+  /** Called for each engine step, before the step's heartbeat is sent. */
   onStep: ((events: readonly Event[], output: Output) => void) | undefined;
-  /** The generation of the file that it runs with. */
+  /** The generation of the configuration that it runs with. */
   #runs = 0;
   readonly #work: Work;
   readonly #disks: Random;
   readonly #spinCheck = new SpinCheck();
-  /** The true time until which the whole machine stands still. */
+  /** The true time until which the whole machine sleeps. */
   #asleepUntilMs = -1;
-  /** The total time for which it has stood still. */
+  /** The total time that it has slept. */
   #standstillMs = 0;
   #life = 0;
   #boots = 1;
-  /** The time between this agent and the next, if it is being restarted. */
+  /** The delay until the next agent starts, if the agent is being restarted. */
   #awayMs: number | undefined;
   readonly #powerActions: PowerActions;
   #wakeMs = Infinity;
@@ -119,7 +117,9 @@ export class Machine implements Server {
     this.#processor = new SlowProcessor(this, world.gathers, (event, earlier) => this.#step(event, earlier));
   }
 
-  /** Changes when the process starts and when it ends, so that answers to an earlier process reach nobody. */
+  /**
+   * Identifies the agent's run. Changes at each start and exit, so that responses to an earlier process are dropped.
+   */
   get life(): number {
     return this.#life;
   }
@@ -129,7 +129,7 @@ export class Machine implements Server {
     return this.#work.on;
   }
 
-  /** The work that must fail. */
+  /** The injected failures of operations on resources. */
   get trouble(): Trouble {
     return this.#work.trouble;
   }
@@ -139,7 +139,7 @@ export class Machine implements Server {
     return this.offsetMs + this.world.nowMs * this.rate;
   }
 
-  /** The duration of each step of the agent, in milliseconds. It counts as part of its pauses. */
+  /** The duration of each step of the agent, in milliseconds. It counts as part of its stalls. */
   get stepMs(): number {
     return this.#processor.stepMs;
   }
@@ -160,7 +160,7 @@ export class Machine implements Server {
     return this.world.nowMs < this.pausedUntilMs;
   }
 
-  /** The remaining time for which it will not run, in milliseconds. */
+  /** The remaining time of its stall, in milliseconds. */
   get pausedForMs(): number {
     return Math.max(0, this.pausedUntilMs - this.world.nowMs);
   }
@@ -177,7 +177,7 @@ export class Machine implements Server {
     return this.#work.acting(group).length > 0;
   }
 
-  /** Lets somebody else thaw the services that are paused here. */
+  /** Simulates an outsider unfreezing the services that are paused here. */
   thaw(): void {
     if (!this.asleep) this.#work.thaw();
   }
@@ -204,7 +204,7 @@ export class Machine implements Server {
     return this.#processor.holdsEvent(type);
   }
 
-  /** Restarts the agent as systemd does. The next one starts `awayMs` after this one has ended. */
+  /** Restarts the agent as systemd does. The next one starts `awayMs` after this one has exited. */
   restartAgent(awayMs: number): void {
     if (!this.engine) return;
     this.#awayMs = awayMs;
@@ -220,7 +220,7 @@ export class Machine implements Server {
     return this.#work.guarded(group);
   }
 
-  /** True if it has the name of another server. */
+  /** True if it uses the name of another server without replacing it. */
   get poses(): boolean {
     return this.as !== this.name && !this.succeeds;
   }
@@ -234,7 +234,7 @@ export class Machine implements Server {
     this.spec = this.file;
     this.place = this.applied.place;
     this.key = this.keyFile;
-    // A release refuses the state of a later version. Then its operator installs the later release again.
+    // A release refuses state from a newer version, in which case the operator reinstalls the newer release.
     this.speaks = Math.max(this.installed, versionOf(this.disk ?? emptyDurableState()));
     this.#life += 1;
     this.#waiting = [];
@@ -264,7 +264,7 @@ export class Machine implements Server {
     for (const mirror of this.world.mirrors.values()) mirror.look(this);
   }
 
-  /** Sets the resources that have a mistake here, and so have never been online. */
+  /** Sets the resources that are misconfigured here, and so have never been online. */
   setMistakes(resources: readonly string[]): void {
     this.trouble.mistakes = new Set(resources);
     this.deliver({ type: "new-resources", resources });
@@ -275,7 +275,7 @@ export class Machine implements Server {
     return this.#processor.busy;
   }
 
-  /** Lets the running agent go on with its new file. */
+  /** Applies the committed configuration to the running agent, without a restart. */
   adopt(): void {
     const anew = rebuilt(this.file, this.spec);
     this.spec = this.file;
@@ -284,7 +284,7 @@ export class Machine implements Server {
     for (const name of anew) this.#work.sweep(name);
   }
 
-  /** Tells the engine which files there are. */
+  /** Reports the committed, running and prepared configurations to the engine. */
   tellGeneration(): void {
     const { generation: has, edition } = this.applied;
     if (this.spec === this.file) this.#runs = has;
@@ -301,7 +301,7 @@ export class Machine implements Server {
     this.#work.deadMansSwitch();
   }
 
-  /** Turns the power of the machine off, so that nothing on it goes on. */
+  /** Cuts the machine's power, which stops everything on it. */
   crash(keepDisk = true): void {
     this.#die();
     this.powered = false;
@@ -315,8 +315,7 @@ export class Machine implements Server {
   }
 
   /**
-   * Stops the machine for `forMs`. `eventsFirst`: afterwards it may look at the waiting events before it looks at the
-   * clock.
+   * Stalls the machine for `forMs`. `eventsFirst`: afterwards the engine gets the queued events before a clock tick.
    */
   pause(forMs: number, eventsFirst = false): void {
     if (!this.engine || this.paused) return;
@@ -325,8 +324,8 @@ export class Machine implements Server {
   }
 
   /**
-   * Stops only the agent, for any time. The machine goes on. When a lease has been over for `pauseMs` and the agent
-   * does not answer, its dead man's switches take the groups down.
+   * Stalls only the agent, for any length of time, while the machine keeps running. Once a lease has been expired for
+   * `pauseMs` and the agent does not respond, its dead man's switches take the groups down.
    */
   hang(ms: number): void {
     if (!this.engine || this.paused) return;
@@ -334,7 +333,7 @@ export class Machine implements Server {
     this.pause(ms);
   }
 
-  /** Stops the machine and its clock, while true time goes on. */
+  /** Puts the machine to sleep: it and its clock stop, while true time goes on. */
   suspend(forMs: number): void {
     if (!this.engine || this.paused) return;
     const ms = this.#beside(forMs);
@@ -347,7 +346,9 @@ export class Machine implements Server {
     });
   }
 
-  /** Keeps the agent from running for `ms`. `events` makes of those that have waited what the engine gets then. */
+  /**
+   * Keeps the agent from running for `ms`. `events` maps the queued events to those that the engine gets afterwards.
+   */
   #standStill(ms: number, events: (waiting: Event[]) => Event[]): void {
     this.pausedUntilMs = this.world.nowMs + ms;
     const life = this.#life;
@@ -360,7 +361,7 @@ export class Machine implements Server {
     });
   }
 
-  /** Runs something when this machine has run for `ms` of true time. */
+  /** Runs a callback after this machine has been awake for `ms` of true time. */
   after(ms: number, run: () => void): void {
     const stoodMs = this.#standstillMs;
     this.world.after(ms, () => {
@@ -370,7 +371,7 @@ export class Machine implements Server {
     });
   }
 
-  /** Passes an event to the engine and carries out the result. */
+  /** Passes an event to the engine and executes the resulting commands. */
   deliver(event: Event): Output | undefined {
     if (!this.engine) return undefined;
     if (this.paused) {
@@ -395,7 +396,7 @@ export class Machine implements Server {
     this.#work.live();
     const life = this.#life;
     const { persist } = output;
-    // The power may fail during the write. Everything that did not wait for the disk is out by then.
+    // The power may fail during the write. Everything that did not wait for the disk has been sent by then.
     const torn = persist !== undefined && this.world.tearing > 0 && this.#disks.chance(this.world.tearing);
     const atOnce = persist !== undefined && !torn && this.syncMs[1] <= 0;
     if (atOnce) this.disk = persist.state;
@@ -417,21 +418,23 @@ export class Machine implements Server {
     return output;
   }
 
-  /** Adds the generation, as an agent does. The model needs it only where votes are given. */
+  /** Adds the configuration's generation, as an agent does. The model needs it only for vote transfers. */
   #withFile(heartbeat: Heartbeat): Heartbeat {
     const { generation } = this.applied;
     if (generation === 0 || !heartbeat.voteTransfer.give) return heartbeat;
     return { ...heartbeat, file: { generation, digest: "", running: "" } };
   }
 
-  /** A start adopts the copy on this machine. No other agent may still have one. */
+  /**
+   * A start adopts the preexisting service on this machine. No other server with a running agent may still have one.
+   */
   #takeOver(group: string): void {
     this.preexisting.delete(group);
     const other = this.world.machines.find(({ engine, preexisting }) => engine && preexisting.has(group));
     if (other) throw new Violation(`${this.name} starts ${group} beside the copy that runs on ${other.name}`);
   }
 
-  /** Carries out a write on a slow disk. */
+  /** Performs a write on a slow disk. */
   #sync(write: Write): void {
     const life = this.#life;
     this.after(this.#disks.between(...this.syncMs), () => {
@@ -442,7 +445,7 @@ export class Machine implements Server {
     });
   }
 
-  /** Makes the disk healthy again. A write that waits for it ends now. */
+  /** Makes the disk fast again. A pending write completes now. */
   relieve(): void {
     this.syncMs = AT_ONCE;
     const write = this.#writing;
@@ -452,13 +455,13 @@ export class Machine implements Server {
     this.deliver({ type: "written", number: write.number });
   }
 
-  /** Loses the power during a write, which may then be on the disk or not. */
+  /** Interrupts a pending write, which may or may not have reached the disk. */
   #loseWrite(): void {
     if (this.#writing && this.#disks.chance(0.5)) this.disk = this.#writing.state;
     this.#writing = null;
   }
 
-  /** Returns the rest of a pause on a server that is slow anyway, so that both together are one pause. */
+  /** Shortens a stall by the step time of a slow server, so that both together last `ms`. */
   #beside(ms: number): number {
     return Math.max(LEAST_SLEEP_MS, ms - this.stepMs);
   }
@@ -553,19 +556,19 @@ export class Machine implements Server {
 /** The time for which a shutdown or reboot by a final action counts, in milliseconds. */
 const WINDOW_MS = 3_600_000;
 
-/** The final actions that turned a machine off or rebooted it. They are on its disk. */
+/** Counts the final actions that shut down or rebooted a machine. The count survives a reboot. */
 class PowerActions {
   /** In true time. */
   #atMs: number[] = [];
 
   constructor(private readonly machine: Server, private readonly world: Scene) {}
 
-  /** Notes an action that happens now. */
+  /** Records an action at the current time. */
   add(): void {
     this.#atMs.push(this.world.nowMs);
   }
 
-  /** Counts the actions of the last hour. The engine hears of it when the number goes down. */
+  /** Counts the actions of the last hour. The engine is notified when the count drops. */
   count(): number {
     this.#atMs = this.#atMs.filter((ms) => this.world.nowMs - ms < WINDOW_MS);
     const [oldest] = this.#atMs;
@@ -583,7 +586,7 @@ class PowerActions {
 // answer every heartbeat with a heartbeat would talk without end. Either would also stop virtual time.
 
 /**
- * The largest number of heartbeats that one server may send within a second. The busiest of 4,000 drawn histories sent
+ * The largest number of heartbeats that one server may send within a second. The busiest of 4,000 random histories sent
  * 30, an idle one sends 5.
  */
 const MAX_HEARTBEATS_PER_SECOND = 300;

@@ -1,11 +1,11 @@
 /**
- * The mirrored data of one group on two servers, as DRBD keeps it. A service writes on the primary all the time. The
- * mirror knows which writes were confirmed, and checks at each promotion that none of them is missing.
+ * Simulates the mirror disk of one group on two servers, as DRBD replicates it. A service writes on the primary all the
+ * time. The model tracks which writes were acknowledged, and checks at each promotion that none of them is missing.
  *
- * - A write is confirmed when all connected copies have it. If a copy is lost, the primary first notices nothing, and
- *   its writes wait. Then it holds them until the engine lets it go on alone.
- * - Each copy has a generation, which changes whenever its server goes on alone. When the copies meet again, the
- *   generations tell which one is copied.
+ * - A write is acknowledged when all connected replicas have it. If a replica is lost, the primary notices nothing at
+ *   first, and its writes block. Then it holds them until the engine allows it to continue alone.
+ * - Each replica has a generation, which changes whenever its server continues alone. When the replicas reconnect, the
+ *   generations determine the direction of the resync.
  *
  * @module
  */
@@ -18,27 +18,27 @@ const OLD = "it needs access to data that is up to date";
 
 /** The mirrored data of one group. */
 export class Mirror {
-  /** True if the link between the copies is cut. It is another one than that of the heartbeats. */
+  /** True if the replication link is cut. It is separate from the heartbeat network. */
   cut = false;
   readonly #disks = new Map<string, MirroredDisk>();
   readonly #random: Random;
   #confirmed: number[] = [];
   #writes = 0;
-  /** The latest write that an operator may have given up. */
+  /** The latest write that an operator may have agreed to lose. */
   #givenUpTo = 0;
   #generations = 1;
   #holds = 0;
   #volumes = 0;
   #connected = true;
   #primary: string | null = null;
-  /** A fenced server that is still primary, and from which its successor has cut the link. */
+  /** A fenced server that is still primary, and that its successor has disconnected from. */
   #deposed: string | null = null;
   #promotion: Promotion | null = null;
-  /** When the present change of the link takes effect; null if there is none. */
+  /** When the pending connect or disconnect takes effect; null if there is none. */
   #changesMs: number | null = null;
-  /** When the copy run ends, and what it copies; null if there is none. */
+  /** The end and the direction of the running resync; null if there is none. */
   #copying: { untilMs: number; from: string; to: string } | null = null;
-  /** The server whose writes an operator has given up. */
+  /** The server whose writes an operator has discarded. */
   #discarded: string | null = null;
 
   constructor(
@@ -53,7 +53,9 @@ export class Mirror {
     this.#stepLater();
   }
 
-  /** Tells the engine of `machine` what its mirror sees. A look that began before a loss is thrown away. */
+  /**
+   * Reports the state of its replica to the engine of `machine`. A newer poll supersedes one that is still in flight.
+   */
   look(machine: Server): void {
     const disk = this.#disk(machine.name);
     if (!disk || !machine.engine) return;
@@ -69,23 +71,23 @@ export class Mirror {
     });
   }
 
-  /** Makes `machine` the one that uses the data. Calls `done` when that has ended, or returns why it can't begin. */
+  /** Promotes `machine` to primary. Calls `done` when that has finished, or returns why it can't begin. */
   promote(machine: Server, discards: readonly string[], done: Promoted): string | undefined {
     this.#demote();
     const disk = this.#disk(machine.name);
     if (!disk || disk.state === "diskless") return "there is no copy here";
     if (discards.length > 0) {
       this.#discarded = discards[0]!;
-      // What this copy lacked then is given up, whatever becomes of the promotion.
+      // The writes that this replica lacked at the operator's decision are lost, even if the promotion fails.
       const has = new Set(disk.writes);
       this.#confirmed = this.#confirmed.filter((write) => has.has(write) || write > this.#givenUpTo);
       disk.state = "up-to-date";
-      // The other copy is replaced when they meet again.
+      // The other replica is overwritten when they reconnect.
       this.#disconnect();
       this.#lookAll();
     }
     if (disk.state !== "up-to-date") return OLD;
-    // A promotion cancels a pending order to give this copy up (`cutOff` in plugins/mirror-disk/promote.ts).
+    // A promotion cancels a pending request to discard this replica (`cutOff` in plugins/mirror-disk/promote.ts).
     if (this.#discarded === machine.name && !this.#connected) this.#discarded = null;
     // A resource that is activated again was down in between.
     if (this.#primary === machine.name) {
@@ -105,7 +107,7 @@ export class Mirror {
     return undefined;
   }
 
-  /** Goes on without the copies that were lost. */
+  /** Resumes writes without the lost replica. `held` identifies the hold that this ends. */
   resume(machine: Server, held: number): void {
     const disk = this.#disk(machine.name);
     if (!disk || disk.held !== held) return;
@@ -116,14 +118,14 @@ export class Mirror {
     this.look(machine);
   }
 
-  /** Marks the copy of `machine` as old. */
+  /** Marks the replica of `machine` as outdated. */
   outdate(machine: Server): void {
     const disk = this.#disk(machine.name);
     if (disk?.state === "up-to-date" && !this.#connected) disk.state = "outdated";
     this.look(machine);
   }
 
-  /** An operator gives up the writes that only one copy has now. */
+  /** Records that an operator accepts losing the writes that only one replica has now. */
   giveUp(): void {
     this.#givenUpTo = this.#writes;
   }
@@ -134,7 +136,7 @@ export class Mirror {
     for (const server of this.servers) this.fail(server, false);
   }
 
-  /** The disk of a server fails, or is there again with what it had. */
+  /** Fails the disk of a server, or brings it back with its earlier data. */
   fail(server: string, failed: boolean): void {
     const disk = this.#disk(server);
     if (!disk || (disk.state === "diskless") === failed) return;
@@ -142,7 +144,7 @@ export class Mirror {
     disk.state = failed ? "diskless" : disk.wasHalf ? "inconsistent" : "up-to-date";
     Object.assign(disk, { noticed: null, remembered: false, hasFailed: failed || disk.hasFailed });
     if (this.#copying?.from === server || this.#copying?.to === server) this.#copying = null;
-    // It finds out what it has missed when the copies meet again.
+    // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect();
     if (failed) {
       this.world.after(this.#random.between(...DROP_MS), () => {
@@ -152,7 +154,7 @@ export class Mirror {
     this.#lookAll();
   }
 
-  /** A blank disk takes the place of that of a server. Nobody takes out the only one that is any good. */
+  /** Replaces the disk of a server with a blank one, unless it is in use or is the only usable disk. */
   replace(server: string): void {
     const disk = this.#disk(server);
     if (!disk || [this.#primary, this.#deposed, this.#promotion?.server].includes(server)) return;
@@ -167,7 +169,9 @@ export class Mirror {
     this.#lookAll();
   }
 
-  /** Returns whether a copy is not there, or its server has forgotten that it lacks something since its disk failed. */
+  /**
+   * Returns whether a replica is missing or blank, or lacks writes after a disk failure that its server has forgotten.
+   */
   #isBad(server: string): boolean {
     const { state, generation, hasFailed } = this.#disk(server)!;
     const forgets = this.#machine(server)?.disk?.lacking[this.group] === undefined;
@@ -179,13 +183,13 @@ export class Mirror {
     return this.#primary !== null && this.#disk(this.#primary)!.held !== null;
   }
 
-  /** Returns the servers in the order in which an operator would go on with their copies. */
+  /** Returns the servers in the order in which an operator would choose their replicas, best first. */
   best(): readonly string[] {
     const worth = (server: string) => this.#missing(server) + (this.#disk(server)!.state === "inconsistent" ? 1 : 0);
     return this.servers.toSorted((a, b) => worth(a) - worth(b));
   }
 
-  /** Returns how many confirmed writes the copy of `server` lacks. */
+  /** Returns how many acknowledged writes the replica of `server` lacks. */
   #missing(server: string): number {
     const has = new Set(this.#disk(server)!.writes);
     return this.#confirmed.filter((write) => !has.has(write)).length;
@@ -217,7 +221,7 @@ export class Mirror {
     }
   }
 
-  /** Returns whether the two copies could talk to each other now. */
+  /** Returns whether the two replicas can reach each other now. */
   #inReach(): boolean {
     return !this.cut && this.#deposed === null && this.servers.every((server) => {
       const machine = this.#machine(server);
@@ -244,7 +248,7 @@ export class Mirror {
     if (this.#primary !== null) this.#write(this.#primary);
   }
 
-  /** The resource may have been stopped in any way. Writes that still wait are never confirmed. */
+  /** Demotes each server whose resource has stopped, in whatever way. Its pending writes are never acknowledged. */
   #demote(): void {
     for (const server of [this.#primary, this.#deposed, this.#promotion?.server]) {
       if (server === undefined || server === null || this.#machine(server)?.carries(this.group, this.resource)) {
@@ -282,7 +286,7 @@ export class Mirror {
     this.#lookAll();
   }
 
-  /** Confirms no write on `server` until the engine lets it go on. */
+  /** Acknowledges no write on `server` until the engine allows it to continue. */
   #hold(server: string): void {
     const disk = this.#disk(server)!;
     disk.held = ++this.#holds;
@@ -290,23 +294,23 @@ export class Mirror {
     if (machine) this.look(machine);
   }
 
-  /** The copies find out which of them is older. */
+  /** Reconnects the replicas, and starts a resync if they differ. */
   #meet(): void {
     const [a, b] = this.servers;
-    // Each may have writes of its own. If all of one side were never promised, an operator gives them up.
+    // Both may have writes of their own. If none of one side's were acknowledged, an operator discards that side.
     const source = this.#source(a, b) ?? this.servers.find((server) => this.#missing(server) === 0);
     if (source === undefined) throw new Violation(`${this.group} has two histories of its data`);
     const to = source === a ? b : a;
     // Nothing is copied over data that is in use.
     if (this.#primary === to && !this.#equal(a, b)) return;
     this.#connected = true;
-    // To be connected ends the mark of an old copy, unless it is copied anew.
+    // Connecting clears the outdated mark of a replica, unless it is the target of a resync.
     if (this.#disk(source)!.state === "outdated") this.#disk(source)!.state = "up-to-date";
     if (!this.#equal(a, b)) {
       this.#disk(to)!.state = "inconsistent";
       this.#copying = { untilMs: this.world.nowMs + this.#random.between(...COPY_MS), from: source, to };
     } else if (this.servers.some((server) => this.#disk(server)!.state === "up-to-date")) {
-      // There is nothing to give up any more.
+      // There is nothing left to discard.
       this.#discarded = null;
       for (const server of this.servers) this.#disk(server)!.state = "up-to-date";
     }
@@ -324,7 +328,7 @@ export class Mirror {
     return haveSameData(this.#disk(a)!, this.#disk(b)!);
   }
 
-  /** Returns the server from which is copied; null if each copy has writes of its own. */
+  /** Returns the source of the resync; null if each replica has writes of its own. */
   #source(a: string, b: string): string | null {
     if (this.#discarded !== null) return this.#discarded === a ? b : a;
     const later = laterOf(this.#disk(a)!, this.#disk(b)!, this.#disk(this.#primary ?? ""));
@@ -344,7 +348,7 @@ export class Mirror {
     const disk = this.#disk(server)!;
     if (!machine?.powered || machine.asleep || disk.held !== null || !machine.acts(this.group)) return;
     const other = this.servers.find((one) => one !== server)!;
-    // A write that no disk can take fails.
+    // A write that no disk can store fails.
     const isTaken = this.#connected && this.#inReach() && this.#disk(other)!.state === "up-to-date";
     if (disk.state === "diskless" && !isTaken) return;
     // The lost connection was not noticed yet: one write waits, and the service with it.
@@ -357,14 +361,14 @@ export class Mirror {
     if (this.#connected) {
       for (const other of whole) if (other !== server) this.#disk(other)!.writes.push(...disk.waiting);
     }
-    // What is confirmed after the failure of a disk is promised when its server can't forget the failure.
+    // After a disk failure, a write counts as acknowledged only once the disk's server has persisted the failure.
     const failed = this.servers.find((one) => !whole.includes(one));
     if (failed !== undefined && this.#connected) this.#advance(this.#disk(whole[0]!)!, this.#disk(failed)!.generation);
     if (failed === undefined || !this.#connected || this.#isRemembered(failed)) this.#confirm(disk);
     else disk.waiting = [];
   }
 
-  /** Returns whether the failed disk of `server` was noticed there, and the note of it is on the disk of the agent. */
+  /** Returns whether the agent on `server` has noticed the failure of its mirror disk, and has persisted that. */
   #isRemembered(server: string): boolean {
     const disk = this.#disk(server)!;
     const machine = this.#machine(server);
@@ -372,7 +376,9 @@ export class Mirror {
     return disk.remembered;
   }
 
-  /** Begins a new generation, because another copy lacks writes of this one. `beyond`: only if it has that one. */
+  /**
+   * Begins a new generation, because the other replica lacks writes. Does nothing unless the current one is `beyond`.
+   */
   #advance(disk: MirroredDisk, beyond = disk.generation): void {
     if (disk.generation !== beyond) return;
     disk.former.push(disk.generation);
@@ -384,7 +390,7 @@ export class Mirror {
     disk.waiting = [];
   }
 
-  /** Ends a promotion that nothing holds back any more. Its copy may have failed or be replaced meanwhile. */
+  /** Completes a promotion that is no longer blocked. Its replica may have failed or been replaced meanwhile. */
   #begin(): void {
     const promotion = this.#promotion;
     if (!promotion) return;
@@ -398,9 +404,9 @@ export class Mirror {
   }
 }
 
-// The disk under one copy of mirrored data, and the comparison of two of them.
+// The disk under one replica, and the comparison of two such disks.
 
-/** The copy on one server. It survives the server. */
+/** The replica on one server. It survives a crash of the server. */
 interface MirroredDisk {
   volume: string;
   state: CopyState;
@@ -408,29 +414,32 @@ interface MirroredDisk {
   writes: number[];
   generation: number;
   former: number[];
-  /** The number of the loss for which it holds its writes; null if it does not. */
+  /** The ID of the current hold on its writes; null if writes are not held. */
   held: number | null;
-  /** Writes that are only here and not confirmed yet. */
+  /** Writes that exist only here and are not acknowledged yet. */
   waiting: number[];
   looks: number;
-  /** The last look of which the engine has heard, and the life of that engine. */
+  /** The state that was last reported to the engine, and the agent run that received it. */
   heard: { life: number; state: CopyState } | null;
-  /** The life of the engine that has noticed the failure of this disk; null if none has. */
+  /** The agent run that has noticed the failure of this disk; null if none has. */
   noticed: number | null;
-  /** True if the server can't forget that this disk has failed. */
+  /** True once the server has persisted that this disk failed. */
   remembered: boolean;
   /** True if it has failed at any time. */
   hasFailed: boolean;
-  /** True if it was being copied to when it last failed. DRBD has written that onto the disk before the copy began. */
+  /**
+   * True if it was the target of a resync when it last failed. DRBD records that on the disk before the resync begins.
+   */
   wasHalf: boolean;
   /**
-   * Writes that it missed in its failure, and that were only on a volume which no record named and which is gone. They
-   * are not promised once its server loses its note of the failure too: nothing else could tell of them.
+   * Writes that this disk missed while it had failed, and that existed only on a volume which no data record (the
+   * voters' list of current replicas) named and which is gone. If its server also loses its record of the failure, they
+   * no longer count as acknowledged: nothing else could reveal them.
    */
   onlyNoted: number[];
 }
 
-/** Returns a disk without data on a volume that nobody has seen yet. */
+/** Returns a disk without data, on a new volume. */
 function newDisk(volume: string, state: CopyState, generation: number): MirroredDisk {
   return {
     volume,
@@ -457,7 +466,7 @@ function haveSameData(one: MirroredDisk, other: MirroredDisk): boolean {
     one.state !== "inconsistent" && other.state !== "inconsistent";
 }
 
-/** Returns the disk that DRBD takes for the later one; null if each has writes of its own. */
+/** Returns the disk that DRBD considers newer; null if each has writes of its own. */
 function laterOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | undefined): MirroredDisk | null {
   if (other.former.includes(one.generation) || one.generation === 0) return other;
   if (one.former.includes(other.generation) || other.generation === 0) return one;
@@ -466,24 +475,24 @@ function laterOf(one: MirroredDisk, other: MirroredDisk, inUse: MirroredDisk | u
   return inUse ?? (one.writes.length >= other.writes.length ? one : other);
 }
 
-/** A server that wants to use mirrored data, and waits for the engine. */
+/** A server that is becoming primary, and waits for the engine. */
 interface Promotion {
   server: string;
   done: Promoted;
 }
 
-/** Hears how a promotion has ended: `problem` is left out if the server uses the data now. */
+/** Receives the result of a promotion: `problem` is absent on success. */
 type Promoted = (problem?: string) => void;
 
-// The times of the simulated mirror, in milliseconds. A pair is a range from which one is drawn.
+// The times of the simulated mirror, in milliseconds. A pair is the range of a random value.
 
-/** The interval between two looks at the link, and between two writes of the service. */
+/** The interval between checks of the link, and between writes of the service. */
 const STEP_MS = 50;
-/** The time until a lost connection is noticed, until two copies meet again, and of a copy run. */
+/** The time until a lost connection is noticed, the time until the replicas reconnect, and the duration of a resync. */
 const NOTICE_MS: readonly [number, number] = [100, 3_000];
 const MEET_MS: readonly [number, number] = [50, 1_500];
 const COPY_MS: readonly [number, number] = [50, 4_000];
 /** The time from the failure of a disk to the end of the connection. */
 const DROP_MS: readonly [number, number] = [0, 900];
-/** The time from a look of the agent at the mirror until the engine hears of it. */
+/** The time from the agent's poll of the mirror until the engine gets the result. */
 const LOOK_MS: readonly [number, number] = [1, 60];

@@ -1,7 +1,7 @@
 /**
- * The network between the servers. Single directions can be cut, and heartbeats are lost, doubled and delayed. Each
- * link has its own random numbers, and draws the same number of them for every heartbeat. So the events on one link do
- * not depend on another.
+ * Simulates the network between the servers. Each direction of a link can be cut, and heartbeats are lost, duplicated
+ * and delayed. Each link has its own random generator and takes the same number of values from it for every heartbeat,
+ * so the events on one link do not depend on another.
  *
  * @module
  */
@@ -18,12 +18,12 @@ export interface Weather {
 /** The additional delay of a link that is not slow. */
 const PROMPTLY: readonly [number, number] = [0, 0];
 
-/** The weather of a good network. */
+/** A network without faults. */
 export const CLEAR: Weather = { loss: 0, duplicates: 0, delayMs: [0.2, 2] };
 
 interface Link {
   cut: boolean;
-  /** The delay of the link in addition to the weather. */
+  /** The delay of this link, in addition to that of the whole network. */
   lateMs: readonly [number, number];
   random: Random;
 }
@@ -37,19 +37,19 @@ export class Network {
 
   constructor(private readonly streams: Streams) {}
 
-  /** Cuts the way from `from` to `to`. */
+  /** Cuts the link from `from` to `to`, in that direction only. */
   cut(from: string, to: string): void {
     this.#link(from, to).cut = true;
   }
 
-  /** Connects the way from `from` to `to` again. */
+  /** Restores the link from `from` to `to`. */
   mend(from: string, to: string): void {
     this.#link(from, to).cut = false;
   }
 
   /**
-   * Delays everything that `from` sends to `to` by `lateMs`. The delay is drawn for each heartbeat, so they overtake
-   * each other.
+   * Delays everything that `from` sends to `to` by `lateMs`. The delay is random for each heartbeat, so they can be
+   * reordered.
    */
   delay(from: string, to: string, lateMs: readonly [number, number]): void {
     this.#link(from, to).lateMs = lateMs;
@@ -60,7 +60,7 @@ export class Network {
     for (const links of this.#links.values()) for (const link of links.values()) link.lateMs = PROMPTLY;
   }
 
-  /** Connects all ways again. */
+  /** Restores all links. */
   heal(): void {
     for (const links of this.#links.values()) for (const link of links.values()) link.cut = false;
   }
@@ -90,9 +90,7 @@ export class Network {
   }
 }
 
-// A service outside the servers, and which servers reach it.
-
-/** A service that each server can or can't reach. */
+/** The base of external services, such as the witness, that each server may or may not be able to reach. */
 export class Reach {
   readonly #unreached = new Set<string>();
 

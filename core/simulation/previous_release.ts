@@ -1,6 +1,7 @@
 /**
- * Servers of 0.2.0, the last release without pauses. They run that release's own engine if the world has it, and
- * otherwise this one, from which all that is new is kept.
+ * Simulates servers that run 0.2.0, the last release that can't pause groups. They run that release's own engine if the
+ * world has loaded it, and otherwise the current engine. These functions strip newer features from the engine's input
+ * and output.
  *
  * @module
  */
@@ -8,7 +9,7 @@ import type { Event } from "../cluster/events.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
 
-/** Returns the same configuration as that release reads it. It gives a mirror no long lease. */
+/** Returns the configuration as 0.2.0 reads it. That release gives a mirrored group no long lease. */
 export function previousSpec(spec: ClusterSpec): ClusterSpec {
   const groups = spec.groups.map(({ maxPauseMs: _, endsAtOnce, ...group }) =>
     endsAtOnce && !group.mirrored ? { ...group, endsAtOnce } : group
@@ -16,7 +17,7 @@ export function previousSpec(spec: ClusterSpec): ClusterSpec {
   return { ...spec, groups, monitors: spec.monitors.map(({ adaptive: _, ...monitor }) => monitor) };
 }
 
-/** Returns a heartbeat without the fields that it neither sends nor reads. */
+/** Returns a heartbeat without the fields that 0.2.0 neither sends nor reads. */
 export function previousHeartbeat({ waivers: _, groups, ...known }: Heartbeat): Heartbeat {
   const older = Object.entries(groups).map((
     [name, { paused: _paused, waives: _waives, incidents: _incidents, ...news }],
@@ -24,7 +25,7 @@ export function previousHeartbeat({ waivers: _, groups, ...known }: Heartbeat): 
   return { ...known, groups: Object.fromEntries(older) };
 }
 
-/** Returns the event that its agent would have made. */
+/** Returns the event that an agent of 0.2.0 would have produced. */
 export function previousEvent(event: Event): Event {
   if (event.type === "heartbeat") return { ...event, heartbeat: previousHeartbeat(event.heartbeat) };
   if (event.type === "file") return { ...event, spec: previousSpec(event.spec) };

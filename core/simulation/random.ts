@@ -1,5 +1,5 @@
 /**
- * Seeded random numbers: the same seed gives the same history.
+ * Seeded random numbers for the simulator: the same seed reproduces the same run.
  *
  * @module
  */
@@ -36,8 +36,8 @@ export class Random {
 }
 
 /**
- * Returns the generator for a name. Each consumer has its own, so that one more or less does not change the numbers of
- * the others.
+ * Returns the generator for a name. Each consumer has its own, so that adding or removing a consumer does not change
+ * the numbers of the others.
  */
 export type Streams = (name: string) => Random;
 
@@ -45,7 +45,7 @@ export type Streams = (name: string) => Random;
 export function seedOf(seed: number, name: string): number {
   let hash = (0x811c9dc5 ^ seed) >>> 0;
   for (let i = 0; i < name.length; i++) hash = Math.imul(hash ^ name.charCodeAt(i), 0x01000193) >>> 0;
-  // FNV gives similar names similar results.
+  // FNV hashes similar names to similar values, so mix the bits further.
   hash = Math.imul(hash ^ (hash >>> 16), 0x7feb352d) >>> 0;
   hash = Math.imul(hash ^ (hash >>> 15), 0x846ca68b) >>> 0;
   return (hash ^ (hash >>> 16)) >>> 0;

@@ -1,6 +1,7 @@
 /**
- * The interfaces through which the parts of a simulated world see it and its servers. `World` and `Machine` contain
- * these parts, so the parts can't import them.
+ * The interfaces through which the parts of the simulator (network, witness, cloud, ...) access the simulated world and
+ * its servers. `World` and `Machine` contain these parts, so the parts can't import them. *True time* is the
+ * simulation's global time, as opposed to a machine's clock.
  *
  * @module
  */
@@ -14,31 +15,33 @@ import type { Streams } from "./random.ts";
 
 /** A server as the network, the stores and the cloud see it. */
 export interface Server {
-  /** The groups of which a copy runs since before the installation. */
+  /** The groups whose service was already running here before Baton was installed. */
   readonly preexisting: Map<string, Preexisting>;
   readonly name: string;
-  /** The name that its agent uses. */
+  /** The server name that its agent uses. */
   readonly as: string;
-  /** True if it has the name of another server. */
+  /** True if it uses the name of another server without replacing it. */
   readonly poses: boolean;
-  /** Changes when the process starts and when it ends, so that answers to an earlier process reach nobody. */
+  /**
+   * Identifies the agent's run. Changes at each start and exit, so that responses to an earlier process are dropped.
+   */
   readonly life: number;
-  /** The key that its agent runs with. */
+  /** The cluster key that its agent runs with. */
   readonly key: number;
-  /** The newest cluster version of its agent. */
+  /** The newest cluster version that its agent supports. */
   readonly speaks: number;
   readonly engine: Engine | null;
   readonly running: boolean;
   readonly paused: boolean;
   /** True while the agent writes to its disk. */
   readonly writes: boolean;
-  /** The remaining time for which it will not run, in milliseconds. */
+  /** The remaining time of its stall, in milliseconds. */
   readonly pausedForMs: number;
   readonly pausedUntilMs: number;
   readonly retired: boolean;
   readonly powered: boolean;
   readonly clockMs: number;
-  /** The file that it runs with. */
+  /** The configuration that its agent runs with. */
   readonly spec: ClusterSpec;
   /** The configuration that it has committed. */
   readonly file: ClusterSpec;
@@ -47,14 +50,14 @@ export interface Server {
   readonly monitors: ReadonlySet<string>;
   /** The rate of its clock in true time. */
   readonly rate: number;
-  /** True if the whole machine stands still, and not only its agent. */
+  /** True if the whole machine sleeps, as opposed to a stall of its agent. */
   readonly asleep: boolean;
   /** True if its agent is started with `--no-power`. */
   readonly noPower: boolean;
-  /** True if its agent is of 0.2.0, the last release without pauses. */
+  /** True if its agent is release 0.2.0, the last one that can't pause groups. */
   readonly isPrevious: boolean;
   readonly boots: number;
-  /** The true time for which the machine has not stood still. */
+  /** The true time for which the machine has not slept. */
   readonly uptimeMs: number;
   /** Returns whether something of the group is up here, fenced or not. */
   active(group: string): boolean;
@@ -62,11 +65,11 @@ export interface Server {
   acts(group: string): boolean;
   /** Returns all resources that can act here. */
   resources(): Iterable<[resource: string, group: string]>;
-  /** The place of the witness that it asks. */
+  /** The location of the witness that it uses. Each number stands for a separate set of records. */
   readonly place: number;
-  /** Returns whether a verdict of the monitor waits for the agent. Its next check begins only afterwards. */
+  /** Returns whether a verdict of the monitor is queued for the agent. Its next check begins only afterwards. */
   holdsVerdict(monitor: string): boolean;
-  /** Returns whether an event of this type waits for the agent. */
+  /** Returns whether an event of this type is queued for the agent. */
   holdsEvent(type: Event["type"]): boolean;
   /** Returns whether the resource is up here. */
   carries(group: string, resource: string): boolean;
@@ -74,9 +77,9 @@ export interface Server {
   guarded(group: string): boolean;
   /** The state of its agent on the disk; null if there is nothing, or if it was lost. */
   readonly disk: DurableState | null;
-  /** Passes an event to the engine and carries out the result. */
+  /** Passes an event to the engine and executes the resulting commands. */
   deliver(event: Event): Output | undefined;
-  /** Runs something when this machine has run for `ms`. */
+  /** Runs a callback after this machine has been awake for `ms`. */
   after(ms: number, run: () => void): void;
   /** Boots the machine if necessary and starts the agent. */
   start(): void;
@@ -91,9 +94,9 @@ export interface Scene {
   readonly machines: readonly Server[];
   /** The source of all random numbers. */
   readonly streams: Streams;
-  /** Runs something when `ms` of true time have passed. */
+  /** Runs a callback after `ms` of true time. */
   after(ms: number, run: () => void): void;
-  /** Reports something that happened to a machine and that no engine reports. */
+  /** Adds to the trace something that happened to a machine and that no engine reports. */
   note(machine: Server, text: string): void;
   restartLater(machine: Server): void;
 }

@@ -1,9 +1,9 @@
 /**
- * The services of the groups, and the monitors that ask them. A service answers some time after its start command has
- * returned, and may crash or flap. Two invariants hold, judged by the service:
+ * Simulates the services of the groups, and the monitors that check them. A service responds some time after its start
+ * command has returned, and may crash or flap. Two invariants are checked against the service's real state:
  *
- * - A group is called online, and a resource behind a check is started, only when the monitors have passed since the
- *   start, or their time is over.
+ * - A group is reported online, and a resource that follows a `check` is started, only when the monitors have passed
+ *   since the start, or their grace period is over.
  * - A service that is only slow to start is not recovered.
  *
  * @module
@@ -19,7 +19,7 @@ import { Violation } from "./trace.ts";
 /** The time between two checks while a start waits for them, and at other times. */
 const GRACE_LOOK_MS = 100;
 const LOOK_MS = 500;
-/** The number of the failure. */
+/** The error code of a failed check. */
 const NO_ANSWER = 6;
 
 /** The service of a group on one machine, since its latest start. */
@@ -37,17 +37,17 @@ interface Service {
 export class Services {
   /** The range of the time from a start until the service answers, in milliseconds. */
   startMs: readonly [number, number] = [0, 0];
-  /** The number of the next starts after which the service never answers. */
+  /** How many of the next starts produce a service that never responds. */
   failingStarts = 0;
   /** The range of the time until a monitor of a server gives its first verdict, in milliseconds. */
   firstVerdictMs: readonly [number, number] = [0, 0];
   /** Group -> until when every other check of its service fails, wherever it runs; in true time. */
   readonly flapsUntilMs = new Map<string, number>();
-  /** The result of a check, if somebody else decides it. Then monitors only check until they have passed. */
+  /** If set, decides the result of each check. Monitors then only check until they have passed. */
   verdicts: ((machine: Server, monitor: string) => EngineVerdict["status"]) | null = null;
   /** Machine and group -> the service. */
   readonly #services = new Map<string, Service>();
-  /** Machine and monitor -> the run of its checks. */
+  /** Machine and monitor -> its current series of checks. */
   readonly #runs = new Map<string, { grace: boolean }>();
   readonly #random: Random;
   readonly #passes: Passes;
@@ -57,7 +57,7 @@ export class Services {
     this.#passes = new Passes(world);
   }
 
-  /** Follows a command of an engine, before the machine carries it out. */
+  /** Observes a command of an engine, before the machine executes it. */
   ordered(machine: Server, command: Command): void {
     if (command.do === "activate") this.#activate(machine, command.group, command.resource);
     else if (command.do === "monitor") this.#monitor(machine, command);
@@ -98,7 +98,7 @@ export class Services {
       const waits = ({ checks }: MonitorSpec) => checks !== undefined && before.includes(checks.resource);
       return this.verdicts ? undefined : this.#expectPassed(machine, group, "gets its address", waits);
     }
-    // The service is what comes before the address.
+    // The service consists of the resources before the address.
     if (resources.slice(0, Math.max(0, index)).some(({ address }) => address)) return;
     // Nobody would notice that a service without a monitor has crashed.
     if (!machine.spec.monitors.some((monitor) => groupOf(monitor) === group)) return;
@@ -133,7 +133,7 @@ export class Services {
       const status = waits ? undefined : this.#check(machine, name, group);
       if (status === "normal") passes += 1;
       const proves = status === "normal" && passes < (monitor.successes ?? 1);
-      // Nothing makes a monitor of a server fail that has passed.
+      // A server-level monitor that has passed never fails here, so it needs no further checks.
       const goesOn = !this.verdicts && (group !== undefined || waits);
       if (run.grace || proves || goesOn) machine.after(run.grace ? GRACE_LOOK_MS : LOOK_MS, look);
     };
@@ -175,29 +175,32 @@ export class Services {
   }
 }
 
-/** Returns the group whose service a monitor with a grace asks; undefined for any other monitor. */
+/** Returns the group whose service a monitor checks, if the monitor has a grace period; otherwise undefined. */
 function groupOf(monitor: MonitorSpec | undefined): string | undefined {
   const target = monitor?.graceMs === undefined ? undefined : monitor.recovery.target;
   return target && "group" in target ? target.group : undefined;
 }
 
-// The invariants about the passes of monitors, judged by the verdicts that each engine got:
+// The invariants about monitors, checked against the verdicts that each engine has received:
 //
-// - A monitor is called normal, and its recovery begins anew, only after `successes` passes in a row.
-// - A group goes back only to a server on which the monitors that it needs have passed.
+// - A monitor is reported normal, and its recovery steps are reset, only after `successes` passes in a row.
+// - A group fails back only to a server on which the monitors that it needs have passed.
 
-/** The facts about one life of an agent. */
+/** What is tracked for one run of an agent. */
 interface Agent {
   life: number;
   /** Monitor -> its passes in a row. */
   passes: Map<string, number>;
-  /** The monitors that have begun a recovery, and have not been well since. */
+  /** The monitors that have begun a recovery, and have not been healthy since. */
   recovering: Set<string>;
-  /** Server and group -> when the agent last got a heartbeat that was sent while that server was fit, on its clock. */
+  /**
+   * Server and group -> when, on its own clock, the agent last received a heartbeat that was sent while that server was
+   * fit for the group (the monitors that it needs had passed).
+   */
   fitMs: Map<string, number>;
 }
 
-/** Follows the monitors of all servers. */
+/** Tracks the monitors of all servers. */
 class Passes {
   readonly #agents = new Map<Server, Agent>();
   /** Incarnation -> sequence number of a heartbeat -> the groups for which its sender was not fit then. */
@@ -263,12 +266,12 @@ function isWell({ spec }: Server, { passes }: Agent, monitor: string): boolean {
   return (passes.get(monitor) ?? 0) >= (spec.monitors.find(({ name }) => name === monitor)?.successes ?? 1);
 }
 
-// A service that fails: its monitor finds an error again and again for a while, and then finds that all is well.
+// An injected service fault: a monitor reports errors for a while, and then passes again.
 
 /** The time between two verdicts, in milliseconds. */
 const FAULT_LOOK_MS = 400;
 
-/** The extent of the failure. */
+/** The parameters of a service fault. */
 export interface ServiceFault {
   /** Name of the monitor. */
   monitor: string;
@@ -277,7 +280,7 @@ export interface ServiceFault {
   times: number;
 }
 
-/** Makes the monitor of `machine` find an error for this long, wherever and whenever it runs there. */
+/** Makes a monitor of `machine` report the fault. A verdict is skipped if the monitor is not running when it is due. */
 export function failService(
   world: Scene & { readonly serviceFaults: Set<ServiceFault> },
   machine: Server,

@@ -1,6 +1,6 @@
 /**
- * A server on which every step takes time. Events wait in a row, and the server reads the clock when it handles one. It
- * notices the end of a lease within one step, because every step checks for it.
+ * Simulates an overloaded server, on which every engine step takes time. Events wait in a queue, and the server reads
+ * the clock when it handles one. It notices the expiry of a lease within one step, because every step checks for it.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { canWait, type Event } from "../cluster/events.ts";
 import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
 import type { Server } from "./scene.ts";
 
-/** The row of one server. */
+/** The event queue of one server. */
 export class SlowProcessor {
   /** The duration of a step, in milliseconds; 0 if the server is not slow. */
   stepMs = 0;
@@ -26,20 +26,24 @@ export class SlowProcessor {
     return this.stepMs > 0 || this.#row.length > 0;
   }
 
-  /** Takes an event. */
+  /** Queues an event. */
   take(event: Event): undefined {
-    // An agent asks the tie-breaker again only when it has taken in the answer (`core/agent/votes/tie_breakers.ts`).
+    // An agent probes the tie-breaker again only when it has processed the last result
+    // (`core/agent/votes/tie_breakers.ts`).
     const once = event.type === "tick" || event.type === "tie-breaker";
     if (once && this.#row.some(({ type }) => type === event.type)) return undefined;
     if (event.type === "heartbeat" && this.#known(event.heartbeat)) return undefined;
-    // The driver looks for a suspension before anything else.
+    // The agent's driver checks whether the machine has slept before anything else.
     if (event.type === "suspended") this.#row.unshift(event);
     else this.#row.push(event);
     this.#turn();
     return undefined;
   }
 
-  /** Of the waiting heartbeats, the agent takes the latest of each incarnation (`core/agent/inbox.ts`). */
+  /**
+   * Merges a heartbeat with a queued one of the same incarnation, keeping the newer (`core/agent/inbox.ts`). Returns
+   * false if none is queued.
+   */
   #known(heartbeat: Heartbeat): boolean {
     const same = this.#row.findIndex((event) => event.type === "heartbeat" && ofOneLife(event.heartbeat, heartbeat));
     const waiting = this.#row[same];
@@ -48,17 +52,17 @@ export class SlowProcessor {
     return true;
   }
 
-  /** Returns whether a verdict of the monitor waits. */
+  /** Returns whether a verdict of the monitor is queued. */
   holds(monitor: string): boolean {
     return this.#row.some((event) => event.type === "verdict" && event.monitor === monitor);
   }
 
-  /** Returns whether an event of this type waits. */
+  /** Returns whether an event of this type is queued. */
   holdsEvent(type: Event["type"]): boolean {
     return this.#row.some((event) => event.type === type);
   }
 
-  /** Drops everything, because the process has ended. */
+  /** Drops everything, because the process has exited. */
   abandon(): void {
     this.#row = [];
     this.#turning = false;
@@ -71,7 +75,9 @@ export class SlowProcessor {
     this.machine.after(this.stepMs, () => this.#next(life));
   }
 
-  /** Removes the events of one step: those that can wait, answers first, and the next one that can't. */
+  /**
+   * Dequeues the batch for one step: the leading events that can wait, heartbeats last, and the first one that can't.
+   */
   #gathered(): Event[] {
     const end = this.#row.findIndex((event) => !canWait(event));
     const waiting = this.#row.splice(0, end === -1 ? Infinity : end);

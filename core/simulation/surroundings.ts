@@ -7,7 +7,7 @@ import type { Services } from "./services.ts";
 import type { WitnessStore } from "./witness_store.ts";
 import type { WorkScene } from "./work.ts";
 
-/** The world as a machine sees it. */
+/** The part of the simulated world that a `Machine` uses. `World` contains the machines, so they can't import it. */
 export interface Surroundings extends WorkScene {
   readonly witness: WitnessStore;
   readonly previousEngine: typeof Engine;
@@ -15,11 +15,11 @@ export interface Surroundings extends WorkScene {
   readonly services: Services | null;
   /** The probability that a machine loses its power during a write to disk. */
   readonly tearing: number;
-  /** The time from a reboot until the agent runs again. Null: as after any other way down. */
+  /** The time from a reboot until the agent runs again. Null: the same as after a crash. */
   readonly rebootMs: number | null;
-  /** True if events that wait for a slow processor share a step. */
+  /** True if a slow processor handles several queued events in one step. */
   readonly gathers: boolean;
-  /** Returns the seed for the engine of one life. */
+  /** Returns the seed for the engine of one agent run. */
   seedFor(life: string): number;
   broadcast(from: Server, heartbeat: Heartbeat): void;
   observe(machine: Server, event: Event, output: Output, isBeforeStep?: boolean): void;

@@ -1,6 +1,7 @@
 /**
- * The releases of dead man's switches on one machine. As in the agent, a switch has one only while its group is up,
- * with no order in flight and no open change in the cloud.
+ * Simulates the early release by a dead man's switch: once it has stopped the group of a dead agent, it notifies the
+ * other servers, so that they need not wait for the detection time. As in the real agent, a switch may send a release
+ * only while its group is up, with no command in flight and no unconfirmed change in the cloud.
  *
  * @module
  */
@@ -8,12 +9,12 @@ import type { SwitchRelease } from "../cluster/protocol/message.ts";
 import type { Network } from "./network.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The shares of the switches that fail to send, that send late, and whose release somebody records and sends again. */
+/** The shares of releases that are not sent, that are sent late, and that an attacker records and replays. */
 export interface ReleaseFaults {
   fails: number;
   late: number;
   recorded: number;
-  /** The share of those that fire beside their agent. Absent: none. */
+  /** The share of switches that fire although their agent is running. Default: none. */
   fires?: number;
 }
 
@@ -24,7 +25,10 @@ export interface ReleaseScene extends Scene {
   readonly releases: ReleaseFaults | null;
 }
 
-/** A late release takes up to so many detection times, and a recorded one is sent again so often within `RECORDED`. */
+/**
+ * A late release is delayed by up to `MAX_DELAY_DETECTIONS` detection times. A recorded one is replayed `REPLAYS` times
+ * within `WINDOW_DETECTIONS` detection times.
+ */
 const LATE = 2;
 const RECORDED = 10;
 const REPLAYS = 20;
@@ -32,7 +36,7 @@ const REPLAYS = 20;
 /** The releases on one machine. */
 export class SwitchReleases {
   readonly #settled = new Map<string, SwitchRelease>();
-  /** Group -> when its changes in the cloud were sent that have not succeeded, in true time. */
+  /** Group -> the true times at which its cloud changes were sent that have not succeeded yet. */
   readonly #open = new Map<string, Set<{ sentMs: number }>>();
 
   /** `takeDown` runs the commands of a group's switch. */
@@ -42,7 +46,7 @@ export class SwitchReleases {
     private readonly takeDown: (group: string) => void,
   ) {}
 
-  /** Notes that all resources of the group are up. */
+  /** Records that all resources of the group are up, so that its switch may send a release. */
   settle(group: string): void {
     const release = this.world.releases && this.machine.engine?.switchRelease(group);
     if (!release) return;
@@ -53,7 +57,7 @@ export class SwitchReleases {
     machine.after(random.between(0, RECORDED * machine.spec.timing.detectionMs), () => this.#fireBeside(release));
   }
 
-  /** Lets a switch that was held up fire although its agent lives. It sends nothing, and tells the agent. */
+  /** Fires a delayed switch although its agent is running. It sends no release, and notifies the agent. */
   #fireBeside(release: SwitchRelease): void {
     const { machine, world } = this;
     const { group } = release;
@@ -65,24 +69,24 @@ export class SwitchReleases {
     machine.deliver({ type: "switch-fired", group });
   }
 
-  /** Notes that an order for the group begins, or that its switch is gone. */
+  /** Withdraws the release, because a command for the group begins or its switch is gone. */
   unsettle(group: string): void {
     this.#settled.delete(group);
   }
 
-  /** Notes that the machine is off. */
+  /** Records that the machine is off. */
   clear(): void {
     this.#settled.clear();
   }
 
-  /** Notes that a change is sent to the cloud. Returns what to call when it has succeeded. */
+  /** Records that a change is sent to the cloud. Returns the function to call when it has succeeded. */
   sent(group: string): () => void {
     const [call, open] = [{ sentMs: this.world.nowMs }, this.#open.get(group) ?? new Set<{ sentMs: number }>()];
     this.#open.set(group, open.add(call));
     return () => void open.delete(call);
   }
 
-  /** Notes that the agent has died. Returns what the switch does when the group is down. */
+  /** Records that the agent has died. Returns the function that the switch calls when the group is down. */
   died(group: string): () => void {
     const release = this.#settled.get(group);
     this.unsettle(group);

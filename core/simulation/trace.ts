@@ -1,5 +1,5 @@
 /**
- * The trace of a simulated history.
+ * The trace of a simulation run: the log of what each engine decided and what happened to each machine.
  *
  * @module
  */
@@ -8,13 +8,13 @@ import { sentenceOf } from "../sentences/reason.ts";
 
 /** A line of the trace: a reason of an engine, or something that happened to its machine. */
 export interface Line {
-  /** True time since the world began. */
+  /** The time since the simulation began. */
   ms: number;
   server: string;
   reason: Reason | Told;
 }
 
-/** A message of the world itself. */
+/** A message from the simulator itself. */
 interface Told {
   kind: "world";
   code: "world";
@@ -23,7 +23,7 @@ interface Told {
   group?: never;
 }
 
-/** Returns a line as a sentence. */
+/** Returns the message of a line. */
 export function textOf({ reason }: Line): string {
   return reason.kind === "world" ? reason.text : sentenceOf(reason);
 }

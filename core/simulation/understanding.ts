@@ -1,7 +1,7 @@
 /**
- * Decides which servers understand each other. There are servers with another key, paths that only let small packets
- * through, servers with the name of another one, and heartbeats that can't be true. The engine gets the events that the
- * agent would make of such packets.
+ * Simulates heartbeats that arrive but are unusable: a sender with a different cluster key, a path that only passes
+ * small packets, a second server with the same name, or forged content. The engine gets the same events that the real
+ * agent would produce for such packets, mostly of the type `unclear`.
  *
  * @module
  */
@@ -18,14 +18,14 @@ const MESSAGES: Readonly<Record<Obscurity, string>> = {
   content: "its heartbeats can't be read",
 };
 
-/** A time that nobody lives to see, in milliseconds. A forged heartbeat acknowledges it. */
+/** A time far in the future, in milliseconds. A forged heartbeat acknowledges it. */
 const FUTURE_MS = 1e15;
 
-/** The fate of heartbeats on their way. */
+/** Turns each sent heartbeat into the event that its receiver gets. */
 export class Understanding {
-  /** The ways, `a>b`, on which only small packets pass. */
+  /** The paths, `a>b`, on which only small packets pass. */
   readonly #narrow = new Set<string>();
-  /** The latest heartbeat of each server (of) that each other one (by) has received, understood or not: by -> of. */
+  /** Receiver -> sender -> the incarnation and time of the latest heartbeat received, whether usable or not. */
   readonly #heard = new Map<string, Map<string, Moment>>();
   readonly #latest = new Map<string, Heartbeat>();
 
@@ -38,7 +38,7 @@ export class Understanding {
     this.#narrow.clear();
   }
 
-  /** Sends `heartbeat` now. Returns the function for its arrival; undefined if nobody sends to this server. */
+  /** Records that `heartbeat` is sent now. Returns the function that delivers it; undefined if `to` is an impostor. */
   sent(from: Server, to: Server, heartbeat: Heartbeat): (() => void) | undefined {
     this.#latest.set(from.name, heartbeat);
     // The others know the address of the first server with this name, and send there.
@@ -56,7 +56,7 @@ export class Understanding {
     };
   }
 
-  /** Sends a heartbeat in the name of `from` that can't be true. Its author has the key. */
+  /** Sends an authenticated heartbeat in the name of `from`, with an impossible acknowledgement. */
   forge(from: string, to: Server): void {
     const heartbeat = this.#latest.get(from);
     const ack = heartbeat?.acks[to.name];
@@ -71,7 +71,7 @@ export class Understanding {
     else this.#heard.set(by.name, new Map([[of.name, moment]]));
   }
 
-  /** Handles a heartbeat of a second server with the same name. The second server is told so. */
+  /** Handles a heartbeat from a second server with the same name. Both it and the receiver learn of the conflict. */
   #pose(from: Server, to: Server, echo: Moment): void {
     if (!to.running) return;
     to.deliver(unclear(from.as, "name"));
@@ -79,7 +79,7 @@ export class Understanding {
   }
 }
 
-/** Returns what a release reads of a heartbeat. It drops the fields that it does not know. */
+/** Returns a heartbeat as the receiver's release reads it, without the fields that it does not know. */
 function readBy({ speaks }: Server, heartbeat: Heartbeat): Heartbeat {
   if (speaks > FIRST_VERSION) return heartbeat;
   const { version: _, groups, ...known } = heartbeat;

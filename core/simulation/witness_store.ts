@@ -1,6 +1,7 @@
 /**
- * The store behind a witness. It has one record for each group, and a client must know its version to replace it. Every
- * operation is atomic, and versions never repeat. Requests and answers can get lost, or be late.
+ * Simulates the store behind a witness, and the tie-breaker. The store has one record for each group, which a client
+ * can replace only if it knows the current version. Every operation is atomic, and versions never repeat. Requests and
+ * responses can be lost or late.
  *
  * @module
  */
@@ -9,16 +10,16 @@ import { Reach } from "./network.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 
-/** The fate of requests to the store. The shares exclude each other, in this order. */
+/** The latency and fault rates of the store. The faults are mutually exclusive, and apply in this order. */
 export interface WitnessManners {
-  /** The time limit of a request. Left out: the time of a lease. */
+  /** The time limit of a request. Default: the lease time. */
   limitMs?: number;
   latencyMs: [number, number];
   /** Share of requests that never arrive. */
   lost: number;
-  /** Share of requests whose answer is lost after they were carried out. */
+  /** Share of requests whose answer is lost after they were executed. */
   replyLost: number;
-  /** Share of requests that are carried out only after the sender has given up, and how long after they were sent. */
+  /** Share of requests that are executed only after the sender has given up, and how long after they were sent. */
   slow: number;
   slowMs: [number, number];
   /** Share of requests that are refused at once. */
@@ -50,7 +51,7 @@ const MAX_PAST = 8;
 
 /** The store. */
 export class WitnessStore extends Reach {
-  /** The generations whose stamp was in a record that was deleted. */
+  /** The configuration generations whose stamp (the revision stored in a record) was lost with a deleted record. */
   readonly deletedStamps = new Set<number>();
   lostRecords = 0;
   manners: WitnessManners = { ...PROMPT };
@@ -87,11 +88,14 @@ export class WitnessStore extends Reach {
     this.#keep(group, null);
   }
 
-  /** Carries out a request of `machine` and answers it within the lease time, while its process lives. A slow one is answered again. */
+  /**
+   * Executes a request of `machine` and responds within the time limit, unless its agent has exited. A slow request
+   * gets a timeout first, and its real result later.
+   */
   ask(machine: Server, question: Question): void {
     const { world, manners } = this;
     const random = this.#random(machine.name);
-    // Every request draws all values, so that other manners don't change later ones.
+    // Every request consumes all random values, so that changed conditions don't shift those of later requests.
     const [kind, stale, latencyMs, slowMs] = [
       random.next(),
       random.chance(manners.stale),
@@ -160,9 +164,9 @@ export class WitnessStore extends Reach {
   }
 }
 
-// The tie-breaker as the servers see it. They ask it at intervals, and it answers those that reach it.
+// The simulated tie-breaker. The servers probe it periodically, and it responds to those that can reach it.
 
-/** The longest time between two questions, in milliseconds. */
+/** The longest interval between two probes. */
 const MAX_INTERVAL_MS = 1_000;
 
 /** The tie-breaker, and which servers reach it. */
@@ -171,7 +175,7 @@ export class TieBreaker extends Reach {
     super();
   }
 
-  /** Asks for `machine` again and again. */
+  /** Starts the periodic probes of `machine`. */
   askFor(machine: Server): void {
     const { world } = this;
     const everyMs = Math.min(MAX_INTERVAL_MS, world.spec.timing.leaseMs / 4);

@@ -1,7 +1,8 @@
 /**
- * The work of resources on one machine. It knows which resources are really up, and carries out the engine's commands.
- * The machine's manners determine how long the work takes and whether it fails. For each group only the latest command
- * counts. All stops are runs of the real executor (`group_host.ts`).
+ * Simulates the operations on the resources of one machine. It tracks which resources are really up, and executes the
+ * engine's commands. The machine's `conditions` determine how long an operation takes and whether it fails. For each
+ * group only the latest command counts. All stops run the real executor (`group_host.ts`). Each group has a dead man's
+ * switch, which stops it if the agent dies or hangs.
  *
  * @module
  */
@@ -19,17 +20,17 @@ import type { Scene, Server } from "./scene.ts";
 import { type ReleaseScene, SwitchReleases } from "./switch_release.ts";
 import { switchWaitsMs } from "../cluster/freeze/restarts.ts";
 
-/** Work that fails the next few times, whatever the manners say: resource -> remaining failures. */
+/** Operations that fail the next few times, regardless of the machine's conditions: resource -> remaining failures. */
 export interface Trouble {
-  /** New resources with a mistake: each start fails half-way, and so does each planned stop or sweep after it. */
+  /** Misconfigured new resources: each start fails half-way, and so does each later planned stop or startup cleanup. */
   mistakes: Set<string>;
   activate: Map<string, number>;
   deactivate: Map<string, number>;
-  /** Group -> remaining failures of its sweep. */
+  /** Group -> remaining failures of its startup cleanup. */
   sweep: Map<string, number>;
   /** Monitor -> remaining failures of its recovery scripts. */
   script: Map<string, number>;
-  /** Resource -> how many more times it does not end in time. */
+  /** Resource -> how many more of its operations time out. */
   stall: Map<string, number>;
   /** Group -> how many more times its dead man's switch can't be armed. */
   guard: Map<string, number>;
@@ -37,32 +38,32 @@ export interface Trouble {
   cleanup: Map<string, number>;
 }
 
-/** The world as the work on a machine sees it. */
+/** The part of the simulated world that {@linkcode Work} uses. */
 export interface WorkScene extends ReleaseScene, TerminationScene {
   readonly invariants: Invariants;
   /** Null if the routes of addresses are not simulated. */
   readonly cloud: Cloud | null;
   /** Group -> its mirrored data. */
   readonly mirrors: ReadonlyMap<string, Mirror>;
-  /** The share of the starts of checked services that are reported before their job has ended. */
+  /** The share of starts of services with a `check` that are reported before their start job has finished. */
   readonly unfinishedStarts: number;
 }
 
-/** The duration of a look at a frozen group, and of arming or disarming a dead man's switch. */
+/** The duration of inspecting a frozen group, and of arming or disarming a dead man's switch. */
 const LOOK_MS: readonly [number, number] = [1, 60];
 /** The duration of a script of a monitor's recovery. */
 const SCRIPT_MS: readonly [number, number] = [10, 90];
-/** The time from a failed sweep to the next one. */
+/** The delay before a failed startup cleanup is retried. */
 const SWEEP_AGAIN_MS = 1_000;
 /** The share of the stop time that a dead man's switch takes. */
 const SWITCH_SHARE = [0.05, 0.9] as const;
-/** The failure of a resource with a mistake. */
+/** The failure of a misconfigured resource. */
 const MISTAKE: Failure = { code: 1, message: "ctl ended with status 5: app.conf is missing" };
 /** The time for which the job of an unfinished start goes on. */
 const JOB_MS: readonly [number, number] = [1, 4_000];
-/** The duration of a thaw. */
+/** The duration of resuming a paused group. */
 const RESUME_MS: [number, number] = [1, 9];
-/** The time after which a process that has woken up checks again whether it may send. */
+/** The delay after a stall before the process checks its lease again. */
 const LOOK_AGAIN_MS = 1;
 
 type Answer = Extract<
@@ -70,13 +71,13 @@ type Answer = Extract<
   { type: "activated" | "start-finished" | "deactivated" | "emergency-stopped" | "resumed" }
 >;
 
-/** A group since its latest start or sweep. */
+/** A group since its latest start or startup cleanup. */
 interface Hosted {
   host: GroupHost;
   guard: DeadMansSwitch;
 }
 
-/** The work on the resources of a machine. */
+/** The resources of one machine, and the operations on them. */
 export class Work {
   /** Group -> resources that are up. */
   readonly on = new Map<string, Set<string>>();
@@ -92,19 +93,19 @@ export class Work {
   };
   /** Frozen groups, whose dead man's switch is off. */
   readonly #unguarded = new Set<string>();
-  /** Group -> the order to its dead man's switch that is in flight. */
+  /** Group -> the ID of the command to its dead man's switch that is in flight. */
   readonly #guarding = new Map<string, number>();
   readonly #hosted = new Map<string, Hosted>();
   /** Group -> cancels the agent's run of the executor. */
   readonly #runs = new Map<string, () => void>();
   readonly #orders = new Map<string, number>();
-  /** Group -> its latest sweep. */
+  /** Group -> the ID of its latest startup cleanup. */
   readonly #sweeps = new Map<string, number>();
   /** The groups whose switches this agent has armed. */
   readonly #armed = new Set<string>();
   /** Group -> its switch that waits for the next agent. The times are on the clock of the machine. */
   readonly #waiting = new Map<string, { spec: unknown; fencedMs: number; isNoted: boolean }>();
-  /** Address -> its preactivation. */
+  /** Address -> its preactivation: the route change that runs while the resources ahead of it start. */
   readonly #preactivations = new Map<string, { group: string; isDone: boolean }>();
   /** Group -> when the job of its unfinished start ends, on the clock of the machine. */
   readonly #jobs = new Map<string, { endsMs: number }>();
@@ -115,7 +116,7 @@ export class Work {
     this.#releases = new SwitchReleases(machine, world, (group) => this.switchOff(group, 0));
   }
 
-  /** Cancels all orders. */
+  /** Cancels all commands in flight. */
   abandon(): void {
     this.#orders.clear();
     for (const cancel of this.#runs.values()) cancel();
@@ -147,7 +148,7 @@ export class Work {
     }
   }
 
-  /** Lets the switch of a group wait for the next agent. */
+  /** Hands a running group over to the next agent: its switch waits for that agent for a limited time. */
   #bequeath(group: string): void {
     const { engine, clockMs, rate, spec } = this.machine;
     const [untilMs, timing] = [engine!.leaseUntilMs(group), engine!.timing(group)];
@@ -163,7 +164,7 @@ export class Work {
     });
   }
 
-  /** Returns whether the agent goes on with a group that its predecessor has left running. */
+  /** Takes over a group that the previous agent has left running. Returns false if there is none to take over. */
   #inherit(group: string): boolean {
     const { machine } = this;
     const { life, clockMs: sinceMs, spec, isPrevious } = machine;
@@ -194,7 +195,7 @@ export class Work {
     }
   }
 
-  /** Looks whether a frozen group still runs that an earlier process has left. If it does not, removes what is left. */
+  /** Checks whether a frozen group that an earlier agent left is still running. If not, cleans up what is left. */
   adopt(group: string): void {
     const { life } = this.machine;
     const inspect = (): void => {
@@ -214,7 +215,7 @@ export class Work {
     return resources.find(({ name }) => !this.on.get(group)?.has(name))?.name;
   }
 
-  /** Arms or disarms the dead man's switch of a group that is up. An order replaces the one before it. */
+  /** Arms or disarms the dead man's switch of a group that is up. Each command supersedes the previous one. */
   guard(group: string, armed: boolean): void {
     if (!armed) this.world.invariants.freezes(this.machine, group);
     const order = ++this.#orderCount;
@@ -234,7 +235,7 @@ export class Work {
     });
   }
 
-  /** Replaces the dead man's switch of a group by one with its present times. */
+  /** Replaces the dead man's switch of a group with one that has the group's current timing. */
   retime({ group, request }: Extract<Command, { do: "retime" }>): void {
     const { life } = this.machine;
     this.machine.after(this.random.between(...LOOK_MS), () => {
@@ -254,12 +255,12 @@ export class Work {
     return this.#hosted.keys();
   }
 
-  /** Lets somebody else thaw all paused services. The agent or its switch has to kill them soon. */
+  /** Simulates an outsider unfreezing all paused services. The agent or its switch has to kill them soon. */
   thaw(): void {
     for (const { host, guard } of this.#hosted.values()) host.thaw(guard.timing.leaseMs + 2 * guard.timing.pauseMs);
   }
 
-  /** Returns the group on this machine. `anew`: as the present configuration has it, with nothing up. */
+  /** Returns the group on this machine. `reset`: recreate it from the current configuration, with nothing up. */
   #of(group: string, anew = false): Hosted {
     const known = this.#hosted.get(group);
     if (known && !anew) return known;
@@ -285,7 +286,7 @@ export class Work {
     const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
     this.#sweeps.set(group, order);
-    // A stop command waits for its service, also if that has run in another group of an earlier file.
+    // A stop command waits for its service, even if an earlier configuration ran that service in another group.
     const { resources = [] } = this.machine.spec.groups.find(({ name }) => name === group) ?? {};
     const formerMs = [...this.#hosted.values()].map((other) =>
       other.host === host ? 0 : other.host.unseenForMs(resources)
@@ -296,7 +297,7 @@ export class Work {
     else begin();
   }
 
-  /** Disarms the switch of a blocked group, and sweeps it. */
+  /** Disarms the switch of a blocked group (one whose new resource failed to stop), and cleans the group up. */
   sweepBlocked(group: string): void {
     this.#unguarded.add(group);
     this.#of(group).guard.disarm();
@@ -315,7 +316,7 @@ export class Work {
         if (resources.length > 0) return MISTAKE;
         isFailing ??= fails(this.trouble.sweep, group);
         if (isFailing) return failure;
-        // What is left of a frozen group that is not whole any more is removed.
+        // The remains of a frozen group may be removed if it is no longer complete.
         if (this.#missing(group) === undefined) this.world.invariants.stops(this.machine, group);
       },
       done: (left) => {
@@ -334,7 +335,7 @@ export class Work {
     });
   }
 
-  /** Notes that the agent takes the group for down. */
+  /** Records that the agent considers the group down. */
   #clear(group: string): void {
     if (!this.machine.active(group)) this.on.delete(group);
     this.#unguarded.delete(group);
@@ -342,7 +343,7 @@ export class Work {
     this.#of(group).guard.disarm();
   }
 
-  /** Tells the switches how long the leases last. */
+  /** Extends the deadlines of the switches according to the current leases. */
   live(): void {
     const { engine, spec } = this.machine;
     if (!engine) return;
@@ -363,7 +364,7 @@ export class Work {
     this.live();
     for (const { name } of groups) {
       const { host, guard } = this.#of(name);
-      // The agent holds the switch of a fenced group off without a lease.
+      // While a group is fenced, a responsive agent keeps its switch from firing even without a lease.
       const heldMs = clockMs + (guard.isPatient ? guard.timing.leaseMs : 0);
       const untilMs = Math.max(engine?.leaseUntilMs(name) ?? Infinity, guard.state === "fenced" ? heldMs : -Infinity);
       if (host.isDown || untilMs === Infinity) continue;
@@ -376,7 +377,7 @@ export class Work {
   deadMansSwitch(): void {
     for (const [group, { host }] of this.#hosted) {
       const release = this.#releases.died(group);
-      // A plan may let the service go out of sight while it stops.
+      // Baton may lose track of the service's processes during the stop.
       this.switchOff(group, 0, host.isVouchedFor ? () => host.isVouchedFor && release?.() : undefined);
     }
   }
@@ -393,7 +394,7 @@ export class Work {
     const fire = () => {
       if (!hosted.host.isDown && this.#hosted.get(group) === hosted) hosted.guard.fire(share, down);
     };
-    // A successor that starts at once finds it at work.
+    // An agent that restarts at once must find the switch already firing.
     if (inMs === 0) fire();
     else this.machine.after(inMs, fire);
   }
@@ -412,7 +413,7 @@ export class Work {
     if (this.machine.spec.monitors.some(({ checks }) => checks?.resource === resource)) {
       this.world.invariants.unfinished(this.machine, group, false);
     }
-    // The resource may be active from the moment at which it is ordered.
+    // The resource may be active from the moment of the command.
     host.start(resource);
     this.world.invariants.check();
     const failure = this.#failure(this.trouble.activate, resource, this.machine.manners.activateFails);
@@ -486,7 +487,7 @@ export class Work {
     machine.deliver({ type: "activated", group, resource, epoch, unfinished: true });
   }
 
-  /** Forgets the overlapping work of a group that stops. Returns how long its job still runs. */
+  /** Cancels the preactivations and the start job of a group that stops. Returns how long the job still runs. */
   #endOverlaps(group: string): number {
     const leftMs = Math.max(0, (this.#jobs.get(group)?.endsMs ?? -Infinity) - this.machine.clockMs);
     this.#jobs.delete(group);
@@ -539,13 +540,13 @@ export class Work {
     if (machine.manners.stalls) return void this.#order(group);
     let isFenced = false;
     let isFailing: boolean | undefined;
-    // The engine may still be in the step that gave the order.
+    // The engine may still be in the step that issued the command.
     const soon = (then: () => void) => machine.after(0, () => current() && then());
     const current = this.#run(group, {
       mode: pause ? "pause" : host.mayBeFrozen ? "kill" : selfFencingMode(timing),
       budgetMs: emergencyStopMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
       timing,
-      // An agent that finds the work of its switch done says so at once.
+      // If the switch has already stopped the group, the agent reports that at once.
       workMs: host.isDown ? 0 : share * budgetMs,
       isPunctual: share <= 1,
       failure: () =>
@@ -607,7 +608,7 @@ export class Work {
     this.machine.deliver(failure ? { ...event, failure } : event);
   }
 
-  /** Does the work after a drawn time, unless a later order of the same group has come. */
+  /** Calls `act` after a random time, unless a newer command for the group has arrived. */
   #later(group: string, [from, to]: [number, number], act: (current: () => boolean) => void): void {
     const current = this.#order(group);
     this.machine.after(this.random.between(from, to), () => {
@@ -621,7 +622,7 @@ export class Work {
     return current;
   }
 
-  /** Cancels the order before. Returns a function that tells whether the new one is still the latest. */
+  /** Cancels the group's previous command. Returns a function that checks whether the new one is still the latest. */
   #order(group: string): () => boolean {
     const order = ++this.#orderCount;
     const { life } = this.machine;
@@ -649,22 +650,22 @@ function fails(trouble: Map<string, number>, name: string): boolean {
   return left > 0;
 }
 
-// EC2's word that a machine which lost its power is terminated. The server may come back all the same, as one on another
-// instance would; here it even has its disk. The word comes at any time, also long after that.
+// Simulates EC2 reporting that a machine which lost its power is terminated. The server may still come back, as it
+// would on another instance; here it even keeps its disk. The report can arrive at any time, even long after that.
 
-/** The world as EC2 sees it. */
+/** The part of the simulated world that terminations need. */
 interface TerminationScene extends Scene {
   /** The share of the losses of power that are terminations. */
   readonly terminated: number;
 }
 
-/** The word comes so often to each server, within so many detection times. */
+/** Each server reads the report `TERMINATION_READS` times, within `TERMINATION_WINDOW_DETECTIONS` detection times. */
 const READS = 20;
 const WITHIN = 10;
 
-/** Draws whether the machine is terminated. It has just lost its power. */
+/** Decides randomly whether a machine that has just lost its power is terminated. */
 function drawTermination(machine: Server, world: TerminationScene): void {
-  // A second machine with the same name may be the one that was heard.
+  // With two machines of the same name, the heartbeats may have come from the other one.
   if (world.terminated === 0 || world.machines.some(({ poses }) => poses)) return;
   const random = world.streams(`termination ${machine.name} ${machine.life}`);
   if (!random.chance(world.terminated)) return;
@@ -676,7 +677,7 @@ function drawTermination(machine: Server, world: TerminationScene): void {
   }
 }
 
-/** Returns what `to` would read of a machine that is off; undefined if it has never heard it. */
+/** Returns the event with which `to` learns of a machine's termination; undefined if it never got its heartbeats. */
 export function terminationOf({ name: server }: Server, to: Server) {
   const incarnation = to.engine?.queries.lastHeard(server)?.incarnation;
   if (incarnation === undefined) return undefined;

@@ -1,6 +1,7 @@
 /**
- * A whole cluster in one thread and in virtual time. The engines are real, and everything around them is simulated. The
- * world knows which resources are really up on which server, and checks the invariants whenever this changes.
+ * Simulates a whole cluster in one thread and in virtual time. The engines are real, and everything around them is
+ * simulated. The world tracks which resources are really up on which server, and checks the invariants whenever this
+ * changes.
  *
  * @module
  */
@@ -42,13 +43,13 @@ export class World implements Surroundings {
   /** Null if the routes of addresses are not simulated. */
   cloud: Cloud | null = null;
   readonly mirrors: ReadonlyMap<string, Mirror>;
-  /** Null if no service is simulated: then monitors only have the verdicts that somebody gives them. */
+  /** Null if services are not simulated: monitors then only report the verdicts that a caller injects. */
   services: Services | null = null;
   readonly invariants: Invariants;
   readonly fenceInvariants: FenceInvariants = new FenceInvariants(this);
   /** The engine of the servers that run 0.2.0 (`previous_release.ts`). */
   previousEngine: typeof Engine = Engine;
-  /** Services that fail. A service without an entry is well again. */
+  /** The ongoing service faults. Removing an entry ends the fault. */
   readonly serviceFaults = new Set<ServiceFault>();
   /** The probability that a machine loses its power during a write to disk. */
   tearing = 0;
@@ -59,11 +60,11 @@ export class World implements Surroundings {
   releases: ReleaseFaults | null = null;
   /** The time for which a machine that went down stays down. Null: until somebody starts it. */
   downMs: [number, number] | null = null;
-  /** The time from a reboot until the agent runs again. Null: as after any other way down. */
+  /** The time from a reboot until the agent runs again. Null: `downMs` applies. */
   rebootMs: number | null = null;
-  /** Runs after every event, to look at the world. */
+  /** Called after every event, to inspect the world. */
   observer: (() => void) | null = null;
-  /** The trace so far. It is only kept if it is wanted. */
+  /** The trace so far. It is only recorded if `keepTrace` is set. */
   readonly trace: Line[] = [];
   keepTrace = false;
   readonly #schedule = new Schedule();
@@ -71,11 +72,11 @@ export class World implements Surroundings {
   readonly #downs: Random;
 
   /**
-   * `manners` are those of every machine in the beginning. All random numbers come from `seed`, or from `random` alone
-   * if it is given; the engines' own seeds always come from `seed`.
+   * `conditions` are the initial conditions of every machine. All random numbers come from `seed`, or from `random`
+   * alone if it is given; the engines' own seeds always come from `seed`.
    */
   constructor(
-    /** The latest file. New machines run with it, and its groups are watched. */
+    /** The latest configuration. New machines run with it, and the invariants are checked for its groups. */
     public spec: ClusterSpec,
     private readonly seed: number,
     private readonly manners: Conditions = CALM,
@@ -107,7 +108,7 @@ export class World implements Surroundings {
     return machine;
   }
 
-  /** Switches a server off for good. */
+  /** Removes a server permanently. */
   retire(name: string): void {
     const machine = this.machine(name);
     machine.crash();
@@ -117,8 +118,8 @@ export class World implements Surroundings {
   }
 
   /**
-   * Simulates routes from now on: to activate an address changes its route, and monitors whose target is an address
-   * look at it.
+   * Simulates routes from now on: activating an address changes its route, and monitors whose target is an address poll
+   * that route.
    */
   openCloud(): Cloud {
     return this.cloud ??= new Cloud(this);
@@ -135,12 +136,15 @@ export class World implements Surroundings {
     return machine;
   }
 
-  /** True if events that wait share a step. Agents do anything between the extremes, so half of the seeds have each. */
+  /**
+   * True if queued events share one engine step. Real agents vary between both extremes, so each gets half of the
+   * seeds.
+   */
   get gathers(): boolean {
     return seedOf(this.seed, "queue") % 2 === 1;
   }
 
-  /** Returns the seed for the engine of one life. Seeds differ even in a world where nothing else is random. */
+  /** Returns the seed for the engine of one agent run. Seeds differ even in a world where nothing else is random. */
   seedFor(life: string): number {
     return seedOf(this.seed, `engine ${life}`);
   }
@@ -192,12 +196,12 @@ export class World implements Surroundings {
     this.invariants.tolerated = tolerated;
   }
 
-  /** Cuts the way from `from` to `to`. */
+  /** Cuts the link from `from` to `to`, in that direction only. */
   cut(from: string, to: string): void {
     this.network.cut(from, to);
   }
 
-  /** Connects the way from `from` to `to` again. */
+  /** Restores the link from `from` to `to`. */
   mend(from: string, to: string): void {
     this.network.mend(from, to);
   }
@@ -247,7 +251,7 @@ export class World implements Surroundings {
     for (const reason of output.reasons) this.trace.push({ ms: this.nowMs, server: machine.name, reason });
   }
 
-  /** Reports something that happened to a machine and that no engine reports. */
+  /** Adds to the trace something that happened to a machine and that no engine reports. */
   note(machine: Server, text: string): void {
     if (this.keepTrace) {
       this.trace.push({
@@ -258,21 +262,21 @@ export class World implements Surroundings {
     }
   }
 
-  /** Reports something that concerns the whole world. */
+  /** Adds to the trace a message that concerns no particular machine. */
   tell(text: string): void {
     if (this.keepTrace) {
       this.trace.push({ ms: this.nowMs, server: "", reason: { kind: "world", code: "world", level: "info", text } });
     }
   }
 
-  /** Returns whether all servers run and have heard each other. */
+  /** Returns whether all servers run and have received each other's heartbeats. */
   acquainted(): boolean {
     return this.machines.every(({ name, engine }) =>
       engine?.view().servers.every((server) => server.name === name || server.silentMs !== null) ?? false
     );
   }
 
-  /** Gives servers that have never run the memory of an earlier life, in which they heard each other. */
+  /** Gives servers that have never run a stored state as if they had already been in contact with each other. */
   acquaint(): void {
     const version = Math.min(...this.machines.map(({ installed }) => installed));
     for (const machine of this.machines) machine.disk ??= acquainted(machine.as, version);
@@ -284,19 +288,19 @@ export class World implements Surroundings {
   }
 }
 
-// Heartbeats that wait on their way until somebody delivers or drops them, one by one. They are for histories in which
-// the order of messages matters.
+// Heartbeats that are held in transit until a test delivers or drops them, one by one. This is for tests in which the
+// order of messages matters.
 
-/** A heartbeat that waits. */
+/** A heartbeat that is held in transit. */
 export interface HeldHeartbeat {
   heartbeat: Heartbeat;
   /** Delivers it now. */
   arrive: () => void;
 }
 
-/** All heartbeats that wait. */
+/** All held heartbeats. */
 class Held {
-  /** The ways, `a>b`, on which heartbeats are held, and the heartbeats that wait there, the oldest first. */
+  /** The links, `a>b`, on which heartbeats are held, each with its heartbeats, oldest first. */
   readonly #ways = new Map<string, HeldHeartbeat[]>();
 
   /** Holds everything that `from` sends to `to` from now on. */
@@ -305,43 +309,44 @@ class Held {
     if (!this.#ways.has(way)) this.#ways.set(way, []);
   }
 
-  /** Keeps a heartbeat that goes out now. Returns false if this way is not held; then the heartbeat goes on. */
+  /** Holds a heartbeat that is sent now. Returns false if this link holds none, so that the caller delivers it. */
   keep(from: string, to: string, held: HeldHeartbeat): boolean {
     const waiting = this.#ways.size > 0 ? this.#ways.get(`${from}>${to}`) : undefined;
     waiting?.push(held);
     return waiting !== undefined;
   }
 
-  /** Takes the oldest heartbeat that waits on a way; undefined if none does. */
+  /** Removes and returns the oldest held heartbeat of a link; undefined if there is none. */
   next(from: string, to: string): HeldHeartbeat | undefined {
     return this.#ways.get(`${from}>${to}`)?.shift();
   }
 
-  /** Holds nothing any more. Heartbeats that wait are lost. */
+  /** Stops holding heartbeats, and drops those that are held. */
   heal(): void {
     this.#ways.clear();
   }
 }
 
-// The invariant that Baton does not cut off a stop while no other server can have the group: an emergency stop for an
-// ended lease is over in the step in which a majority confirms what was sent since it began. Only a stop that loses
-// its lease again and again stays one, if another server waits (`last_resort.ts`).
+// The invariant that Baton does not cut a stop short while no other server can take the group. Self-fencing after an
+// expired lease must be relaxed into an ordinary stop in the step in which a majority acknowledges a heartbeat sent
+// since it began. The exception is a stop that loses its lease repeatedly while another server waits
+// (`last_resort.ts`).
 
-/** The emergency stops of one agent. */
+/** The self-fencing stops of one agent run. */
 interface Stops {
   life: number;
   /** Group -> when its lease ended, on the clock of the machine. */
   sinceMs: Map<string, number>;
-  /** Group -> how often its stop has become an ordinary one since it was last won. */
+  /** Group -> how often its self-fencing was relaxed into an ordinary stop since the group was last acquired. */
   relaxed: Map<string, number>;
-  /** True once a final action has begun, which nothing calls off. */
+  /** True once a final action has begun, which can't be cancelled. */
   ends: boolean;
 }
 
-/** A time is later than another one if it is more than a rounding error later, in milliseconds. */
+/** The tolerance for rounding errors when comparing times, in milliseconds. */
 const LATER_MS = 0.001;
 
-/** Follows the emergency stops of all servers. */
+/** Tracks the self-fencing of all servers. */
 class Patience {
   readonly #stops = new Map<Server, Stops>();
 
@@ -370,7 +375,7 @@ class Patience {
         if (stops.relaxed.get(reason.group)! > MOST_RELAXATIONS) this.#expectNobodyWaits(machine, reason.group);
       } else if (reason.kind === "emergency-stopped") stops.sinceMs.delete(reason.group);
       else if (reason.kind === "final-action") stops.ends = true;
-      // The clock has missed some time, so what it says of earlier heartbeats is wrong.
+      // The machine slept and its clock missed some time, so the times of earlier heartbeats are wrong.
       else if (reason.kind === "suspended") stops.sinceMs.clear();
     }
     if (event.type === "self-fenced") stops.sinceMs.delete(event.group);
@@ -390,7 +395,7 @@ class Patience {
 // A queue of events in virtual time: a binary heap. Events at the same time happen in the order in which they were
 // added.
 
-/** The queue. */
+/** The event queue of the simulation. */
 export class Schedule {
   #heap: { ms: number; order: number; run: () => void }[] = [];
   #order = 0;
