@@ -1,6 +1,6 @@
 /**
  * Measures the cost of drop-ins for an agent: `deno run -A bench/drop_ins.ts [--count N] [--seconds N] [--host FILE]`.
- * `--host` is an executable of Baton whose hosts are measured; left out: hosts from source.
+ * `--host` is an executable of Baton whose hosts are measured; by default the hosts run from source.
  *
  * @module
  */
@@ -27,7 +27,7 @@ const PLUGIN = `export default {
 };
 `;
 
-/** The middle, the 99th percentile and the largest of some times. */
+/** Formats the median, the 99th percentile and the maximum of some times. */
 function spread(times: number[]): string {
   const sorted = times.toSorted((a, b) => a - b);
   const at = (share: number) =>

@@ -71,14 +71,14 @@ const options = taskOptions(USAGE, {
 });
 const parts = options.only.split(",");
 
-/** The order to the process in the namespace of EC2. */
+/** The instructions for the process that runs in the network namespace of the mock EC2. */
 interface Inside {
   network: ReturnType<Network["plan"]>;
   folder: string;
   executable: string;
 }
 
-/** Makes the network, runs this program again in it, and removes all that is left. */
+/** Creates the network, runs this program again inside it, and cleans up. */
 async function outside(): Promise<number> {
   const unknown = parts.find((part) => !Object.hasOwn(PARTS, part));
   const wrong =

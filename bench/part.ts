@@ -1,7 +1,7 @@
 import type { Ground } from "./peers/ground.ts";
 import type { Report } from "./report/figure.ts";
 
-/** The means of a part of the benchmarks. */
+/** What each part of the benchmarks gets: the executables, the test environment and the settings. */
 export interface Bench {
   executable: string;
   /** An earlier executable to compare with. */
@@ -10,6 +10,6 @@ export interface Bench {
   report: Report;
   /** The number of runs of the most important figure. */
   runs: number;
-  /** How long the parts last that only endure. Absent: as long as each thinks right. */
+  /** The duration of the endurance tests. Default: each one's own. */
   minutes: number | undefined;
 }

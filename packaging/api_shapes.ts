@@ -83,7 +83,7 @@ class Shapes {
     return all.some(({ flags }) => flags & ts.TypeFlags.Null) ? { anyOf: [schema, { type: "null" }] } : schema;
   }
 
-  /** Returns the reference to a component; undefined if the type is none. */
+  /** Returns the reference to a component; undefined if the type is not a component. */
   #reference(type: ts.Type, values: readonly ts.Type[]): Schema | undefined {
     const named = this.#named.get(values.length === 1 ? this.#widened(values[0]!) : type);
     if (named !== undefined) return reference(named.api!);

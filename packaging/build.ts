@@ -26,7 +26,7 @@ const BUILD_NOTE = "build.json";
 /** How to build the executables. */
 interface Plan extends Compiler {
   targets: readonly Target[];
-  /** The line for the terminal. */
+  /** The description that is printed to the terminal. */
   description: string;
   /** The content of {@linkcode BUILD_NOTE}. */
   note: string;
@@ -38,7 +38,7 @@ async function build(options: BuildOptions): Promise<void> {
   console.log(`runtime: ${plan.description}`);
   const out = resolve(options.out);
   await Deno.mkdir(out, { recursive: true });
-  // Outside the repository, so that the compiler finds none of our configuration files in the parent folders.
+  // Outside the repository, so that the compiler finds none of our configuration files in the parent directories.
   const folder = await Deno.makeTempDir({ prefix: "baton-build-" });
   try {
     const bundled = await bundle(ROOT, folder, env);

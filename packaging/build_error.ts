@@ -1,4 +1,4 @@
-/** A build that can't continue: one message for the person at the terminal, with the possible solutions. */
+/** An error that stops the build. Its message is for the user, and names possible solutions. */
 export class BuildError extends Error {
   override name = "BuildError";
 }

@@ -1,6 +1,6 @@
 /**
- * Bundles the program into a folder of JavaScript: one file with everything that each start needs, and one for each
- * part that is loaded on first use. So only users of the AWS SDK pay for it.
+ * Bundles the program into a directory of JavaScript: one file with everything that each start needs, and one for each
+ * part that is loaded on first use. That way, only clusters that use AWS pay for loading its SDK.
  *
  * @module
  */
@@ -21,17 +21,17 @@ export interface Bundle {
   totalBytes: number;
   /** The names of the files that every start loads. */
   eager: string[];
-  /** The folders of the npm packages of which it has code. */
+  /** The directories of the npm packages whose code it includes. */
   packages: string[];
 }
 
 const BUNDLE_MS = 5 * 60_000;
 const ENTRY = "main.js";
-/** The other entries, which are started by their names: the threads of the host of drop-ins and of the history. */
+/** The other entry points, which are loaded by name: the worker threads for drop-ins and for the history. */
 const THREADS = ["core/drop_ins/worker", "core/features/history/store_thread"];
 /** Marks the files with the command that runs an agent, and with the parts of the features that it loads. */
 const AGENT = /^\s*\/\/ core\/(?:cli\/run|features\/(?!setup)\w+\/(?:extension|launch|\w*routes?))\.ts$/m;
-/** Matches the folder of a package in the cache of Deno, in the comment that the bundler writes above each module. */
+/** Matches the directory of a package in Deno's cache, in the comment that the bundler writes above each module. */
 const PACKAGE = /(?<=^\/\/ ).*\/npm\/.*?\/\d+\.\d+\.\d+[^/\n]*(?=\/.*\.[cm]?js$)/gm;
 /** Marks the files with the description of an AWS service. */
 const SDK = /^\/\/ .*\/@aws-sdk\/client-.*\/schemas_0\.js$/m;
@@ -84,7 +84,7 @@ import { brotliDecompressSync as unpackWasm } from "node:zlib";
 ${packed}`;
 }
 
-/** Returns the paths of the scripts in a folder and its subfolders, with slashes. */
+/** Returns the paths of the scripts in a directory and its subdirectories, with slashes. */
 async function scriptsIn(folder: string, within = ""): Promise<string[]> {
   const names: string[] = [];
   for await (const { name, isDirectory } of Deno.readDir(join(folder, within))) {

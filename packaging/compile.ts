@@ -15,7 +15,7 @@ export interface Compiler {
   telemetry?: boolean;
 }
 
-/** The runtime takes these from the compiler. Its traces would have the URLs of webhooks, with their secrets. */
+/** The runtime inherits these from the compiler. Traces would contain the URLs of webhooks, with their secrets. */
 const EXPORTED = { OTEL_DENO_CONSOLE: "replace", OTEL_DENO_TRACING: "false", OTEL_DENO_METRICS: "false" };
 
 const COMPILE_MS = 10 * 60_000;
@@ -49,7 +49,7 @@ export async function compile(
   ];
   const compiled = await run(deno, args, {
     cwd: folder,
-    // Also if it is off, because the variable may be set where somebody builds.
+    // Set even if telemetry is off, because the variable may be set in the builder's environment.
     env: {
       ...env,
       OTEL_DENO: String(telemetry),
@@ -74,7 +74,7 @@ Deno ${deno} downloads the target's runtime (denort-${triple}.zip) from Deno's d
   - or, on Linux x64 and for evaluation only, run: deno task build --runtime registry`;
 }
 
-/** Runs the new executable and returns its answer to `version`. Deletes an executable that does not run. */
+/** Runs the new executable and returns the output of `version`. Deletes an executable that does not run. */
 export async function firstWords(executable: string): Promise<string> {
   const ran = await run(executable, ["version"], { timeoutMs: 30_000, cwd: join(executable, "..") });
   if (ran.status === 0 && ran.stdout.startsWith("baton ")) return ran.stdout.trim();

@@ -1,5 +1,5 @@
 /**
- * `deno task generate`: renews the files that are made from the source, and committed.
+ * `deno task generate`: regenerates the committed files that are derived from the source.
  *
  * @module
  */

@@ -61,12 +61,12 @@ function head(name: string, version: string, summary: string): string {
   return `.TH ${name.toUpperCase()} 1 "" "Baton ${version}"\n.SH NAME\n${escaped(name)} \\- ${escaped(summary)}`;
 }
 
-/** Returns a text whose lines and columns stay as they are. */
+/** Returns roff that preserves the lines and columns of a text. */
 function asTyped(text: string): string {
   return [".nf", ...text.split("\n").map(escaped), ".fi"].join("\n");
 }
 
-/** Escapes what the formatter would take for its own: backslashes, dashes, and dots and quotes that begin a line. */
+/** Escapes what roff would interpret: backslashes, dashes, and dots and quotes that begin a line. */
 function escaped(line: string): string {
   return line.replaceAll("\\", "\\e").replaceAll("-", "\\-").replace(/^(?=[.'])/, "\\&");
 }

@@ -7,7 +7,7 @@ export interface BuildOptions {
   /** Empty: all targets that the runtime supports. */
   targets: Target[];
   runtime: "official" | "registry";
-  /** The folder for the executables. */
+  /** The directory for the executables. */
   out: string;
   /** True: they are packed into archives too. */
   release: boolean;

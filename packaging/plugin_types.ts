@@ -1,6 +1,7 @@
 /**
  * Collects the types of the plugin contract in one file without imports, for authors of drop-ins; `baton plugin new`
- * writes it beside a new plugin. Run this to update `core/features/plugin_kit/types.json` after a change of the contract.
+ * writes it next to a new plugin. Run this to update `core/features/plugin_kit/types.json` after a change of the
+ * contract.
  *
  * @module
  */

@@ -16,8 +16,8 @@ export interface Ran {
 }
 
 /**
- * Runs a program to its end. A non-zero status is a result. A program that does not exist throws a {@linkcode
- * BuildError}.
+ * Runs a program until it exits. A non-zero status is returned, not thrown. Throws a {@linkcode BuildError} if the
+ * program does not exist.
  */
 export async function run(program: string, args: readonly string[], options: RunOptions): Promise<Ran> {
   const signal = AbortSignal.timeout(options.timeoutMs);

@@ -10,7 +10,7 @@ import { CODES } from "../core/explain/codes.ts";
 
 const NOTE = "<!-- Made by deno task generate. -->";
 
-/** The part of an OpenAPI document that the page has. */
+/** The part of an OpenAPI document that the reference page uses. */
 interface Api {
   paths: Record<string, Record<string, { summary: string; description?: string }>>;
 }

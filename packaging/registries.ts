@@ -17,20 +17,20 @@ export interface PinnedFile {
   from: {
     /** The name and the exact version: `deno@2.7.14` for npm, `name==1.0` for PyPI. */
     spec: string;
-    /** The platform tag of a wheel of PyPI. Absent: the package is of npm. */
+    /** The platform tag of a PyPI wheel. Absent for an npm package. */
     wheel?: string;
     sha256: string;
     /** The path of the file in the package. */
     path: string;
   };
-  /** Returns the file for the one in the package. Absent: they are the same. */
+  /** Derives the wanted file from the one in the package. Absent: they are the same. */
   make?(packed: Uint8Array): Uint8Array;
 }
 
 /** The time limit for 50 MB over a slow connection, in milliseconds. */
 const STEP_MS = 15 * 60_000;
 
-/** Returns the folder for downloads, which is outside the repository. */
+/** Returns the directory for downloads, which is outside the repository. */
 export function cacheFolder(env: (name: string) => string | undefined): string {
   const base = env("XDG_CACHE_HOME") || (env("HOME") ? join(env("HOME")!, ".cache") : undefined);
   if (base === undefined) {
@@ -39,7 +39,7 @@ export function cacheFolder(env: (name: string) => string | undefined): string {
   return join(base, "baton-build");
 }
 
-/** Returns the path of the file in the cache. If it has to be downloaded first, `say` reports that. */
+/** Returns the path of the file in the cache. If it has to be downloaded first, `report` reports that. */
 export async function cached({ name, sha256, from, make }: PinnedFile, say: (line: string) => void): Promise<string> {
   const cache = cacheFolder((variable) => Deno.env.get(variable));
   const path = join(cache, name);

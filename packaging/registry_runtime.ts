@@ -1,7 +1,8 @@
 /**
  * A compiler and runtimes for networks that reach only package registries. The compiler is Deno's own package on npm.
- * No registry has a bare runtime for all targets, but PyPI has a program that somebody compiled for them, so this
- * program is cut off. The version is older than the Deno that we develop with, and is meant for trials.
+ * No registry has a bare runtime for all targets, but PyPI has a third-party program that was compiled for them, so
+ * that program is stripped off to leave the runtime. The version is older than the Deno that we develop with, and is
+ * meant for trials.
  *
  * @module
  */

@@ -16,28 +16,28 @@ import { fileName, type Target } from "./targets.ts";
 
 /** A finished build. */
 export interface Release {
-  /** The repository, and the folder with the executables and `man`. */
+  /** The repository, and the directory with the executables and `man`. */
   root: string;
   out: string;
   targets: readonly Target[];
   version: string;
   /** The version of the runtime. */
   deno: string;
-  /** The folders of the npm packages in the bundle. */
+  /** The directories of the npm packages in the bundle. */
   packages: readonly string[];
 }
 
-/** A part of the executable that others wrote. */
+/** A third-party component of the executable. */
 interface Component {
   name: string;
   version: string;
-  /** As SPDX writes it. */
+  /** An SPDX licence expression. */
   license: string;
   purl: string;
   text: string;
 }
 
-/** Writes the archives, the packages and `SHA256SUMS` beside the executables. Returns the text of that file. */
+/** Writes the archives, the packages and `SHA256SUMS` next to the executables. Returns the text of that file. */
 export async function packRelease(release: Release): Promise<string> {
   const { root, out, targets, version } = release;
   const components = [runtimeOf(release), ...await Promise.all(release.packages.map(componentIn))];
@@ -90,7 +90,7 @@ export function licencesText(components: readonly Component[]): string {
     .join("\n");
 }
 
-/** Reads the package of npm in `folder`. */
+/** Reads the npm package in `directory`. */
 export async function componentIn(folder: string): Promise<Component> {
   const { name, version, license } = JSON.parse(await Deno.readTextFile(join(folder, "package.json")));
   if (typeof license !== "string") {

@@ -17,7 +17,7 @@ export interface RoleCredentials {
   holder: string;
 }
 
-/** Most credentials that are kept. The oldest are dropped, and are then unknown. */
+/** The maximum number of credentials that are kept. The oldest are dropped, and are then unknown. */
 const MAX_ISSUED = 1_000;
 
 /** Issues credentials, and checks those of requests. */

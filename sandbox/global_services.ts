@@ -13,7 +13,7 @@ import { type Answer, header, misbehave } from "./misbehave.ts";
 import { restErrorXml, Zones } from "./route53.ts";
 import { assumeRole } from "./sts.ts";
 
-/** Most bytes of a request body. */
+/** The size limit of a request body in bytes. */
 const MAX_BODY = 256 * 1024;
 
 /** A request, with its service and action. */

@@ -48,7 +48,7 @@ export async function startImds(settings: ImdsSettings): Promise<SandboxImds> {
     settings.host,
   );
 
-  /** The service is part of the machine, so a machine that is off can't ask it. */
+  /** The service is part of the machine, so a machine that is off can't query it. */
   function isOff(): boolean {
     const instance = settings.cloud.region.instances.find((one) => one.id === settings.instanceId);
     return instance?.state === "stopped" || instance?.state === "terminated";

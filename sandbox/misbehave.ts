@@ -43,7 +43,7 @@ export async function misbehave(exchange: Exchange): Promise<string> {
       await left;
       return "hung";
     case "late": {
-      // The delay starts at the arrival. AWS carries out the call even if the client has disconnected.
+      // The delay starts at the arrival. AWS executes the call even if the client has disconnected.
       const due = timers.wait(effects.outcome.ms).then((over) => {
         if (over) exchange.answer(0);
       });

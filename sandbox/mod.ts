@@ -1,5 +1,5 @@
 /**
- * The sandbox: EC2, S3 and the metadata service of a small region on loopback, for the real SDK.
+ * The sandbox: a mock of EC2, S3 and the metadata service of a small region, on loopback, for use with the real SDK.
  *
  * @module
  */
@@ -53,7 +53,7 @@ export interface SandboxOptions {
    * the above.
    */
   forceDelayMs?: number;
-  /** Starts or ends the process that plays a server. Its instance is running or stopped after that. */
+  /** Starts or kills the process that simulates a server. Its instance is running or stopped after that. */
   power?: (server: string, power: "on" | "off") => void | Promise<void>;
   /** The lifetime of a role's credentials, in milliseconds. */
   credentialLifeMs?: number;
@@ -99,7 +99,7 @@ export interface Sandbox {
   s3Endpoint(server: string): string;
   /** The URL of the control endpoint: `http://127.0.0.1:PORT`. */
   readonly controlUrl: string;
-  /** Ends everything. Calls that would have taken effect later are dropped. */
+  /** Shuts everything down. Calls that would have taken effect later are dropped. */
   close(): Promise<void>;
 }
 
@@ -213,7 +213,7 @@ function delays({ instanceDelayMs = 1_000, skipShutdownDelayMs, forceDelayMs }: 
   };
 }
 
-/** Returns the same by instance id. Instances that are not servers, such as NAT instances, have no process. */
+/** Adapts `power` to take an instance ID. Instances that are not servers, such as NAT instances, have no process. */
 function powerOf(topology: Topology, power: NonNullable<SandboxOptions["power"]>): Power {
   return (instanceId, wanted) => {
     const server = topology.servers.find((one) => one.instanceId === instanceId);

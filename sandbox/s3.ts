@@ -51,7 +51,7 @@ export function understandBucket(
   target: string,
   header: (name: string) => string | undefined,
 ): BucketRequest | undefined {
-  // Not parsed as a URL, because that would treat ".." in the name of an object as a folder.
+  // Not parsed as a URL, because that would treat ".." in the name of an object as a directory.
   const [path = "", query = ""] = target.split("?", 2);
   const [bucket = "", ...parts] = path.slice(1).split("/");
   const key = decoded(parts.join("/"));

@@ -12,7 +12,7 @@ import { gone, listen, type Listener, readBytes } from "./listener.ts";
 import { type Answer, header, misbehave } from "./misbehave.ts";
 import { type BucketRequest, type Buckets, notImplemented, understandBucket } from "./s3.ts";
 
-/** Most bytes of a request body; a witness writes less than 1 KiB. */
+/** The size limit of a request body in bytes; a witness writes less than 1 KiB. */
 const MAX_BODY = 256 * 1024;
 
 /** Starts the endpoint for the calls of `server`. */

@@ -1,6 +1,6 @@
 /**
- * The two systems of the guide: a VIP behind routes (chapter 4) and an Elastic IP (chapter 5), each with two servers in
- * two availability zones.
+ * The two reference systems of NEC's EXPRESSCLUSTER guide for AWS: a VIP behind routes (chapter 4) and an Elastic IP
+ * (chapter 5), each with two servers in two availability zones.
  *
  * @module
  */
@@ -23,8 +23,8 @@ const GROUP = "sg-0000ba70";
 
 /**
  * Returns the system of chapter 4: servers in private subnets, a NAT instance in each public subnet, and 10.1.0.20/32
- * in three route tables with the first server's ENI as the target. A third server, which is not in the guide, is beside
- * the first.
+ * in three route tables with the first server's ENI as the target. A third server, which is not in the guide, is placed
+ * with the first.
  */
 export function vipTopology(
   options: { vip?: string; servers?: readonly [string, string, ...string[]] } = {},

@@ -10,14 +10,14 @@ import { startTrio } from "./trio.ts";
 
 const DETECTION_TIMES = ["1s", "500ms"];
 
-/** Runs a cluster for each detection time beside busy loops, for an hour. */
+/** Runs a cluster for each detection time alongside busy loops, for an hour. */
 export async function load({ executable, report, minutes = 60 }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const clusters = new Map<string, LocalAgent[]>();
   for (const time of DETECTION_TIMES) clusters.set(time, await startTrio(stack, executable, `{ detection: ${time} }`));
   const loops = 4 * navigator.hardwareConcurrency;
   for (let loop = 0; loop < loops; loop++) {
-    // It ends by itself if this program is killed.
+    // Each loop exits by itself, in case this program is killed.
     const args = [`${minutes * 60 + 60}`, "sh", "-c", "while :; do :; done"];
     const child = new Deno.Command("timeout", { args, stdin: "null" }).spawn();
     stack.defer(async () => {

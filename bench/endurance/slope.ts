@@ -1,6 +1,6 @@
 /**
- * Returns the slope of the line of least squares, and twice its standard error (NIST/SEMATECH e-Handbook of Statistical
- * Methods, section 4.4.3.1). The error is too small if neighbouring points are alike. It needs three points.
+ * Returns the slope of the least-squares line, and twice its standard error (NIST/SEMATECH e-Handbook of Statistical
+ * Methods, section 4.4.3.1). The error is too small if neighbouring points are correlated. It needs three points.
  */
 export function slopeOf(points: readonly (readonly [x: number, y: number])[]): { slope: number; error: number } {
   const sum = (of: (x: number, y: number) => number) => points.reduce((all, [x, y]) => all + of(x, y), 0);

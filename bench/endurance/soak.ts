@@ -1,7 +1,7 @@
 /**
- * Finds out whether anything grows. Two networks of the lab get drawn faults all the time. Their agents are often
- * killed, so two more clusters have agents that live all the time, and move their group every ten seconds: one on the
- * runtime of the executable, and one on that of a release.
+ * A soak test that looks for leaks. Two lab networks get random faults all the time. Their agents are often killed, so
+ * two more clusters have long-lived agents and move their group every ten seconds: one on the runtime of the
+ * executable, and one on that of a release.
  *
  * @module
  */
@@ -32,7 +32,7 @@ const WATCHED = {
 
 type Sample = Record<keyof typeof WATCHED, number>;
 
-/** Runs for two hours, and looks at each agent every minute. */
+/** Runs for two hours, and samples each agent every minute. */
 export async function soak({ executable, report, minutes = 120 }: Bench): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir({ prefix: "baton-soak-" });
@@ -108,7 +108,7 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
   }));
   for (const { title, curves } of panels) {
     for (const { name, points } of curves) {
-      // In the first half the runtime compiles, and its heap finds its size.
+      // Skip the first half, in which the runtime compiles and its heap reaches its size.
       const { slope, error } = slopeOf(points.slice(points.length >> 1));
       report.add({
         what: `${title}: growth in an hour`,
@@ -121,7 +121,7 @@ export async function soak({ executable, report, minutes = 120 }: Bench): Promis
   await report.draw("soak", curves(`The largest agent in each of ${minutes} minutes`, panels));
 }
 
-/** Returns the number of steps that may have been later than a whole interval. */
+/** Returns the number of engine steps that may have been late by more than a heartbeat interval. */
 async function missedHeartbeats(agents: readonly LocalAgent[]): Promise<number> {
   let missed = 0;
   for (const agent of agents) {
@@ -156,7 +156,7 @@ function sizeMb(folder: string, beginning: string): number {
     .reduce((sum, { name }) => sum + Deno.statSync(join(state, name)).size / 2 ** 20, 0);
 }
 
-/** A fault may end a process at any moment. */
+/** Ignores errors from a process that is gone: a fault may kill it at any moment. */
 function unlessGone<T>(read: () => T): T | undefined {
   try {
     return read();

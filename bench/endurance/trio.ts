@@ -9,7 +9,7 @@ import { LocalAgent } from "../measure/local_agent.ts";
 /** The names of the servers. */
 export const TRIO = ["server1", "server2", "server3"] as const;
 
-/** Starts them, and waits until the group is online. They end with `stack`. */
+/** Starts the agents, and waits until the group is online. They stop when `stack` is disposed. */
 export async function startTrio(
   stack: AsyncDisposableStack,
   executable: string,

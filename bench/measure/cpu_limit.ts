@@ -16,7 +16,7 @@ const EMPTY_MS = 10_000;
 export async function limited(stack: AsyncDisposableStack, executable: string, share: number): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "baton-limit-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  // `ip netns exec` mounts a new /sys, so the way leads through the part of the benchmarks that runs outside.
+  // `ip netns exec` mounts a new /sys, so go through the root of the parent process, which runs outside the namespace.
   const [v1, v2] = [V1, "/sys/fs/cgroup"].map((path) => `/proc/${Deno.ppid}/root${path}`) as [string, string];
   const isV1 = existsSync(join(v1, "cpu.cfs_quota_us"));
   const cgroup = await Deno.makeTempDir({ dir: isV1 ? v1 : v2, prefix: "baton-limit-" });

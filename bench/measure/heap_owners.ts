@@ -1,5 +1,5 @@
 /**
- * Divides a heap snapshot of V8 among its owners.
+ * Attributes the memory in a V8 heap snapshot to the components that own it.
  *
  * @module
  */
@@ -22,7 +22,7 @@ const OWNERS: readonly [owner: string, classes: RegExp][] = [
   ["schemas of zod", /^\$?Zod/],
 ];
 const [SOURCE, CODE, REST] = ["text of the program", "compiled code", "runtime, modules, configuration"];
-/** Only the text of a module is so long, in bytes. */
+/** The size in bytes above which a string can only be the source of a module. */
 const SOURCE_BYTES = 20_000;
 
 /** Returns the bytes of each owner. An object belongs to the last owner on its shortest path from the roots. */
@@ -35,7 +35,7 @@ export function bytesByOwner({ snapshot: { meta }, nodes, edges, strings }: Heap
   }
   const [weak, toNode] = [meta.edge_types[0].indexOf("weak"), meta.edge_fields.indexOf("to_node")];
   const bytes = new Map([SOURCE, CODE, REST, ...OWNERS.map(([owner]) => owner)].map((owner) => [owner, 0]));
-  // A map goes through what is added meanwhile, so it is the queue of the search.
+  // Iterating over a map includes entries added meanwhile, so it serves as the queue of the search.
   const reached = new Map([[0, REST]]);
   for (const [node, above] of reached) {
     const [type, size] = [meta.node_types[0][field(node, "type")], field(node, "self_size")];

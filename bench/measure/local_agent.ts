@@ -1,5 +1,5 @@
 /**
- * An agent on loopback, with a folder of its own.
+ * Runs a real agent on loopback, in its own directory.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { run, signalTo, until } from "../../tests/lab/commands.ts";
 /** The key of all clusters of the benchmarks. */
 export const KEY = crypto.getRandomValues(new Uint8Array(32)).toHex();
 
-/** Nothing that is measured takes this long, in milliseconds. */
+/** The timeout for waits; far longer than anything that is measured. */
 const WAIT_MS = 120_000;
 
 /** A line of a journal. */
@@ -45,7 +45,7 @@ export class LocalAgent implements AsyncDisposable {
     await Deno.writeTextFile(join(folder, "baton.key"), KEY, { mode: 0o600 });
     await Deno.writeTextFile(join(folder, "cluster.yaml"), `cluster: bench\nkey: baton.key\nstate: state\n${yaml}`);
     const words = ["run", "-c", "cluster.yaml", "--server", server, "--no-power", "--status", `127.0.0.1:${port}`];
-    // It leads a session, as under a service manager.
+    // It is a session leader, as under a service manager.
     const args = ["-c", 'exec setsid "$@" 2>agent.log', "sh", executable, ...words];
     return new LocalAgent(
       new Deno.Command("sh", { args, cwd: folder, env, stdin: "null" }).spawn(),
@@ -64,7 +64,7 @@ export class LocalAgent implements AsyncDisposable {
     return askDirectly(`http://127.0.0.1:${this.port}/api/v1/status`, 10_000) as Promise<AgentView>;
   }
 
-  /** Returns why it has ended or does not answer, with the end of its log; undefined if it answers. */
+  /** Returns why it has exited or does not respond, with the end of its log; undefined if it responds. */
   async failure(): Promise<string | undefined> {
     const silence = await this.status().then(() => undefined, (error: Error) => `no answer: ${error.message}`);
     if (silence === undefined) return undefined;
@@ -73,7 +73,7 @@ export class LocalAgent implements AsyncDisposable {
     return [why, ...log.trimEnd().split("\n").slice(-3).map((line) => line.slice(0, 200))].join("\n    ");
   }
 
-  /** Types a command on its server. Throws if that fails. */
+  /** Runs a `baton` command on its server. Throws if that fails. */
   async type(...args: string[]): Promise<void> {
     await run([
       this.executable,
@@ -108,7 +108,7 @@ export class LocalAgent implements AsyncDisposable {
   }
 }
 
-/** Returns the journal in a state folder; nothing if there is none yet. */
+/** Returns the journal in a state directory; empty if there is none yet. */
 export function journalIn(state: string): Line[] {
   let text = "";
   try {

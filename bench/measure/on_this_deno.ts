@@ -1,5 +1,5 @@
 /**
- * Runs the bundle of the executable on the Deno that runs the benchmarks. The package of npm runs it the same way. An
+ * Runs the bundle of the executable on the Deno that runs the benchmarks. The npm package runs it the same way. An
  * executable that is built from the registries has an older runtime.
  *
  * @module
@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url";
 import { PACKAGE_FLAGS } from "../../core/base/own_command.ts";
 import { bundle } from "../../packaging/bundle.ts";
 
-/** On this signal the program writes `agent.heapsnapshot` into its working folder. */
+/** On this signal the program writes `agent.heapsnapshot` into its working directory. */
 export const SNAPSHOT_SIGNAL = "SIGURG";
 
 const PRELOAD = `Deno.addSignalListener("${SNAPSHOT_SIGNAL}", async () => {
@@ -18,7 +18,7 @@ const PRELOAD = `Deno.addSignalListener("${SNAPSHOT_SIGNAL}", async () => {
 });
 `;
 
-/** Returns the path of a program that stands in for the executable. It is removed with `stack`. */
+/** Returns the path of a program that substitutes for the executable. It is removed with `stack`. */
 export async function onThisDeno(stack: AsyncDisposableStack): Promise<string> {
   const folder = await Deno.makeTempDir({ prefix: "baton-bundle-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));

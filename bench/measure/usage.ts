@@ -1,11 +1,11 @@
 /**
- * Reads what processes use from `/proc`.
+ * Reads the CPU and memory usage of processes from `/proc`.
  *
  * @module
  */
 import { sleep } from "../../tests/lab/commands.ts";
 
-/** The use of one process, or of several together. A megabyte is 1,048,576 bytes. */
+/** The usage of one process, or of several together. A megabyte is 1,048,576 bytes. */
 export interface Usage {
   /** The processor time since the start, in milliseconds. */
   cpuMs: number;
@@ -16,13 +16,13 @@ export interface Usage {
   threads: number;
 }
 
-/** Returns the use of some processes together. Throws if one has ended. */
+/** Returns the total usage of some processes. Throws if one has exited. */
 export function usageOf(pids: readonly number[]): Usage {
   const sum = { cpuMs: 0, residentMb: 0, anonymousMb: 0, files: 0, threads: 0 };
   for (const pid of pids) {
     const status = Deno.readTextFileSync(`/proc/${pid}/status`);
     const field = (name: string) => Number(new RegExp(`^${name}:\\s+(\\d+)`, "m").exec(status)?.[1]);
-    // Fields 14 to 17 of proc_pid_stat(5), in hundredths of a second: with the children that have ended.
+    // Fields 14 to 17 of proc_pid_stat(5), in hundredths of a second: including children that have exited.
     const ticks = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ").slice(11, 15);
     sum.cpuMs += 10 * ticks.reduce((all, each) => all + Number(each), 0);
     sum.residentMb += field("VmRSS") / 1_024;
@@ -33,7 +33,7 @@ export function usageOf(pids: readonly number[]): Usage {
   return sum;
 }
 
-/** Watches processes for `ms`. Returns their last use, and their share of one core in percent. */
+/** Watches processes for `ms`. Returns their final usage, and their share of one core in percent. */
 export async function usageDuring(pids: readonly number[], ms: number): Promise<Usage & { cpuPercent: number }> {
   const before = usageOf(pids);
   await sleep(ms);

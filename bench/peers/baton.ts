@@ -11,10 +11,10 @@ import { KEY } from "../measure/local_agent.ts";
 import type { Contender } from "./contender.ts";
 import { type Ground, SERVERS, TOPOLOGY } from "./ground.ts";
 
-/** The name of the cluster of an earlier executable. */
+/** The name under which the results of an earlier executable are reported. */
 export const BEFORE = "Baton before, aws-vip";
 
-/** A move on a starved server takes many seconds. */
+/** The timeout of a command. A move on a CPU-starved server takes many seconds. */
 const COMMAND_MS = 120_000;
 
 /** The agents of one cluster. */
@@ -49,7 +49,7 @@ export class Agents {
     return this.ground.network.run(server, curl).then((text) => JSON.parse(text), () => undefined);
   }
 
-  /** Returns whether each group is online, and all agents say that all servers could take it. */
+  /** Returns whether each group is online, and all agents report that all servers could take it. */
   async isReady(): Promise<boolean> {
     const all = await Promise.all(this.servers.map((server) => this.status(server)));
     return all.every((status) =>
@@ -59,7 +59,7 @@ export class Agents {
     );
   }
 
-  /** Types a command on a server. */
+  /** Runs a `baton` command on a server. */
   async type(server: string, ...args: string[]): Promise<void> {
     const file = join(this.ground.folderOf(server), "cluster.yaml");
     const enter = ["ip", "netns", "exec", this.ground.network.namespace(server)];
@@ -67,7 +67,9 @@ export class Agents {
   }
 }
 
-/** Returns a cluster with `floating-ip`. It asks the network for the shortest time, because keepalived does not at all. */
+/**
+ * Returns a cluster with `floating-ip`. Its address probe is as short as possible, because keepalived does not probe.
+ */
 export function batonOnSegment(ground: Ground, executable: string, detectionMs: number): Contender {
   const vip = "10.0.50.2";
   const resource = `{ type: floating-ip, ip: ${vip}, probe: 50ms }`;
@@ -75,7 +77,7 @@ export function batonOnSegment(ground: Ground, executable: string, detectionMs: 
   return { name: "Baton, floating-ip", vip, isRouted: false, ...handsOf(agents, detectionMs) };
 }
 
-/** Returns a cluster with `aws-vip`. That of an earlier executable has servers and an address of its own. */
+/** Returns a cluster with `aws-vip`. The cluster of an earlier executable has its own servers and address. */
 export function batonOnEc2(ground: Ground, executable: string, detectionMs: number, isEarlier = false): Contender {
   const [vip, servers] = isEarlier ? ["10.1.0.22", SERVERS.before] : ["10.1.0.20", SERVERS.batonOnEc2];
   ground.route(vip);

@@ -1,4 +1,4 @@
-/** A cluster that moves one address, whatever its software is. */
+/** One of the compared products, as a cluster that moves one address. */
 export interface Contender {
   /** Its name in the table. */
   readonly name: string;
@@ -12,6 +12,6 @@ export interface Contender {
   start(server: string): Promise<number>;
   /** Returns whether the address is up, and every other server could take it over. */
   isReady(): Promise<boolean>;
-  /** Moves the address away from its carrier, as an operator would. */
+  /** Moves the address away from its active server, as an operator would. */
   move(carrier: string, to: string): Promise<void>;
 }

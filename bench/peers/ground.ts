@@ -1,5 +1,6 @@
 /**
- * The network on which all contenders run side by side: servers of their own, one client, and one EC2.
+ * The network on which all compared products (contenders) run side by side: separate servers for each, one client, and
+ * one mock EC2.
  *
  * @module
  */
@@ -31,7 +32,7 @@ export const HOSTS: readonly Host[] = [
   AWS,
 ];
 
-/** The network with its EC2. This process runs in the namespace of that. */
+/** The network with its mock EC2. This process runs in the namespace of that EC2. */
 export class Ground implements AsyncDisposable {
   private constructor(readonly network: Network, readonly sandbox: Sandbox, private readonly folder: string) {}
 
@@ -51,12 +52,12 @@ export class Ground implements AsyncDisposable {
     }
   }
 
-  /** Returns the folder of a server. */
+  /** Returns the directory of a server. */
   folderOf(server: string): string {
     return join(this.folder, server);
   }
 
-  /** Ends all that runs on a server, and removes its files. */
+  /** Kills everything that runs on a server, and removes its files. */
   async wipe(server: string): Promise<void> {
     await this.network.powerOff(server);
     await this.network.powerOn(server);
@@ -72,14 +73,14 @@ export class Ground implements AsyncDisposable {
   /** Starts a daemon on a server, with its output in the file `log` there. Returns its process id. */
   daemon(server: string, command: readonly string[], env: Record<string, string> = {}): number {
     const inServer = ["ip", "netns", "exec", this.network.namespace(server), ...command];
-    // It leads a session, as under a service manager.
+    // It is a session leader, as under a service manager.
     const args = ["-c", 'exec setsid "$@" >>log 2>&1', "sh", ...inServer];
     const child = new Deno.Command("sh", { args, env, cwd: this.folderOf(server), stdin: "null" }).spawn();
     child.unref();
     return child.pid;
   }
 
-  /** Returns the end of that file. */
+  /** Returns the end of a server's daemon log. */
   async log(server: string): Promise<string> {
     return (await Deno.readTextFile(join(this.folderOf(server), "log"))).slice(-1_500);
   }

@@ -42,7 +42,7 @@ vrrp_instance bench {
 }
 `,
     );
-    // A file that a killed one has left would keep the next from starting.
+    // A PID file left by a killed daemon would keep the next one from starting.
     for (const name of ["pid", "vrrp.pid"]) await Deno.remove(file(name)).catch(() => {});
     const files = [`--use-file=${file("keepalived.conf")}`, `--pid=${file("pid")}`, `--vrrp_pid=${file("vrrp.pid")}`];
     const pid = this.ground.daemon(server, ["keepalived", "--dont-fork", "--vrrp", "--log-console", ...files]);
@@ -50,7 +50,7 @@ vrrp_instance bench {
     return pid;
   }
 
-  /** A backup tells nobody that it is ready. By then it has heard the master, or taken over. */
+  /** A backup does not report that it is ready, so wait until it must have heard the master or taken over. */
   isReady(): Promise<boolean> {
     const latestMs = Math.max(...[...this.#started.values()].map(({ atMs }) => atMs));
     return Promise.resolve(performance.now() - latestMs > 1.5 * this.detectionMs);

@@ -1,6 +1,6 @@
 /**
  * Corosync and Pacemaker from Debian, with the agent `aws-vpc-move-ip` and the AWS CLI. The detection time is the
- * token's timeout. All else is as it comes, except that there is no fencing, which would add to every failover.
+ * token's timeout. Everything else has its default, except that there is no fencing, which would add to every failover.
  *
  * @module
  */
@@ -9,7 +9,7 @@ import { run } from "../../tests/lab/commands.ts";
 import type { Contender } from "./contender.ts";
 import { type Ground, SERVERS } from "./ground.ts";
 
-/** The folders that each server needs for itself. */
+/** The boot script, which gives each server its own directories. */
 const BOOT = `hostname "$1"
 for folder in /run /dev/shm /var/lib/corosync /var/lib/pacemaker /var/log/pacemaker /var/log/corosync; do
   mount -t tmpfs tmpfs $folder
@@ -30,7 +30,7 @@ export class Pacemaker implements Contender {
 
   /** `awsCli` is the path of that program. */
   constructor(private readonly ground: Ground, private readonly detectionMs: number, private readonly awsCli: string) {
-    // The agent only replaces a route that exists.
+    // The resource agent only replaces a route that exists.
     ground.route(this.vip);
   }
 
@@ -44,7 +44,7 @@ export class Pacemaker implements Contender {
     const file = (name: string) => join(this.ground.folderOf(server), name);
     await Deno.writeTextFile(file("corosync.conf"), this.#corosync());
     await Deno.writeTextFile(file("aws"), "[default]\n");
-    // The agent knows the metadata service only at its real address.
+    // The resource agent knows the metadata service only at its real address.
     const { host } = new URL(sandbox.imdsEndpoint(server));
     const chain =
       `chain output { type nat hook output priority -100; ip daddr 169.254.169.254 tcp dport 80 dnat to ${host}; }`;

@@ -1,5 +1,5 @@
 /**
- * Baton beside keepalived and Pacemaker: the same faults, the same detection time, the same client, by turns.
+ * Compares Baton with keepalived and Pacemaker, in alternating runs with the same faults, detection time and client.
  *
  * @module
  */
@@ -96,8 +96,8 @@ async function byTurns(all: Trials[], fault: Fault, detectionMs: number, runsOf:
 }
 
 /**
- * Returns the least median that the protocol allows. A fault falls between two heartbeats. A call adds nothing, because
- * the sandbox carries it out when it arrives, and only delays the answer.
+ * Returns the lowest median that the protocol allows. A fault falls between two heartbeats. An EC2 call adds nothing,
+ * because the sandbox executes it on arrival and only delays the response.
  */
 function limitOf(contender: Contender, fault: Fault, detectionMs: number): Figure["limit"] {
   if (fault !== "power loss") return undefined;

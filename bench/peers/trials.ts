@@ -1,5 +1,5 @@
 /**
- * Strikes one contender with faults, and measures how long its client gets no answer.
+ * Injects faults into one of the compared products, and measures how long its client gets no response.
  *
  * @module
  */
@@ -39,8 +39,8 @@ export class Trials implements AsyncDisposable {
   }
 
   /**
-   * Returns the outage in milliseconds. The fault comes after the share `phase` of a heartbeat interval. The server that
-   * was struck restarts while the next contender has its turn.
+   * Returns the outage in milliseconds. The fault comes after the share `phase` of a heartbeat interval. The affected
+   * server restarts while the next contender has its turn.
    */
   async strike(fault: Fault, phase: number): Promise<number> {
     const { contender, ground: { network } } = this;
@@ -68,10 +68,10 @@ export class Trials implements AsyncDisposable {
     }
   }
 
-  /** Returns what its processes use on the server on which they use most, during `ms` in which nothing happens. */
+  /** Returns the highest usage of its processes on any server, over `ms` in which nothing happens. */
   async idle(ms: number): Promise<{ cpuPercent: number; residentMb: number }> {
     await this.#await("is ready", () => this.contender.isReady(), 250);
-    // Until then a runtime still compiles, and collects what its start has left.
+    // Warm-up: a runtime still compiles, and collects the garbage of its start.
     await sleep(ms);
     const all = await Promise.all(this.contender.servers.map(async (server) => {
       const pids = await this.ground.network.processes(server);

@@ -13,24 +13,24 @@ export interface Figure {
   unit: "ms" | "%" | "MB" | "";
   /** One for each run. */
   values: number[];
-  /** The least that is possible at all, and why. */
+  /** The theoretical minimum, and the reason for it. */
   limit?: { value: number; why: string };
 }
 
-/** Takes results. */
+/** Receives results. */
 export interface Report {
   add(figure: Figure): void;
   /** Writes a picture with this name. */
   draw(name: string, svg: string): Promise<void>;
 }
 
-/** Returns the middle value; of an even number, the mean of the two in the middle. */
+/** Returns the median. */
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
 }
 
-/** Returns a value with as many digits as it deserves. */
+/** Formats a value with a sensible number of digits. */
 export function rounded(value: number): string {
   return Math.abs(value) >= 10 || Number.isInteger(value) ? value.toFixed(0) : value.toFixed(2);
 }

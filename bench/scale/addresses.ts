@@ -56,7 +56,7 @@ function limit(value: number, why: string) {
   return { value, why };
 }
 
-/** `targets` returns all that has to name the interface of the new carrier. */
+/** `targets` returns everything that has to point to the interface of the new active server. */
 async function measure<Options>(
   topology: Topology,
   plugin: ResourcePlugin<Options>,
@@ -74,7 +74,7 @@ async function measure<Options>(
     const startMs = performance.now();
     const since = () => (performance.now() - startMs) / EC2_LATENCY_MS;
     await Promise.all([
-      // The sandbox carries a call out when it arrives, and delays only the answer.
+      // The sandbox executes a call on arrival, and delays only the response.
       until(60_000, () => targets(region).every(({ eniId }) => eniId === bench.eni), 2)
         .then(() => trips.switched.push(1 + since())),
       plugin.activate(activateContext(context, "failover", epoch)).then(() => trips.confirmed.push(since())),

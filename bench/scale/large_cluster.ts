@@ -1,5 +1,5 @@
 /**
- * Measures one agent in a large cluster, whose other servers are stand-ins.
+ * Measures one real agent in a large cluster whose other servers are fakes.
  *
  * @module
  */
@@ -14,9 +14,9 @@ import { StandIn } from "./stand_ins.ts";
 export interface Size {
   servers: number;
   groups: number;
-  /** They are dealt to the groups. Each connects to a port every 10 s while its group is active. */
+  /** The monitors are distributed among the groups. Each connects to a port every 10 s while its group is active. */
   monitors: number;
-  /** How many of the groups the agent carries. */
+  /** How many of the groups the agent runs. */
   carried: number;
 }
 
@@ -24,17 +24,17 @@ export interface Size {
 export interface Cost {
   cpuPercent: number;
   residentMb: number;
-  /** No step was later than this, in milliseconds: the bound of a class of its histogram. */
+  /** No step was later than this, in milliseconds. It is the bound of a histogram bucket. */
   latenessMs: number;
 }
 
-/** The time in which the runtime compiles what runs often, and collects what the start has left. In milliseconds. */
+/** The warm-up time, in which the runtime compiles hot code and collects the garbage of the start. */
 const WARM_MS = 30_000;
 const HOST = "127.0.0.1";
 
 /**
- * Returns what the agent uses during `forMs` at `timing: standard`, once its groups are online. `afterwards` may look at
- * it before it ends.
+ * Returns what the agent uses during `forMs` at `timing: standard`, once its groups are online. `afterwards` may
+ * inspect the agent before it stops.
  */
 export async function costOf(
   executable: string,

@@ -54,7 +54,7 @@ export async function manyGroups(
     for (const server of agents.servers) await ground.wipe(server);
     for (const server of agents.servers) await agents.start(server);
     const onlineMs = await online(count) - lines("claim")[0]!.atMs;
-    // The first preflight and the first look at the history are over by then.
+    // The first preflight and the first scan of the history are over by then.
     await sleep(25_000);
     await until(WAIT_MS, () => agents.isReady(), 1_000);
     const carrier = lines("online").at(-1)!.server;

@@ -11,9 +11,9 @@ import type { Bench } from "../part.ts";
 import { clusterFile, LARGE, serverNames } from "./real_agents.ts";
 
 const RUNS = 3;
-/** The limit for the start, the time for which the cluster is watched afterwards, and the pause between two counts. */
+/** The limit for the start, the time for which the cluster is watched afterwards, and the interval between counts. */
 const [WAIT_MS, WATCH_MS, COUNT_MS] = [600_000, 60_000, 2_000];
-/** The journal lines of a server that stops a group in an emergency, or would take a power action. */
+/** Matches the journal lines of a server that self-fences a group, or would take a power action. */
 const HARM = /^(lease-lost|switch-fired|emergency-stop|final-action|power-(action|withheld))/;
 
 /** Reports how long the start takes. Throws unless the number of online groups only grows, until all are online. */

@@ -22,7 +22,7 @@ const LARGE: Size = { servers: 32, groups: 100, monitors: 500, carried: 4 };
 /** Each curve begins at the small cluster and changes one number. */
 const STEPS = { servers: [8, 32], groups: [25, 100], monitors: [100, 500] } as const;
 
-/** Measures one agent among stand-ins. */
+/** Measures one agent among fake servers. */
 export async function scale({ executable, report }: Bench): Promise<void> {
   const measure = (size: Size) => costOf(executable, size, WATCH_MS);
   const add = ({ servers, groups, monitors, carried }: Size, { cpuPercent, residentMb, latenessMs }: Cost) => {

@@ -1,6 +1,6 @@
 /**
- * Measures clusters in which all servers are real agents. Stand-ins speak only today's protocol, so this is the way to
- * compare with an earlier executable.
+ * Measures clusters in which all servers are real agents. The fake servers speak only the current protocol, so this is
+ * the way to compare with an earlier executable.
  *
  * @module
  */
@@ -19,7 +19,7 @@ export interface Shape {
   servers: number;
   groups: number;
   timing: "standard" | "fast";
-  /** It has a monitor that asks EC2. */
+  /** True if it has a monitor that calls EC2. */
   aws?: true;
 }
 
@@ -89,7 +89,7 @@ async function measure({ sandbox }: Ground, executable: string, shape: Shape, wh
   const { servers, groups, timing, aws } = shape;
   const [names, yaml] = [serverNames(shape), clusterFile(shape)];
   await using stack = new AsyncDisposableStack();
-  // They end together: one after the other, each would hand its groups to the next.
+  // Stop them together: one at a time, each would hand its groups to the next.
   const all = stack.adopt([] as LocalAgent[], async (all) => {
     await Promise.all(all.map((agent) => agent[Symbol.asyncDispose]()));
   });
@@ -100,7 +100,7 @@ async function measure({ sandbox }: Ground, executable: string, shape: Shape, wh
   for (const name of names) all.push(await LocalAgent.start(executable, name, yaml, aws && sandbox.env(name)));
   await sleep(startedMs + WARM_MS - Date.now());
   const since = all.flatMap((agent) => onlineSince(agent.journal()));
-  // In a cluster that is too much for the machine, agents end or don't answer. That is a result too.
+  // In a cluster that is too much for the machine, agents exit or don't respond. That is a result too.
   const looks = await Promise.allSettled(all.map(({ pid }) => usageDuring([pid], WATCH_MS)));
   const used = looks.flatMap((look) => look.status === "fulfilled" ? [look.value] : []);
   const failures = await Promise.all(all.map((agent) => agent.failure()));

@@ -1,6 +1,6 @@
 /**
- * Servers that cost almost nothing: they speak the real protocol with one agent, agree to whatever it claims, and say
- * that they carry the other groups. They have no engine, and don't talk to each other.
+ * Fake servers that cost almost nothing: they speak the real protocol with one agent, grant whatever it claims, and
+ * report that they run the other groups. They have no engine, and don't talk to each other.
  *
  * @module
  */
@@ -16,7 +16,7 @@ import type { Endpoint } from "../../core/plugin/options.ts";
 
 const ANSWER_MS = 1_000;
 
-/** The cluster of a stand-in. */
+/** The settings of a fake server. */
 export interface StandInParts {
   cluster: string;
   key: Uint8Array;
@@ -24,7 +24,7 @@ export interface StandInParts {
   at: Endpoint;
   agent: { name: string; at: Endpoint };
   intervalMs: number;
-  /** Returns the server that carries a group. */
+  /** Returns the server that runs a group. */
   carrierOf(group: string): string;
 }
 
@@ -39,11 +39,11 @@ export class StandIn implements AsyncDisposable {
 
   private constructor(private readonly parts: StandInParts) {}
 
-  /** Starts it. Its heartbeats fall at a drawn moment of the interval, as those of real servers do. */
+  /** Starts the server. Its heartbeats have a random phase, as those of real servers do. */
   static async start(parts: StandInParts): Promise<StandIn> {
     const { cluster, key, name, at, agent, intervalMs } = parts;
     const standIn = new StandIn(parts);
-    // All stand-ins share one thread. Answers to each heartbeat of a burst would hold it up for seconds.
+    // All fake servers share one thread. Responding to each heartbeat of a burst would block it for seconds.
     const inbox: Inbox = new Inbox(() => {
       for (const event of inbox.take()) if (event.type === "heartbeat") standIn.#receive(event.heartbeat);
     });
@@ -68,7 +68,7 @@ export class StandIn implements AsyncDisposable {
     const { name: server, agent } = this.parts;
     const ask = () =>
       this.#interconnect!.ask(agent.name, preflightQuestion, { fresh: false }, AbortSignal.timeout(ANSWER_MS));
-    // Each real agent asks once a minute too.
+    // Each real agent also sends this request once a minute.
     const { state } = await ask();
     return { wallMs: Date.now(), state: { ...state, report: state.report && { ...state.report, server } } };
   }

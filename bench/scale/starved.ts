@@ -13,7 +13,7 @@ import { SERVERS } from "../peers/ground.ts";
 
 const SHARE = 0.1;
 const GROUPS = Array.from({ length: 10 }, (_, index) => `group${index}`);
-/** The limit for each stage, and the rest between two. In milliseconds. */
+/** The time limit for each stage, and the delay between two stages, in milliseconds. */
 const WAIT_MS = 180_000;
 const REST_MS = 10_000;
 

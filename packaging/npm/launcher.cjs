@@ -23,7 +23,7 @@ const variablesFlag = `--env-file=${join(__dirname, variables)}`;
 const args = [...flags, variablesFlag, ...own[0] === "run" ? [] : [lazy], join(__dirname, "main.js"), ...own];
 const program = runtime();
 
-// Where Node can, it makes way, so that the process that was started is Baton itself.
+// If possible, replace the Node process, so that the process that was started is Baton itself.
 if (process.execve && process.platform !== "win32") process.execve(program, [program, ...args], process.env);
 
 const child = spawn(program, args, { stdio: "inherit" });

@@ -1,5 +1,5 @@
 /**
- * Writes `dist/npm`, the content of the package of npm: the bundle, and a launcher for it. Deno runs no TypeScript below
+ * Writes `dist/npm`, the content of the npm package: the bundle, and a launcher for it. Deno runs no TypeScript below
  * `node_modules`.
  *
  * @module

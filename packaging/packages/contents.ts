@@ -9,12 +9,12 @@ import { gzipSync } from "node:zlib";
 
 /** The things to pack. */
 export interface PackageParts {
-  /** The folder of an archive: the executable, `man`, and documents. */
+  /** The directory of an archive: the executable, `man`, and documents. */
   folder: string;
   version: string;
   /** The name of the target, such as `linux-x64`. */
   target: string;
-  /** An empty folder for the work, and the one for the result. */
+  /** An empty working directory, and the output directory. */
   scratch: string;
   out: string;
 }
@@ -30,8 +30,9 @@ const UNIT = new URL("../../examples/baton.service", import.meta.url);
 const LIVE = '[ -z "${DPKG_ROOT:-}" ] && [ -d /run/systemd/system ]';
 
 /**
- * Lines of `sh`. A failed restart does not fail the upgrade: the former agent runs on under its second name, or the
- * groups run on frozen, and the command has said which.
+ * The shell snippets of the package scripts. A failed restart does not fail the upgrade: either the old agent keeps
+ * running from its hard link or copy of the executable, or the groups keep running frozen, and the command has printed
+ * which.
  */
 export const SCRIPTS = {
   installed: `if ${LIVE}; then systemctl daemon-reload; fi`,
@@ -63,7 +64,7 @@ export async function writeContents({ folder }: PackageParts, root: string): Pro
     if (isFile && name !== "baton") await write(`usr/share/doc/baton/${name}`, await Deno.readFile(join(folder, name)));
   }
   await Deno.mkdir(join(root, "etc/baton"), { recursive: true });
-  // The agent refuses folders that others can change, whatever mask the builder has.
+  // The agent refuses directories that others can write to, so don't depend on the builder's umask.
   for (const path of foldersIn(root)) await Deno.chmod(path, 0o755);
 }
 

@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { pack } from "../program.ts";
 import type { PackageParts } from "./contents.ts";
 
-/** Windows knows by it that a later version replaces this one. It must never change. */
+/** Windows uses this code to recognize that a later version replaces this one. It must never change. */
 const UPGRADE_CODE = "6B0D6C5E-3F0A-4C59-9C1B-7B6A1E52D8A4";
 /**
- * The place of DeleteServices in Microsoft's "Suggested InstallExecuteSequence", before the files are removed. With
- * `Before` instead of a number, `wixl` may put an action first of all, where a deferred one fails.
+ * The sequence number of DeleteServices in Microsoft's "Suggested InstallExecuteSequence", before the files are
+ * removed. With `Before` instead of a number, `wixl` may put an action first of all, where a deferred one fails.
  */
 const DELETE_SERVICES = 2_000;
 

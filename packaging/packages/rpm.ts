@@ -1,5 +1,5 @@
 /**
- * The package for Amazon Linux, Red Hat and their like. `rpmbuild` packs it.
+ * The package for Amazon Linux, Red Hat and similar systems. `rpmbuild` packs it.
  *
  * @module
  */
@@ -10,8 +10,8 @@ import { DESCRIPTION, type PackageParts, SCRIPTS, SUMMARY, writeContents } from 
 const POLICY_FILE = "/usr/share/selinux/packages/baton.cil";
 
 /**
- * The agent needs no rules: systemd starts a `bin_t` unconfined. But its second name has to be one too, and the kernel
- * starts the handler of a mirror confined as `drbd_t`.
+ * The SELinux policy. The agent needs no rules, because systemd starts a `bin_t` unconfined. But the hard link or copy
+ * from which the agent runs must be a `bin_t` too, and the kernel starts a mirror's DRBD handler confined as `drbd_t`.
  */
 const POLICY = `(filecon "/var/lib/baton/running-.*" file (system_u object_r bin_t ((s0) (s0))))
 (optional baton_mirrors

@@ -1,5 +1,5 @@
 /**
- * The interface of an action of the API.
+ * The interface that each action of the mock EC2 API implements.
  *
  * @module
  */

@@ -1,5 +1,5 @@
 /**
- * The received calls, for people who watch and for tests that count.
+ * The log of the calls that the sandbox has received, for inspection and for tests that count calls.
  *
  * @module
  */

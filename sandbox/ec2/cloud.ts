@@ -1,5 +1,5 @@
 /**
- * A running region: carries out actions, and keeps enough of its past for stale reads.
+ * A running mock region: executes actions, and keeps enough earlier states for stale reads.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { type Region, settle } from "./model.ts";
 import { API_VERSION, type Query } from "./query.ts";
 import type { XmlElements } from "./xml.ts";
 
-/** Most copies of the past that are kept. */
+/** The maximum number of earlier states that are kept. */
 const MAX_HISTORY = 128;
 
 /** Settings of a running region. */
@@ -21,7 +21,7 @@ export interface CloudSettings {
   skipShutdownDelayMs: number;
   /** The time after which a forced stop no longer waits for the operating system, in milliseconds. */
   forceDelayMs: number;
-  /** Is called after every change that instances have to follow. */
+  /** Called after every change that instances have to follow. */
   changed?: (region: Region) => void;
   /** The sandbox's clock in milliseconds; it never goes back. */
   now: () => number;

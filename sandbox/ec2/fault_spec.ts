@@ -1,5 +1,5 @@
 /**
- * Checks faults that arrive as JSON, with a sentence for each problem.
+ * Validates fault specifications that arrive as JSON, with a message for each problem.
  *
  * @module
  */

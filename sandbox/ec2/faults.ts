@@ -1,5 +1,5 @@
 /**
- * Faults of EC2 and of the connection to it, on request: for which servers and actions, and how often.
+ * Injectable faults of the mock EC2 and of the connection to it, limited by server, action and count.
  *
  * @module
  */
@@ -49,7 +49,6 @@ export interface FaultEffects {
   outcome?: { kind: "error"; error: Ec2Error } | { kind: "hang" | "lost" | "reset" } | { kind: "late"; ms: number };
 }
 
-/** Most active faults. */
 const MAX_FAULTS = 1_000;
 
 /** The faults of one sandbox. */

@@ -162,8 +162,8 @@ export interface Instance {
   zone: string;
   state: InstanceState;
   /**
-   * The next states, with their times in milliseconds of the sandbox's clock. `held`: waits for the machine that plays
-   * the instance.
+   * The next states, with their times in milliseconds of the sandbox's clock. `held`: waits for the process that
+   * simulates the instance.
    */
   transitions: { state: InstanceState; at: number; held?: boolean }[];
   /** The reason of the latest change in EC2's format. Absent: none. */
@@ -185,7 +185,7 @@ export interface Instance {
   tags: Tags;
 }
 
-/** The states of an attachment. `busy`: the system of the instance does not let go of the volume. */
+/** The states of an attachment. `busy`: the instance's operating system does not release the volume. */
 export type AttachmentState = "attaching" | "attached" | "detaching" | "busy";
 
 /** An EBS volume. */
@@ -221,7 +221,7 @@ export interface Snapshot {
   tags: Tags;
 }
 
-/** A VPC Route Server. It speaks no BGP: somebody else writes its `routes`. */
+/** A VPC Route Server. It speaks no BGP: a test writes its `routes`. */
 export interface RouteServer {
   id: string;
   asn: number;
@@ -278,7 +278,7 @@ function settleAttachment(region: Region, volume: Volume, now: number): void {
     return;
   }
   const instance = region.instances.find((one) => one.id === attachment.instanceId);
-  // Nobody holds the volume of an instance that is off.
+  // An instance that is off can't hold on to a volume.
   const held = volume.mounted && instance?.state !== "stopped" && instance?.state !== "terminated";
   if (held) attachment.state = "busy";
   else delete volume.attachment;

@@ -1,12 +1,12 @@
 /**
- * Instances that are played by a process. The process ends before EC2 reports the instance as stopped, and starts
- * before EC2 reports it as running.
+ * Links mock instances to the processes that simulate them. The process exits before EC2 reports the instance as
+ * stopped, and starts before EC2 reports it as running.
  *
  * @module
  */
 import type { Instance, InstanceState, Region } from "./model.ts";
 
-/** Turns the machine that plays an instance on or off. EC2 shows the new state after that. */
+/** Turns the process that simulates an instance on or off. EC2 shows the new state after that. */
 export type Power = (instanceId: string, power: "on" | "off") => void | Promise<void>;
 
 /** The parts of the sandbox that this module needs. */

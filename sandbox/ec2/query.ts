@@ -14,7 +14,7 @@ export interface Filter {
   values: string[];
 }
 
-/** Most members of a list that are read; EC2 refuses far shorter lists. */
+/** The maximum number of list members that are read; EC2 refuses far shorter lists. */
 const MAX_MEMBERS = 1_000;
 
 /** The parameters of one request. */
@@ -40,7 +40,7 @@ export class Query {
     return this.#params.get(name) || undefined;
   }
 
-  /** Returns a required value. In its error, EC2 writes the name with a small first letter. */
+  /** Returns a required value. In its error, EC2 writes the name with a lowercase first letter. */
   required(name: string): string {
     const value = this.optional(name);
     if (value === undefined) throw missingParameter(name.charAt(0).toLowerCase() + name.slice(1));

@@ -11,7 +11,7 @@ import { instanceXml } from "./instances.ts";
 import { type Instance, newId, type Region, type Subnet } from "./model.ts";
 import type { Query } from "./query.ts";
 
-/** Most instances in one request. */
+/** The maximum number of instances in one request. */
 const MAX_COUNT = 20;
 /** The number of addresses at the beginning of each subnet that AWS reserves. */
 const RESERVED = 4;

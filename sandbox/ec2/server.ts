@@ -29,7 +29,7 @@ export interface Ec2Shared {
   timers: Timers;
 }
 
-/** Most bytes of a request body, similar to EC2's own limit. */
+/** The size limit of a request body in bytes, similar to EC2's own limit. */
 const MAX_BODY = 256 * 1024;
 
 /** Starts the endpoint for the calls of `server`. */

@@ -1,19 +1,20 @@
 /**
- * The clusters that are explored: as small as a rule can be wrong in, with times that fall on few instants.
+ * The clusters that the explorer (the model checker) searches: the smallest in which a rule can fail, with times that
+ * fall on few instants.
  *
- * Everything happens at whole intervals, except that what goes down does so in between. So each server notices the end
- * of a lease as late as it may, and is down as late as it may: nothing is left of the inequality of `timing.ts`.
+ * Everything happens at whole heartbeat intervals, except that stops complete in between. So each server notices the
+ * end of a lease as late as allowed, and is down as late as allowed: the inequality of `timing.ts` has no slack.
  */
 import type { ClusterSpec, MonitorSpec } from "../../core/cluster/spec.ts";
 import type { Timing } from "../../core/cluster/timing.ts";
 
 /**
- * The servers, with what may decide besides them. `mirrored`: two servers with a copy of the data each. `service`: the
- * group has a `stopTime` and a `check`, on two servers unless it says `three`.
+ * The name of a cluster: its servers, and its additional vote or fence. `mirrored`: two servers with a replica each.
+ * `service`: the group has a `stopTime` and a `check`, on two servers unless the name says `three`.
  */
 export type Small = typeof SMALL[number];
 
-/** All of them. */
+/** All clusters. */
 export const SMALL = [
   "two-and-tie-breaker",
   "two-and-witness",
@@ -28,7 +29,7 @@ export const SMALL = [
   "service-on-three",
 ] as const;
 
-/** Whether the group of a cluster has data with a copy on each server. */
+/** Whether the group of a cluster has mirrored data. */
 export function isMirrored(small: Small): boolean {
   return small.startsWith("mirrored");
 }
@@ -38,15 +39,18 @@ export function hasService(small: Small): boolean {
   return small.startsWith("service");
 }
 
-/** Whether nothing is promised when both sides of a partition reach the tie-breaker. */
+/**
+ * Whether the cluster relies on a weak vote, and so guarantees nothing if both sides of a partition reach the
+ * tie-breaker.
+ */
 export function isWeak(small: Small): boolean {
   return small.endsWith("tie-breaker");
 }
 
 /**
- * A lease that was confirmed at 0 ends at 4.1 s, is noticed at 5 s, and what it was for is down before 6 s, when
- * another server may begin: with whole intervals there is no shorter detection time. Half an interval is what an
- * emergency stop has.
+ * A lease that was confirmed at 0 expires at 4.1 s, which is noticed at 5 s, and the group is down before 6 s, when
+ * another server may start it. With whole intervals there is no shorter detection time. Self-fencing gets half an
+ * interval.
  */
 export const SMALL_TIMING: Timing = {
   intervalMs: 1_000,
@@ -62,7 +66,7 @@ export const RESOURCE = "app1";
 /** The check of that resource. */
 export const CHECK = "answers1";
 
-/** With these the lease lasts 4.6 s, an emergency stop has 2.125 s, and another server may begin at 8 s. */
+/** With these the lease lasts 4.6 s, self-fencing gets 2.125 s, and another server may start the group at 8 s. */
 const KILL_STOP_MS = 167;
 const STOP_TIME_MS = 2_000;
 
@@ -81,7 +85,7 @@ const CHECK_SPEC: MonitorSpec = {
   },
 };
 
-/** The file of a cluster. */
+/** Returns the configuration of a cluster. */
 export function smallCluster(small: Small): ClusterSpec {
   const servers = small.endsWith("three") ? ["server1", "server2", "server3"] : ["server1", "server2"];
   return {

@@ -1,5 +1,6 @@
 /**
- * The search itself: it sees all there is, alone or with others, in one go or in several, and it finds what is wrong.
+ * Tests the explorer itself: it visits all states, with one or several workers and across saved runs, and it finds
+ * violations.
  */
 import { strict as assert } from "node:assert";
 import { fileURLToPath } from "node:url";
@@ -15,7 +16,7 @@ import { Seen } from "./seen.ts";
 const ROOM = 1 << 18;
 
 for (const small of SMALL) {
-  Deno.test(`whatever goes wrong once, one server carries in the end (${small})`, async () => {
+  Deno.test(`after any single fault, exactly one server runs the group in the end (${small})`, async () => {
     const exploration = beginning({ small, only: THEMES, budget: 1, haste: 1 }, Seen.withRoomFor(ROOM));
     await explore(exploration, 1, () => true);
     assert.equal(exploration.found, null);
@@ -26,7 +27,7 @@ for (const small of SMALL) {
 
 const BOUNDS: Bounds = { small: "three", only: ["partition"], budget: 2, haste: 99 };
 
-Deno.test("two workers see the same worlds as one, and so does a search that is saved and gone on with", async () => {
+Deno.test("two workers visit the same states as one, and so does a search that is saved and resumed", async () => {
   const alone = beginning(BOUNDS, Seen.withRoomFor(ROOM));
   await explore(alone, 1, () => true);
   const together = beginning(BOUNDS, Seen.withRoomFor(ROOM));
@@ -37,7 +38,7 @@ Deno.test("two workers see the same worlds as one, and so does a search that is 
     const path = `${folder}/search`;
     let turns = 0;
     let part = beginning(BOUNDS, Seen.withRoomFor(ROOM));
-    // Ends in the middle, again and again.
+    // Interrupt the search repeatedly.
     while (part.tasks.length > 0) {
       let asked = 0;
       await explore(part, 1, () => asked++ < 2, 20);
@@ -52,7 +53,7 @@ Deno.test("two workers see the same worlds as one, and so does a search that is 
   }
 });
 
-Deno.test("what a tie-breaker promises nothing for is found, in as few lines as can be", async () => {
+Deno.test("the split brain that a tie-breaker can't prevent is found, with the shortest history", async () => {
   const small = "two-and-tie-breaker";
   const exploration = beginning({ small, only: ["both-sides"], budget: 1, haste: 1 }, Seen.withRoomFor(ROOM));
   await explore(exploration, 1, () => true);
@@ -63,7 +64,7 @@ Deno.test("what a tie-breaker promises nothing for is found, in as few lines as 
   assert.match(play(small, way).violation ?? "", /is active on server1 and server2/);
 });
 
-Deno.test("a search that its time has ended is no success, unless somebody has allowed it", async () => {
+Deno.test("a search that runs out of time fails, unless that is explicitly allowed", async () => {
   const run = async (...options: string[]) => {
     const main = fileURLToPath(new URL("main.ts", import.meta.url));
     const args = ["run", "-A", "--no-check", main, "--jobs", "1", "--cluster", "two-and-fence,three", "--for", "0"];
@@ -82,12 +83,12 @@ Deno.test("a search that its time has ended is no success, unless somebody has a
   assert.match(allowed.text, /^all rules held; finished: two-and-fence 0, three 0$/m);
 });
 
-Deno.test("a known history is found on an engine without its mend", async () => {
+Deno.test("a known bug is found again in an engine without its fix", async () => {
   const caught = await rediscover(KNOWN[0]!);
   assert.match(caught?.why ?? "", /is active on server1 and server2/);
 });
 
-Deno.test("each kept history is looked for here, or it is said why not", () => {
+Deno.test("each saved history has a targeted search, or a reason why it has none", () => {
   const kept = [...Deno.readDirSync(new URL("../scenarios/histories/", import.meta.url))].map(({ name }) => name)
     .filter((name) => name.endsWith(".txt")).map((name) => name.slice(0, -".txt".length));
   assert.deepEqual([...KNOWN.map(({ history }) => history), ...Object.keys(BEYOND)].sort(), kept.sort());

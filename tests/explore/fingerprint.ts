@@ -1,7 +1,8 @@
 /**
- * Which worlds are equal: they differ only in the time of day, in how often servers were started, in how far epochs and
- * versions have come, in what is said to people, and in how long ago something was that is over for good. What follows
- * from two equal ones is the same; `fingerprint_test.ts` takes drawn pairs and looks.
+ * Hashes the state of an explored cluster, so that the search visits equivalent states only once. States are equivalent
+ * if they differ only in the absolute time, in how often servers were started, in the absolute values of epochs and
+ * versions, in messages for people, and in the age of events that are too old to matter. Equivalent states must behave
+ * the same; `fingerprint_test.ts` checks that on random pairs.
  */
 import type { GroupPins } from "../../core/cluster/freeze/pin.ts";
 import type { EngineState } from "../../core/cluster/state.ts";
@@ -17,12 +18,12 @@ import { type Branch, BRANCHES_IGNORED, branchOf, type Rule, ruleOf, word } from
 
 const { intervalMs, leaseMs } = SMALL_TIMING;
 
-/** Lives before the one before are all alike. */
+/** Agent runs at least this far behind the latest are all equivalent. */
 const OVER_AFTER_LIVES = 2;
 
 /**
- * Servers that stop each other by a fence can do so for ever, since a start is free: counts that are that far apart are
- * as good as farther. Without a fence a count that runs away by itself is a fault, which the search has to see.
+ * Servers can fence each other for ever, since a restart costs nothing, so gaps between counters are capped at this
+ * value. Without a fence, a counter that grows by itself is a bug, which the search has to see.
  */
 const FAR = 4;
 
@@ -35,21 +36,21 @@ const DURABLE = branchOf("durable");
 const COPIES = branchOf("copies");
 const WITNESS = branchOf("witness");
 
-/** Writes worlds as numbers. One is enough for all. */
+/** Serializes states as numbers and hashes them. One instance can be reused for all states. */
 export class Fingerprints {
   #tokens = new Int32Array(1 << 14);
   #length = 0;
   #epochs: number[] = [];
   #versions: number[] = [];
   #generations: number[] = [];
-  /** Server -> where the numbers of its pins stand. */
+  /** Server -> the positions of its pin numbers among the tokens. */
   readonly #pinned = new Map<string, number[]>();
   #nowMs = 0;
   #isFenced = false;
   /** The time by which the `stopTime` of the group makes each wait longer. */
   #longerMs = 0;
   readonly #lives = new Map<string, number>();
-  /** Words in the place of numbers, to see what differs. */
+  /** If set, collects the path of each token, to show where two states differ. */
   words: string[] | null = null;
   #path = "";
 
@@ -69,7 +70,7 @@ export class Fingerprints {
     return [a | 0, b | 0];
   }
 
-  /** The numbers themselves, each with where it comes from. */
+  /** Returns the tokens themselves, each with its path. */
   tell(world: SmallWorld): string[] {
     this.words = [];
     this.#write(world);
@@ -129,7 +130,7 @@ export class Fingerprints {
       const { state, failed, alone, lacks, held } = copies[server.name]!;
       this.#add(word(`${state} ${failed} ${alone} ${lacks}`));
       const known = server.engine?.state().copies;
-      // Of the numbers of losses only matters whether they are the same.
+      // For hold IDs, only equality matters.
       const seen = known?.seen.get(GROUP)?.held ?? null;
       this.#add((held === null ? 0 : 1) + (seen === null ? 0 : 2) + (seen === held ? 4 : 0));
       this.#add(known?.resumed.get(GROUP) === seen ? 1 : 0);
@@ -155,19 +156,19 @@ export class Fingerprints {
     this.#add(server.waiting ? 1 : 0);
     if (!engine) return disk ? this.#value(DURABLE, disk, undefined) : this.#add(NEVER);
     const state = engine.state();
-    // An agent that stands still will look for how long it did.
+    // A stalled agent will check how long it was stalled.
     if (server.waiting) this.#time(state.resume.steppedMs, leaseMs + intervalMs);
     // A disk counts as slow until it is tried again.
     if (state.disk.toldSlow && state.disk.writing === null) this.#time(state.disk.endedMs, leaseMs + intervalMs);
     for (const branch in state) {
       if (BRANCHES_IGNORED.has(branch)) continue;
-      // Of a disk that has everything the rest says what is on it.
+      // With no write pending, the rest of the state determines what is on the disk.
       if (branch === "disk" && state.disk.writing === null) continue;
-      // A freeze begins with a switch that is armed, whatever became of the one before.
+      // A freeze begins with an armed switch, however the previous freeze ended.
       if (branch === "freeze" && !state.groups[0]!.frozen) continue;
       this.#value(branchOf(branch), state[branch as keyof EngineState], undefined);
     }
-    // Of the former lives of a peer it matters whether the latest one is among them: it has died.
+    // Of a peer's former incarnations, it only matters whether the latest is among them, which means that it has died.
     for (const { former, heartbeat } of state.peers.values()) {
       this.#add(former.includes(heartbeat?.incarnation ?? "") ? 1 : 0);
     }
@@ -176,7 +177,7 @@ export class Fingerprints {
     for (const other of world.servers) if (other !== server && other.engine) this.#compare(state, other.engine.state());
   }
 
-  /** With a fence it matters for longer when an agent was started, and whether an answer is still waited for. */
+  /** With a fence, an agent's start time matters for longer, and so does whether a response is still awaited. */
   #fencing({ fenced }: Server, { local, peers, fencing }: Readonly<EngineState>, { spec }: SmallWorld): void {
     if (!spec.fence) return;
     if ([...peers.values()].some(({ heartbeat }) => heartbeat === null)) this.#time(local.startedMs, BOOT_GRACE_MS);
@@ -184,7 +185,10 @@ export class Fingerprints {
     for (const { stoppedMs } of fencing.targets.values()) this.#add(stoppedMs === -Infinity ? 0 : 1);
   }
 
-  /** Whether the tie-breaker has been reached ever since two servers last met, or since this one had the group. */
+  /**
+   * Adds whether the tie-breaker has been reachable since two servers were last in contact, or since this one ran the
+   * group.
+   */
   #steadiness({ local, peers, tieBreaker, copies }: Readonly<EngineState>): void {
     this.#add(tieBreaker.steadyMs <= (copies.carriedMs.get(GROUP) ?? -Infinity) ? 1 : 0);
     for (const { heartbeat } of peers.values()) {
@@ -193,8 +197,8 @@ export class Fingerprints {
   }
 
   /**
-   * Of two moments that are over it may matter which was first: what one server last heard, and what the other did
-   * since.
+   * The order of two past moments may matter even when their ages don't: the last heartbeat that one server received,
+   * and what the other did since.
    */
   #compare(mine: Readonly<EngineState>, theirs: Readonly<EngineState>): void {
     const heard = theirs.peers.get(mine.local.me);
@@ -202,7 +206,7 @@ export class Fingerprints {
     this.#answers(sentMs, mine, theirs.local.me);
   }
 
-  /** Adds whether something was sent at `sentMs` after the latest news of `from`. */
+  /** Adds whether `sentMs` is later than the latest state received from `from`. */
   #answers(sentMs: number, { peers, voter, local }: Readonly<EngineState>, from: string): void {
     this.#add(sentMs > (peers.get(from)?.takenMs ?? -Infinity) ? 1 : 0);
     this.#add(sentMs > (voter.sinceMs.get(GROUP) ?? local.startedMs) ? 1 : 0);
@@ -218,12 +222,12 @@ export class Fingerprints {
     this.#add(count);
   }
 
-  /** Counts as how far they are behind the latest. What is far behind another one may be farther. */
+  /** Rewrites counters as their distance from the largest. With a fence, gaps are capped at `MAX_GAP`. */
   #relate(places: number[]): void {
     const tokens = this.#tokens;
     let latest = 0;
     let first = Infinity;
-    // 0, and what is below, has a meaning of its own.
+    // 0 and negative values have special meanings.
     const counts = places.filter((place) => tokens[place]! > 0);
     for (const place of counts) {
       latest = Math.max(latest, tokens[place]!);
@@ -291,7 +295,7 @@ export class Fingerprints {
     this.#add(16);
   }
 
-  /** The numbers of each server are for themselves. Odd ones mean something else than even ones. */
+  /** Each server's pin numbers are normalized separately. Odd and even numbers have different meanings. */
   #pins(of: GroupPins | Record<string, GroupPins>): void {
     const pins = (of[GROUP] ?? of) as GroupPins;
     for (const [server, { number, boot }] of Object.entries(pins)) {
@@ -305,7 +309,7 @@ export class Fingerprints {
     this.#add(18);
   }
 
-  /** The volumes that a record names, in whatever order. */
+  /** Adds the volumes that a data record names, regardless of their order. */
   #copies(volumes: Readonly<Record<string, string>>): void {
     for (const server of Object.keys(volumes).sort()) {
       this.#add(word(server));
@@ -320,7 +324,7 @@ export class Fingerprints {
     this.#add(agoMs >= overMs + (overMs >= leaseMs ? this.#longerMs : 0) ? OLD : agoMs);
   }
 
-  /** The name of one life of a server counts from its latest. */
+  /** Adds a string. A numbered name, such as an incarnation, is written relative to the latest one. */
   #string(text: string): void {
     const at = text.lastIndexOf("-");
     const life = at > 0 ? this.#lives.get(text.slice(0, at)) : undefined;

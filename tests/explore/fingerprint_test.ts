@@ -1,4 +1,4 @@
-/** States that a search takes for equal behave alike, whatever happens to it next. */
+/** Checks that states with equal fingerprints behave the same, whatever happens next. */
 import { strict as assert } from "node:assert";
 import { Random } from "../../core/simulation/random.ts";
 import { Violation } from "../../core/simulation/trace.ts";
@@ -8,13 +8,13 @@ import { type Move, movesOf } from "./moves.ts";
 import { firstWorld } from "./search.ts";
 import type { SmallWorld } from "./small_world.ts";
 
-/** Worlds that are drawn, and what is done to each pair that is taken for equal. */
+/** The number of random states, and of the steps applied to each pair with equal fingerprints. */
 const WORLDS = 2_000;
 const STEPS = 25;
-/** Share of the instants at which something is done. */
+/** The share of instants at which a move is made. */
 const BUSY = 0.25;
 
-/** Does something in a world, and lets an interval pass. Returns which rule was broken; undefined: none was. */
+/** Makes a move, and lets an interval pass. Returns the violation, if any. */
 function goOn(world: SmallWorld, move: Move | undefined): string | undefined {
   try {
     move?.act(world);
@@ -27,7 +27,7 @@ function goOn(world: SmallWorld, move: Move | undefined): string | undefined {
 }
 
 for (const small of SMALL) {
-  Deno.test(`worlds that are taken for equal go on alike (${small})`, () => {
+  Deno.test(`states with equal fingerprints behave the same (${small})`, () => {
     const random = new Random(7);
     const moves = movesOf(small).filter(({ theme }) => theme !== "both-sides");
     const prints = new Fingerprints();

@@ -1,20 +1,20 @@
 /**
- * The rules for a frozen group: nobody else starts it, nothing stops it, and it is never up without its switch
- * afterwards.
+ * The explorer's invariants for a frozen group (`baton freeze`): no other server starts it, nothing stops it, and after
+ * the thaw it is never up without its dead man's switch.
  */
 import type { Reason } from "../../core/cluster/reasons.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { GROUP } from "./clusters.ts";
 import type { Server } from "./server.ts";
 
-/** Follows the freezes of the group from outside. */
+/** Tracks the freezes of the group from outside the engines. */
 export class Freezes {
-  /** Where it is frozen; null: it is not. */
+  /** The server on which it is frozen; null if it is not. */
   holder: string | null = null;
-  /** The server whose disk was lost since; null: none. */
+  /** The server whose disk was lost since the freeze; null if none. */
   #forgetful: string | null = null;
 
-  /** Nothing is frozen yet, or as much as in another world. */
+  /** Starts without a freeze, or as a copy of `from`. */
   constructor(from?: Freezes) {
     if (from) [this.holder, this.#forgetful] = [from.holder, from.#forgetful];
   }
@@ -23,7 +23,7 @@ export class Freezes {
     return new Freezes(this);
   }
 
-  /** Others remember where the group is, so it needs neither its lease nor its agent. */
+  /** Records a freeze: the voters remember where the group is, so it needs neither its lease nor its agent. */
   began({ name }: Server): void {
     this.holder = name;
     this.#forgetful = null;
@@ -32,12 +32,12 @@ export class Freezes {
   /** A server has lost its disk. */
   forgot({ name }: Server): void {
     if (this.holder === null) return;
-    // Of two disks that are lost one may have been the last to remember.
+    // If two disks are lost, one of them may have held the last record of the freeze.
     if ((this.#forgetful ?? name) !== name) this.holder = null;
     this.#forgetful = name;
   }
 
-  /** Checks what an engine says. */
+  /** Checks what an engine reports. */
   heard(server: Server, reasons: readonly Reason[]): void {
     for (const { kind } of reasons) {
       if (kind === "thawed" && server.active && !server.guarded) {
@@ -53,7 +53,7 @@ export class Freezes {
     throw new Violation(`${name} starts ${GROUP}, which is frozen on ${this.holder}`);
   }
 
-  /** Checks a stop. Who has lost its memory knows no better. */
+  /** Checks a stop. A server that has lost its disk is excused. */
   stops({ name, active }: Server): void {
     if (this.holder !== name || this.#forgetful !== null || !active) return;
     throw new Violation(`${name} stops ${GROUP}, which is frozen there`);

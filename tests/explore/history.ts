@@ -1,5 +1,6 @@
 /**
- * Histories of small worlds as text: the cluster, then each move after its time in seconds.
+ * Replays, shortens, formats and parses the explorer's histories. The text format: the cluster, then each move after
+ * its time in seconds.
  *
  *     cluster two-and-tie-breaker
  *     12 network cut=server1>server2 reach=server1,server2
@@ -18,7 +19,7 @@ export interface Played {
   violation?: string;
 }
 
-/** Plays a way; `told`: with all that is said. */
+/** Replays a path. `withTrace`: also record all messages. */
 export function play(small: Small, way: Way, told = false): Played {
   const moves = movesOf(small);
   const world = firstWorld(small);
@@ -39,7 +40,7 @@ export function play(small: Small, way: Way, told = false): Played {
   return { world };
 }
 
-/** The way without whatever is not needed for a violation: fewer moves first, then less time. */
+/** Removes whatever is not needed for the violation: first moves, then time. */
 export function shorten(small: Small, way: Way): Way {
   const breaks = (candidate: Way) => play(small, candidate).violation !== undefined;
   let short = way;
@@ -57,7 +58,7 @@ export function shorten(small: Small, way: Way): Way {
   return short;
 }
 
-/** Writes a way. */
+/** Formats a path as text. */
 export function formatWay(small: Small, way: Way): string {
   const moves = movesOf(small);
   const lines = [`cluster ${small}`];
@@ -69,7 +70,7 @@ export function formatWay(small: Small, way: Way): string {
   return [...lines, `${now} end`].join("\n") + "\n";
 }
 
-/** Reads one. Empty lines and lines that begin with `#` are for people. */
+/** Parses a path. Ignores empty lines and lines that begin with `#`. */
 export function parseWay(text: string): { small: Small; way: Way } {
   const lines = text.split("\n").map((line) => line.trim()).filter((line) => line !== "" && !line.startsWith("#"));
   const small = SMALL.find((one) => lines[0] === `cluster ${one}`);

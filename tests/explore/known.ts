@@ -1,6 +1,6 @@
 /**
- * Kept histories (`tests/scenarios/histories`) that fit into a small world. Each has to be found on an engine without
- * its mend: a search that finds nothing proves nothing otherwise.
+ * The saved histories of past bugs (`tests/scenarios/histories`) that fit into the explorer's small clusters. Each has
+ * to be found again in an engine without its fix; otherwise a search that finds nothing would prove nothing.
  */
 import type { Fault } from "../sim/mutant.ts";
 import { MUTANTS } from "../sim/mutants.ts";
@@ -9,37 +9,38 @@ import type { Small } from "./clusters.ts";
 import type { Caught, Order } from "./order.ts";
 import type { Bounds } from "./search.ts";
 
-/** A history, what takes its mend out of the engine, and where to look. */
+/** A history, the mutation that reverts its fix, and the bounds of the search. */
 export interface Known {
   history: string;
   fault: Fault;
   bounds: Bounds;
 }
 
-/** Room for more worlds than any of them needs, and time that is enough on a busy machine, in milliseconds. */
+/** More capacity for states than any of the searches needs, and enough time on a busy machine, in milliseconds. */
 const ROOM = 4_000_000;
 const FOR_MS = 500_000;
 
-/** Looks for a known history on an engine without its mend; null: it was not found. */
+/** Searches for a known history in an engine without its fix. Returns null if it was not found. */
 export async function rediscover({ fault, bounds }: Known): Promise<Caught | null> {
   const order: Order = { bounds, room: ROOM, forMs: FOR_MS };
   const run = ["--allow-all", "--no-check", "tests/explore/one.ts", JSON.stringify(order)];
   return JSON.parse(await runBroken(fault, run));
 }
 
-/** Only what is done to a cluster at rest. */
+/** A prohibitive cost for acting early, so that moves are only made once the cluster has settled. */
 const AT_REST = 99;
 
-/** Of two servers: nothing passes. */
+/** Cuts the link between two servers. */
 const CUT = "network cut=server1>server2,server2>server1";
-/** Of three servers: nothing passes between the first one and the others. */
+/** Cuts the first of three servers off from the others. */
 const WITHOUT_1 = "network cut=server1>server2,server1>server3,server2>server1,server3>server1";
 
 /** Nobody reaches the tie-breaker or the witness. */
 const UNREACHED = "network cut=none reach=none";
 
 /**
- * Each fault once, in this order, with the cluster at rest. When that is, and what is repaired in between, is searched.
+ * Returns bounds in which each fault happens once, in this order, in a settled cluster. The search varies their times
+ * and the repairs in between.
  */
 function inTurn(small: Small, only: readonly string[]): Bounds {
   return { small, only, budget: only.length, haste: AT_REST, inTurn: true };
@@ -315,7 +316,7 @@ export const KNOWN: readonly Known[] = [
   },
 ];
 
-/** Kept histories that do not fit, and why. */
+/** The saved histories that do not fit, each with the reason. */
 export const BEYOND: Readonly<Record<string, string>> = {
   deleted_stamp_of_a_prepared_file: "no file changes there",
   blank_replica_during_a_failing_cleanup: "no cleanup fails there",

@@ -1,4 +1,6 @@
-/** `deno task explore`: every history of a small cluster that costs no more than the budget, by the real engines. */
+/**
+ * `deno task explore`: runs the real engines through every history of a small cluster whose cost is within the budget.
+ */
 import { folded } from "../../core/base/style.ts";
 import { availableParallelism } from "node:os";
 import { SMALL, type Small } from "./clusters.ts";
@@ -11,11 +13,11 @@ import type { Bounds } from "./search.ts";
 import { Seen } from "./seen.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
-/** The time of a search that finds nothing, on one core: minutes. */
+/** With this budget, a search that finds nothing takes minutes on one core. */
 const BUDGET = 2;
-/** A table for 8 million worlds: 64 MB. */
+/** A table for 8 million states: 64 MB. */
 const ROOM = 8_000_000;
-/** No move is worth that: nothing is done before the cluster has come to rest. */
+/** A prohibitive cost for acting early, so that moves are only made once the cluster has settled. */
 const AT_REST = 99;
 
 const USAGE = folded(
@@ -122,9 +124,7 @@ console.log(`all rules held; finished: ${[...finished].map(([small, budget]) => 
 if (unfinished.length > 0) console.log(`NOT FINISHED within a budget of ${needed}: ${unfinished.join(", ")}`);
 Deno.exit(unfinished.length > 0 ? 3 : 0);
 
-/**
- * One search, with lines for what came of it. Returns whether it was finished. Ends the program where a rule is broken.
- */
+/** Runs one search and prints its results. Returns whether it finished. Exits the program on a violation. */
 async function look(bounds: Bounds, goesOn: () => boolean): Promise<boolean> {
   const path = args.save === undefined ? undefined : `${args.save}.${bounds.small}.${bounds.budget}`;
   const exploration = (path && await load(path)) || beginning(bounds, Seen.withRoomFor(number("room", ROOM)));

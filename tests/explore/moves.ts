@@ -1,6 +1,6 @@
 /**
- * The moves of a small world from outside: faults, what operators ask for, and what makes faults good again. Each is a
- * line of a history.
+ * The moves that the explorer can make on a cluster: faults, operator requests and repairs. Each is one line of a
+ * history.
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import { GROUP, hasService, isMirrored, isWeak, type Small, smallCluster } from "./clusters.ts";
@@ -8,7 +8,7 @@ import type { Server } from "./server.ts";
 import { STOP_MANNERS } from "./slow_stop.ts";
 import type { SmallWorld } from "./small_world.ts";
 
-/** The kinds of moves, by which a search is told what may happen: all that must lead to no violation. */
+/** The kinds of moves, by which a search is restricted. None of these may lead to a violation. */
 export const THEMES = [
   "partition",
   "one-way",
@@ -29,10 +29,12 @@ export const THEMES = [
   "service",
 ] as const;
 
-/** A kind of move. `both-sides`: a tie-breaker that both sides of a partition reach, which nothing is promised for. */
+/**
+ * A kind of move. `both-sides`: both sides of a partition reach the tie-breaker, for which Baton guarantees nothing.
+ */
 export type Theme = typeof THEMES[number] | "both-sides";
 
-/** True when `words` name the move: its theme, or how its text begins. */
+/** True if one of `words` matches the move: its theme, or a prefix of its text. */
 export function isAmong(words: readonly string[], { theme, text }: Move): boolean {
   return words.some((word) => word === theme || `${text} `.startsWith(`${word} `));
 }
@@ -41,7 +43,7 @@ export function isAmong(words: readonly string[], { theme, text }: Move): boolea
 export interface Move {
   text: string;
   theme: Theme | "repair";
-  /** 0: it makes good what was wrong. */
+  /** 0 for a repair. */
   cost: 0 | 1;
   possible(world: SmallWorld): boolean;
   act(world: SmallWorld): void;
@@ -49,13 +51,13 @@ export interface Move {
 
 type Possible = (server: Server, world: SmallWorld) => boolean;
 type Act = (server: Server, world: SmallWorld) => void;
-/** Makes a move of each server. */
+/** Creates one move for each server. */
 type Of = (theme: Move["theme"], text: string, possible: Possible, act: Act) => Move[];
 
 /** The operator. */
 const by = "operator";
 
-/** All moves of a cluster, in the order in which those of one instant come. */
+/** Returns all moves of a cluster, in the order in which they are made within one instant. */
 export function movesOf(small: Small): Move[] {
   const { servers } = smallCluster(small);
   const of: Of = (theme, text, possible, act) =>
@@ -102,7 +104,7 @@ export function movesOf(small: Small): Move[] {
     ...of("ask", "stop", runs, ask({ op: "stop", group: GROUP, by })),
     ...of("ask", "ask-start", runs, ask({ op: "start", group: GROUP, by })),
     ...servers.flatMap((to) => of("ask", `move to=${to}`, runs, ask({ op: "move", group: GROUP, to, by })).slice(0, 1)),
-    // Somebody has looked: it is really off.
+    // The operator has verified that it is really off.
     ...of("ask", "confirm-stopped", ({ powered }) => !powered, ({ name }, world) => {
       const asked = world.servers.find(runs);
       if (asked) world.ask(asked, { op: "confirm-stopped", server: name, by });
@@ -114,7 +116,7 @@ export function movesOf(small: Small): Move[] {
       (server, { freezes }) => runs(server) && server.active && freezes.holder === null,
       ask({ op: "freeze", group: GROUP, note: {}, by }),
     ),
-    // Without data and without a freeze it is the same as an agent that dies, for those who hear nothing of either.
+    // Without mirrored data or a freeze, the other servers can't distinguish this from an agent that dies.
     ...of(
       "crash",
       "crash",
@@ -127,7 +129,7 @@ export function movesOf(small: Small): Move[] {
       server.hanging = true;
     }),
     ...of("stuck", "stuck", ({ engine, stuck, downAtMs, slow }) =>
-      // A stop that is in flight has been ordered with its time already.
+      // The duration of a stop in flight is already fixed.
       engine !== null && !stuck && !slow && downAtMs === Infinity, (server) => {
       server.stuck = true;
     }),
@@ -162,7 +164,7 @@ function killAndRelease(server: Server, world: SmallWorld): void {
   world.settle();
 }
 
-/** An operator wants the group to be frozen, as far as this server knows. */
+/** Whether an operator has requested a freeze, as far as this server knows. */
 function isFrozen({ engine }: Server): boolean {
   return engine?.queries.intent(GROUP)?.frozen !== undefined;
 }
@@ -248,7 +250,7 @@ function themeOf(small: Small, cut: readonly string[], reach: readonly string[])
   return isWeak(small) && cut.length > 0 && reach.length > 1 ? "both-sides" : "partition";
 }
 
-/** All run, and have heard each other since. */
+/** Whether all servers run, and have received each other's heartbeats since they started. */
 function acquainted({ servers }: SmallWorld): boolean {
   return servers.every(({ engine }) =>
     engine && [...engine.state().peers.values()].every(({ heartbeat }) => heartbeat)
@@ -262,7 +264,7 @@ function waysBetween(servers: readonly string[]): [string, string][] {
 /**
  * The network is set as a whole. With a tie-breaker at most one side of a partition reaches it, which is what a weak
  * vote assumes. A link that lets something through in one direction is a partition as well, unless both ends run and
- * have heard each other: then both may reach it.
+ * have been in contact: then both may reach it.
  */
 function networkMoves(small: Small, servers: readonly string[]): Move[] {
   const ways = waysBetween(servers);

@@ -1,6 +1,6 @@
 /**
- * Explores in one thread until a violation is found; for a copy of the engine with a fault in it. The argument is an
- * `Order` as JSON. Prints one line of JSON: what was found, as a history, or null.
+ * Explores in one thread until a violation is found; used with a mutated engine. The argument is a `SearchRequest` as
+ * JSON. Prints one line of JSON: the history that was found, or null.
  */
 import { formatWay, shorten } from "./history.ts";
 import { beginning, explore } from "./pool.ts";

@@ -1,16 +1,16 @@
-/** The questions to a program in a copy of the engine, and its answers. */
+/** The input and the output of `one.ts`, which searches a mutated engine in a subprocess. */
 import type { Bounds } from "./search.ts";
 
-/** The rule that is looked for. */
+/** The search to run. */
 export interface Order {
   bounds: Bounds;
-  /** Worlds that there is room for. */
+  /** The capacity of the table of visited states. */
   room: number;
   /** In milliseconds. */
   forMs: number;
 }
 
-/** The finding, and its budget. */
+/** The violation that was found, and the budget that it needed. */
 export interface Caught {
   budget: number;
   worlds: number;

@@ -1,30 +1,30 @@
-/** Spreads a search over workers that share what they have seen. */
+/** Distributes a search among workers that share one table of visited states. */
 import { THEMES } from "./moves.ts";
 import type { Bounds, Figures, Found, Task } from "./search.ts";
 import { noFigures } from "./search.ts";
 import type { Seen } from "./seen.ts";
 import { type Answer, type Order, servant } from "./servant.ts";
 
-/** How long a worker looks before it can be asked to share, in milliseconds. */
+/** How long a worker searches before it can be asked to share its tasks. */
 const TURN_MS = 500;
-/** Tasks that a worker takes at once: small ones are many. */
+/** The number of tasks that a worker takes at once, because many are small. */
 const BATCH = 8;
-/** A turn ends with the history that is looked at; far longer than that takes, in milliseconds. */
+/** The timeout of a turn, which lasts until its current history is finished; far longer than that takes. */
 const DEADLINE_MS = 600_000;
 
 /** A search that can be interrupted. */
 export interface Exploration {
   bounds: Bounds;
   seen: Seen;
-  /** The states that are still to be looked at; empty when all was. */
+  /** The states that remain to be explored; empty when the search is complete. */
   tasks: Task[];
   figures: Figures;
   found: Found | null;
 }
 
 /**
- * Goes on for as long as `goesOn`, which is asked after each turn of a worker. Afterwards `exploration` has everything
- * that is needed to go on again.
+ * Searches while `shouldContinue`, which is called after each turn of a worker. Afterwards `exploration` has everything
+ * that is needed to resume.
  */
 export async function explore(
   exploration: Exploration,
@@ -77,7 +77,7 @@ export async function explore(
   }
 }
 
-/** A search that has yet to begin. */
+/** Returns a new search. */
 export function beginning(bounds: Bounds, seen: Seen): Exploration {
   return { bounds, seen, tasks: [{ way: [], left: bounds.budget }], figures: noFigures(), found: null };
 }

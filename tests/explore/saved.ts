@@ -1,14 +1,14 @@
-/** An exploration on disk, to go on with later: what is still to be looked at, and the table of what was seen. */
+/** Saves an exploration to disk so that it can be resumed: the remaining tasks, and the table of visited states. */
 import type { Exploration } from "./pool.ts";
 import { Seen } from "./seen.ts";
 
-/** Writes both files; the one that names the other comes last. */
+/** Writes both files, the main one last. */
 export async function save(path: string, { seen, ...rest }: Exploration): Promise<void> {
   await Deno.writeFile(`${path}.seen`, new Uint8Array(seen.buffer).slice());
   await Deno.writeTextFile(path, JSON.stringify(rest));
 }
 
-/** The saved search; null when nothing was. */
+/** Loads a saved search; null if there is none. */
 export async function load(path: string): Promise<Exploration | null> {
   let text: string;
   try {

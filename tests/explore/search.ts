@@ -1,11 +1,10 @@
 /**
- * Looks at every history within its bounds: which moves, and how much they may cost in all. A move costs one, or
- * nothing when it makes something good; and an instant at which something is done although the cluster has not come to
- * rest costs one more. So long histories of faults, each after the one before is over, are as near as short ones that
- * come in quick succession.
+ * The explorer's search: tries every history within its bounds, which limit the kinds of moves and their total cost. A
+ * fault costs one and a repair nothing; acting at an instant when the cluster has not settled costs one more. So long
+ * histories of well-separated faults are reached as early as short ones with faults in quick succession.
  *
- * Nothing bounds the time: a cluster with which nothing happens comes to a state in which it has been, and there it
- * ends. Depth first, because a world takes room and the way to it hardly any.
+ * Time needs no limit: an undisturbed cluster returns to a state that was already visited, and the history ends there.
+ * The search is depth-first, because a state takes much memory and the path to it hardly any.
  *
  * States that differ only in the names of the servers are not merged: if two could start a group, the first one does.
  */
@@ -16,37 +15,37 @@ import { isAmong, type Move, movesOf, type Theme } from "./moves.ts";
 import type { Seen } from "./seen.ts";
 import { SmallWorld } from "./small_world.ts";
 
-/** The way to a world: the index of each move, and {@linkcode PASS} for an interval that passes. */
+/** The path to a state: the index of each move, and {@linkcode PASS} for an interval that passes. */
 export type Way = readonly number[];
 
 /** Time passes. */
 export const PASS = -1;
 
-/** So many intervals in a row in which nothing happens lead to a state that was there before. */
+/** An undisturbed cluster must return to a visited state within this many intervals. */
 const LONGEST_CHAIN = 300;
 
 /** The possible faults, and their limits. */
 export interface Bounds {
   small: Small;
-  /** Themes, or beginnings of moves: see {@linkcode isAmong}. */
+  /** Themes, or prefixes of moves: see {@linkcode isAmong}. */
   only: readonly string[];
-  /** The repairs that are made, in the same way. Left out: all. */
+  /** The allowed repairs, in the same form. Default: all. */
   repairs?: readonly string[];
   /** The budget for all of them. */
   budget: number;
-  /** The cost of an instant at which something is done before the cluster has come to rest. */
+  /** The extra cost of acting at an instant when the cluster has not settled. */
   haste: number;
-  /** Each of `only` happens once, in that order. Left out: any number of times, in any order. */
+  /** Each of `only` happens once, in that order. Default: any number of times, in any order. */
   inTurn?: true;
 }
 
-/** Something that is still to be looked at. */
+/** A state that remains to be explored, with the budget that is left. */
 export interface Task {
   way: Way;
   left: number;
 }
 
-/** A task with the world in which its last move is to be made; a move of {@linkcode PASS}: it is made already. */
+/** A task with the state in which its last move is to be made. If that is {@linkcode PASS}, it is already made. */
 interface Pending {
   world: SmallWorld;
   steps: Steps | null;
@@ -54,21 +53,21 @@ interface Pending {
   left: number;
 }
 
-/** A way as a list that others go on from. */
+/** A path as a linked list, so that paths can share a prefix. */
 interface Steps {
   before: Steps | null;
   step: number;
 }
 
-/** The result of a search. */
+/** The statistics of a search. */
 export interface Figures {
-  /** Different worlds, and how many were gone on from again with more to spend. */
+  /** The number of distinct states, and of states that were explored again with a larger remaining budget. */
   worlds: number;
   again: number;
   /** Intervals that passed in all, and in the longest history. */
   passes: number;
   longest: number;
-  /** How many faults and requests of each theme were looked at. */
+  /** How many faults and requests of each theme were tried. */
   faults: Partial<Record<Theme, number>>;
 }
 
@@ -78,12 +77,12 @@ export interface Found {
   why: string;
 }
 
-/** Nothing yet. */
+/** Returns empty statistics. */
 export function noFigures(): Figures {
   return { worlds: 0, again: 0, passes: 0, longest: 0, faults: {} };
 }
 
-/** A world in which all have just been started for the first time. */
+/** Returns the initial state, in which all servers have just started for the first time. */
 export function firstWorld(small: Small): SmallWorld {
   const world = new SmallWorld(smallCluster(small));
   for (const server of world.servers) world.start(server);
@@ -110,7 +109,7 @@ export class Search {
     this.#allowed = turns.map((words) => this.#moves.map((move) => isAmong(words, move)));
   }
 
-  /** The states that are still to be looked at here. */
+  /** The number of states that this search has yet to explore. */
   get pending(): number {
     return this.#stack.length;
   }
@@ -132,7 +131,7 @@ export class Search {
     }));
   }
 
-  /** Looks for as long as `goesOn`, until nothing is left, or a violation is found. */
+  /** Searches while `shouldContinue`, until nothing is left or a violation is found. */
   work(goesOn: () => boolean): void {
     while (this.found === null && goesOn()) {
       const next = this.#stack.pop();
@@ -155,10 +154,10 @@ export class Search {
     else this.#moves[step]!.act(world);
   }
 
-  /** Further moves at the same instant, and all instants until the cluster is in a state that it was in before. */
+  /** Queues further moves at the same instant, and at all later instants until the cluster reaches a visited state. */
   #follow(world: SmallWorld, steps: Steps, left: number): void {
     if (steps.step !== PASS) this.#push(world, steps, left);
-    // Where nothing can be done before the cluster rests, one world is enough for all instants until then.
+    // If the budget allows no move before the cluster settles, the instants until then need no copies.
     const hasty = left >= this.bounds.haste;
     const chain: { world: SmallWorld; steps: Steps; key: string }[] = [];
     let now = world.fork();
@@ -189,13 +188,13 @@ export class Search {
     this.figures.longest = Math.max(this.figures.longest, wayOf(way).filter((step) => step === PASS).length);
   }
 
-  /** Where the faults have an order, equal worlds with other faults to come are not the same. */
+  /** If the faults have a fixed order, equal states with different remaining faults are distinct. */
   #printOf(world: SmallWorld, left: number): [number, number] {
     const [a, b] = this.#fingerprints.of(world);
     return this.bounds.inTurn ? [Math.imul(a ^ left, 0x9e3779b1), b] : [a, b];
   }
 
-  /** Tries the possible moves in each of the states that follow each other for ever. */
+  /** Tries the possible moves in each state of the cycle that a settled cluster repeats. */
   #rest(world: SmallWorld, steps: Steps, left: number, states: number): void {
     let now = world;
     let way = steps;
@@ -208,7 +207,7 @@ export class Search {
     }
   }
 
-  /** Adds the possible moves at an instant, after the latest move of it. */
+  /** Queues the possible moves of an instant that come after its latest move. */
   #push(world: SmallWorld, steps: Steps, left: number): void {
     if (left < 0) return;
     const allowed = this.#allowed[this.bounds.inTurn ? this.bounds.budget - left : 0]!;
@@ -220,7 +219,7 @@ export class Search {
     }
   }
 
-  /** Nothing happens any more, and somebody does something again and again. */
+  /** Reports a cluster that keeps changing although it is undisturbed. */
   #restless(world: SmallWorld): never {
     const before = this.#fingerprints.tell(world);
     world.pass();
@@ -228,7 +227,7 @@ export class Search {
     throw new Violation(`the cluster never comes to rest: ${now.slice(0, 3).join(", ")}`);
   }
 
-  /** False when an invariant was broken. What the engine itself asserts is one. */
+  /** Returns false if an invariant was violated. A failed assertion in the engine counts as a violation. */
   #try(steps: Steps, act: () => void): boolean {
     try {
       act();

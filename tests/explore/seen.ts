@@ -1,12 +1,12 @@
 /**
- * Worlds that were seen, and with how much left to spend: in memory that all workers share. A world is 60 bits of its
- * fingerprint; of ten million worlds two are taken for one with a probability of one in 20,000.
+ * The table of visited states and the budget that was left in each, in memory that all workers share. A state is
+ * identified by 60 bits of its fingerprint; among ten million states, two collide with a probability of one in 20,000.
  */
 
-/** A slot is two numbers: one hash; the other one but for its last bits, which hold what was left, and one. */
+/** A slot holds the two hashes. The low bits of the second are replaced by the remaining budget plus one. */
 const LEFT_BITS = 4;
 const LEFT_MASK = (1 << LEFT_BITS) - 1;
-/** A table that is fuller than that gets slow. */
+/** The maximum load factor; a fuller table gets slow. */
 const FULL = 0.85;
 
 /** The table. */
@@ -24,7 +24,7 @@ export class Seen {
     return new Seen(new SharedArrayBuffer(8 * 2 ** Math.ceil(Math.log2(slots))));
   }
 
-  /** Worlds in it. */
+  /** Returns the number of states in the table. */
   count(): number {
     let count = 0;
     for (let i = 0; i < this.#slots.length; i += 2) if (this.#slots[i] !== 0) count += 1;
@@ -32,8 +32,8 @@ export class Seen {
   }
 
   /**
-   * Notes that a world is gone on from with `left` to spend. `known`: it was with as much before, so nothing is to be
-   * done; `again`: it was with less.
+   * Records that a state is explored with the remaining budget `left`. Returns `known` if it was explored before with
+   * at least as much, so that nothing is to be done, and `again` if with less.
    */
   note([a, b]: readonly [number, number], left: number): "new" | "again" | "known" {
     const slots = this.#slots;

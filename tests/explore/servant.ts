@@ -1,21 +1,24 @@
-/** A search that takes orders: it looks for a while, answers with its figures, and gives away what others are to do. */
+/**
+ * The worker's side of a search: on each request it searches for a while, returns its statistics, and gives away tasks
+ * for other workers.
+ */
 import { type Bounds, type Figures, type Found, noFigures, Search, type Task } from "./search.ts";
 import { Seen } from "./seen.ts";
 
-/** The next task of a worker. */
+/** A request to a worker. */
 export interface Order {
-  /** In the first order. */
+  /** Only in the first request. */
   begin?: { bounds: Bounds; seen: SharedArrayBuffer };
   tasks: Task[];
   /** For how long, in milliseconds. */
   forMs: number;
-  /** Share of its tasks that it gives back afterwards. */
+  /** The share of its tasks that it returns afterwards. */
   give: number;
 }
 
 /** The result. */
 export interface Answer {
-  /** Since the answer before. */
+  /** The statistics since the previous response. */
   figures: Figures;
   found: Found | null;
   given: Task[];
@@ -23,7 +26,7 @@ export interface Answer {
   pending: number;
 }
 
-/** Carries out orders, one after the other. */
+/** Returns a function that handles requests, one at a time. */
 export function servant(): (order: Order) => Answer {
   let search: Search | undefined;
   return ({ begin, tasks, forMs, give }) => {

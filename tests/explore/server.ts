@@ -1,6 +1,6 @@
 /**
- * A server of a small world: an engine, a disk, and what is up. Cheap to copy: an engine is forked when it is stepped
- * next.
+ * A server in the explorer: an engine, a disk, and what is up. It is cheap to copy, because the engine is only forked
+ * before its next step.
  */
 import { Engine } from "../../core/cluster/engine.ts";
 import type { Event } from "../../core/cluster/events.ts";
@@ -9,57 +9,57 @@ import type { SlowStop } from "./slow_stop.ts";
 import { NEW_SERVICE, type SmallService } from "./small_service.ts";
 
 /**
- * `lost`: nobody is stopped, which takes time to find out. `late`: the other server is stopped, and the answer comes
- * later.
+ * `lost`: the target is not stopped, which takes time to find out. `late`: the target is stopped, and the response
+ * comes later.
  */
 export type FenceFault = "lost" | "late";
 
-/** One server. What is in here is replaced, never changed, so that a copy is a copy of the fields. */
+/** One server. Its values are replaced, never mutated, so that a shallow copy is enough. */
 export class Server {
   /** Null: its agent does not run. */
   engine: Engine | null = null;
   /** Other copies of this server have the same engine. */
   shared = false;
-  /** Null: there is nothing on it. */
+  /** Null if the disk is empty. */
   disk: DurableState | null = null;
   /** Counts its starts. */
   life = 0;
-  /** The group is up, as far as anybody can tell. */
+  /** True if the group may be up here. */
   active = false;
-  /** Under which epoch the group was last started here; null: it was not. */
+  /** The epoch under which the group was last started here; null if it was not. */
   raising: number | null = null;
-  /** When what is up will be down, by an emergency stop or the dead man's switch; Infinity: nobody stops it. */
+  /** When self-fencing or the dead man's switch will have stopped the group; Infinity if nothing is stopping it. */
   downAtMs = Infinity;
-  /** Under which epoch the emergency stop is to be answered. */
+  /** The epoch of the self-fencing command that awaits its result. */
   stopping: number | null = null;
-  /** True while the leftovers of an earlier life are being removed. */
+  /** True during the startup cleanup. */
   sweeping = false;
-  /** The write that hangs; `true`: the next one with something new will. */
+  /** The write that hangs; `true`: the next write that changes something will hang. */
   hanging: Write | true | null = null;
-  /** True if nothing can be stopped here before the machine ends. */
+  /** True if no stop can succeed here until the machine is off. */
   stuck = false;
-  /** The stop of a service that is slow until the machine ends; null: it is quick. Each copy has its own. */
+  /** The stop of a service that stays slow until the machine is off; null if it is quick. Each fork has its own. */
   slow: SlowStop | null = null;
   service: SmallService = NEW_SERVICE;
   /** False while the machine is off. */
   powered = true;
   /** Counts the boots of the machine. */
   boots = 1;
-  /** The dead man's switch of the group is armed. Only that of a frozen group is not. */
+  /** True if the group's dead man's switch is armed, which it is unless the group is frozen. */
   guarded = true;
-  /** The outcome of the next order to stop another server: see {@linkcode FenceFault}. Null: it works. */
+  /** The fault of the next fence command; null if it works. */
   fenceFault: FenceFault | null = null;
-  /** The answer of the fence to the order that went wrong; null: there is none. */
+  /** The delayed response to the fence command that went wrong; null if there is none. */
   fenced: Extract<Event, { type: "fenced" }> | null = null;
-  /** The agent stands still; the latest heartbeat of each server waits for it. Null: it runs. */
+  /** The events queued for a stalled agent, with the latest heartbeat of each server; null if it runs. */
   waiting: readonly Event[] | null = null;
 
-  /** The latest report of this life of the agent on the copy here. */
+  /** The latest report of this agent run about the local replica. */
   reported = "";
 
   constructor(readonly name: string) {}
 
-  /** A copy that can go another way. */
+  /** Returns an independent copy. */
   fork(): Server {
     const copy: Server = Object.assign(Object.create(Server.prototype), this);
     if (this.engine) copy.shared = this.shared = true;
@@ -67,7 +67,7 @@ export class Server {
     return copy;
   }
 
-  /** Its agent is gone, with whatever it waited for. */
+  /** Ends the agent, and drops whatever it was waiting for. */
   end(): void {
     this.engine = null;
     this.shared = false;
@@ -80,7 +80,7 @@ export class Server {
     if (this.service.checked) this.service = { ...this.service, checked: false };
   }
 
-  /** Returns what the fence says of an order at once; null: it says it later. */
+  /** Returns the immediate response to a fence command; null if it comes later. */
   fences(server: string, request: number): Extract<Event, { type: "fenced" }> | null {
     const { fenceFault } = this;
     const answer = { type: "fenced", server, request, stopped: fenceFault !== "lost", message: "" } as const;
@@ -90,7 +90,7 @@ export class Server {
     return null;
   }
 
-  /** Its engine, to be stepped. */
+  /** Returns its engine for a step, forking it first if it is shared. */
   own(): Engine | null {
     if (this.engine && this.shared) this.engine = this.engine.fork();
     this.shared = false;

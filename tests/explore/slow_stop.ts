@@ -1,20 +1,23 @@
 /**
- * A service of a small world that needs more than two intervals to stop. A kill, and the end of its machine, come as
- * late as the budget allows (`stop_budget.ts`), so a dead man's switch gives it the rest of the lease.
+ * A service in the explorer that needs more than two intervals to stop. A kill and a power-off come as late as the stop
+ * budget allows (`stop_budget.ts`), so a dead man's switch gives the service the rest of the lease.
  */
 import type { Event } from "../../core/cluster/events.ts";
 import { deadlineMs, powerMs } from "../../core/cluster/stopping/stop_budget.ts";
 import type { GroupTiming } from "../../core/cluster/timing.ts";
 
 /**
- * `unseen`: its stop command takes the time, and nothing can kill it. `members`: the command returns at once, and Baton
- * waits for the processes or kills them. `early`: the command returns at once, and Baton sees no process. Then a living
- * agent has only the word of the command, and after a switch the service ends by itself before the others may begin.
- * `too-long`: as `unseen`, but it outlasts a `stopTime`.
+ * The kinds of slow stops:
+ *
+ * - `unseen`: the stop command takes the time, and nothing can kill the service.
+ * - `members`: the command returns at once, and Baton waits for the processes or kills them.
+ * - `early`: the command returns at once, and Baton tracks no process. A running agent has to trust the command; after
+ *   a stop by the switch, the service exits by itself before other servers may start the group.
+ * - `too-long`: as `unseen`, but it outlasts a `stopTime`.
  */
 export const STOP_MANNERS = ["unseen", "members", "early", "too-long"] as const;
 
-/** One of {@linkcode STOP_MANNERS}. */
+/** One of {@linkcode STOP_KINDS}. */
 export type StopManner = typeof STOP_MANNERS[number];
 
 /** The time from the first request to stop until the service is down, in milliseconds. It just fits a `stopTime`. */
@@ -23,9 +26,9 @@ const TOO_LONG_MS = 4_100;
 
 /** The times of a stop; Infinity: it is not due. */
 const NOTHING_DUE = {
-  /** The service ends, by itself or by a kill. */
+  /** The service exits, by itself or by a kill. */
   endsMs: Infinity,
-  /** The time of the agent's emergency stop is over. */
+  /** The agent's time for self-fencing runs out. */
   overMs: Infinity,
   /** The switch fires, because the agent hangs. */
   firesMs: Infinity,
@@ -37,7 +40,7 @@ export type StopEvent = "ends" | "over" | "fires" | "last-resort";
 /** The stop of the service on one server. */
 export class SlowStop {
   #due = NOTHING_DUE;
-  /** When the last resort of the switch has ended the machine, by what the agents have told it. */
+  /** When the switch's last resort will have powered off the machine, according to the leases reported to it. */
   #offMs = -Infinity;
   #fired = false;
   /** The event for the agent when the service is down; null if it waits for none. */
@@ -45,31 +48,31 @@ export class SlowStop {
 
   constructor(readonly manner: StopManner) {}
 
-  /** Returns a copy that can go another way. */
+  /** Returns an independent copy. */
   fork(): SlowStop {
     const copy = new SlowStop(this.manner);
     [copy.#due, copy.#offMs, copy.#fired, copy.answer] = [this.#due, this.#offMs, this.#fired, this.answer];
     return copy;
   }
 
-  /** True while nobody has asked the service to stop. */
+  /** True until the service is asked to stop. */
   get isIdle(): boolean {
     return this.#due.endsMs === Infinity && this.#due.firesMs === Infinity;
   }
 
-  /** Tells the switch the end of a lease. */
+  /** Reports the end of a lease to the switch. */
   tell(untilMs: number, timing: GroupTiming): void {
     this.#offMs = Math.max(this.#offMs, deadlineMs(untilMs, timing) + powerMs(timing.stopMs, timing.stopTimeMs));
   }
 
-  /** Begins an ordinary stop, which ends the time of an emergency stop. */
+  /** Begins an ordinary stop, which cancels the deadline of self-fencing. */
   ask(nowMs: number, answer: Event | null): void {
     const stopsMs = this.manner === "too-long" ? TOO_LONG_MS : STOPS_MS;
     this.#due = { ...this.#due, endsMs: Math.min(this.#due.endsMs, nowMs + stopsMs), overMs: Infinity };
     this.answer = answer;
   }
 
-  /** Begins an emergency stop. */
+  /** Begins self-fencing. */
   hurry(nowMs: number, budgetMs: number, answer: Event): void {
     this.ask(nowMs, answer);
     this.#due = { ...this.#due, overMs: nowMs + budgetMs };
@@ -109,7 +112,7 @@ export class SlowStop {
     return { what: this.manner === "members" || this.manner === "early" ? "ends" : "last-resort", atMs };
   }
 
-  /** Notes that the time of an emergency stop is over. */
+  /** Records that the time for self-fencing has run out. */
   over(): void {
     this.#due = { ...this.#due, overMs: Infinity };
   }

@@ -1,34 +1,37 @@
 /**
- * The mirrored data of the group on two servers, as DRBD keeps it, reduced to what can be wrong with it: a copy has
- * every confirmed write, or it lacks some. `core/simulation/mirror.ts` is the same with real writes and drawn times.
- * Here the service writes all the time, and what the mirror notices it notices at the next instant.
+ * The explorer's model of a DRBD mirror on two servers, reduced to what can go wrong: a replica has every acknowledged
+ * write, or it lacks some. `core/simulation/mirror.ts` is the same with individual writes and random times. Here the
+ * service writes all the time, and the mirror notices every change at the next instant.
  */
 import type { Copy, CopyState } from "../../core/cluster/copies/copy.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { GROUP } from "./clusters.ts";
 import type { Server } from "./server.ts";
 
-/** The copy on one server. It is replaced, never changed. */
+/** The replica on one server. It is replaced, never mutated. */
 export interface SmallCopy {
   /** Counts the volumes of this server. */
   volume: number;
   /** Its state when its disk works. */
   state: Exclude<CopyState, "diskless" | "unknown">;
   failed: boolean;
-  /** It has gone on without the other one since they were equal. */
+  /** True if it has continued without the other replica since they were last equal. */
   alone: boolean;
-  /** Whether confirmed writes are missing; `given-up`: an operator has given up all that are. */
+  /**
+   * Whether acknowledged writes (`confirmed`) are missing. `given-up`: an operator has accepted losing all missing
+   * ones.
+   */
   lacks: "nothing" | "given-up" | "confirmed";
-  /** The number of the loss for which it holds its writes; null: it does not. */
+  /** The ID of the current hold on its writes; null if writes are not held. */
   held: number | null;
 }
 
 /** The part of the world that the mirror needs. */
 export interface MirrorWorld {
   readonly servers: readonly Server[];
-  /** The agent looks at the copy of its server. */
+  /** Reports the state of a server's replica to its agent. */
   look(server: Server, copy: Copy): void;
-  /** The data can be used. */
+  /** Called when a server has become primary. */
   promoted(server: Server): void;
 }
 
@@ -39,15 +42,15 @@ export function volumesOf(server: string): string {
 
 /** The data of the group. */
 export class SmallMirror {
-  /** Nothing passes between the copies. Their link is another one than that of the heartbeats. */
+  /** True if the replication link is cut. It is separate from the heartbeat network. */
   cut = false;
   connected = true;
-  /** The server that uses the data, and the one that is about to. */
+  /** The primary, and the server that is about to become primary. */
   primary: string | null = null;
   promoting: string | null = null;
-  /** The server whose copy is being replaced by the other one. */
+  /** The target of the running resync. */
   copying: string | null = null;
-  /** The server whose writes an operator has given up. */
+  /** The server whose writes an operator has discarded. */
   discarded: string | null = null;
   copies: Readonly<Record<string, SmallCopy>>;
   #holds = 0;
@@ -75,8 +78,9 @@ export class SmallMirror {
   }
 
   /**
-   * Nothing is wrong with it. If one server has lost its memory and the other one its volume, nobody can know whether
-   * that volume had more, and the group has to wait for an operator (forgotten_failure_beside_a_replaced_volume.txt).
+   * Whether the mirror is healthy. If one server has lost its state and the other one its volume, it is unknowable
+   * whether that volume had more data, and the group has to wait for an operator
+   * (forgotten_failure_beside_a_replaced_volume.txt).
    */
   isWell(servers: readonly Server[]): boolean {
     const isUnknown = servers.some(({ name, disk }) => {
@@ -87,7 +91,7 @@ export class SmallMirror {
     return !isUnknown && !this.cut && Object.values(this.copies).every(({ failed }) => !failed);
   }
 
-  /** An agent looks at the copy here. */
+  /** Polls the replica of a server for its agent. */
   look(world: MirrorWorld, server: Server): void {
     const { volume, held } = this.#of(server.name);
     const other = this.#other(server.name);
@@ -100,7 +104,7 @@ export class SmallMirror {
     });
   }
 
-  /** Makes `server` the one that uses the data. Returns why it can't. */
+  /** Promotes `server` to primary. Returns the reason if that is not possible. */
   promote(world: MirrorWorld, server: Server, discards: readonly string[]): string | undefined {
     this.demote(world);
     const { name } = server;
@@ -124,7 +128,7 @@ export class SmallMirror {
     return undefined;
   }
 
-  /** The server that used the data does not any more, if its group is down. */
+  /** Demotes the primary if its group is down. */
   demote(world: MirrorWorld): void {
     for (const { name, active } of world.servers) {
       if (active || (this.primary !== name && this.promoting !== name)) continue;
@@ -135,7 +139,7 @@ export class SmallMirror {
     }
   }
 
-  /** Goes on without the copy that was lost. */
+  /** Resumes writes without the lost replica. */
   resume(world: MirrorWorld, server: Server, held: number): void {
     if (this.#of(server.name).held !== held) return;
     this.#set(server.name, { held: null, alone: true });
@@ -144,36 +148,36 @@ export class SmallMirror {
     this.look(world, server);
   }
 
-  /** Marks a copy as old. */
+  /** Marks a replica as outdated. */
   outdate(world: MirrorWorld, server: Server): void {
     if (this.#state(server.name) === "up-to-date" && !this.connected) this.#set(server.name, { state: "outdated" });
     this.look(world, server);
   }
 
-  /** An operator gives up what only one copy has now. */
+  /** Records that an operator accepts losing the writes that only one replica has now. */
   giveUp(): void {
     for (const [server, { lacks }] of Object.entries(this.copies)) {
       if (lacks === "confirmed") this.#set(server, { lacks: "given-up" });
     }
   }
 
-  /** The disk of a server fails, or is there again with what it had. */
+  /** Fails the disk of a server, or brings it back with its earlier data. */
   fail(world: MirrorWorld, server: string, failed: boolean): void {
     this.#set(server, { failed });
     this.copying = null;
-    // What it has missed shows when the copies meet again.
+    // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect(world);
     this.#lookAll(world);
   }
 
-  /** Whether somebody could give a server a blank disk without losing anything. */
+  /** Whether a server's disk could be replaced with a blank one without losing data. */
   isReplaceable(server: string): boolean {
     const { state, failed, lacks } = this.#of(this.#other(server));
     return this.primary !== server && this.promoting !== server && state === "up-to-date" && !failed &&
       lacks === "nothing";
   }
 
-  /** A blank disk takes the place of that of a server. */
+  /** Replaces the disk of a server with a blank one. */
   replace(world: MirrorWorld, server: string): void {
     this.#disconnect(world);
     const volume = this.#of(server).volume + 1;
@@ -237,7 +241,7 @@ export class SmallMirror {
     world.promoted(world.servers.find((server) => server.name === name)!);
   }
 
-  /** The service writes, and is told what is certain. */
+  /** The service writes, and gets an acknowledgement where that is possible. */
   #write(world: MirrorWorld): void {
     const { primary } = this;
     if (primary === null || this.#of(primary).held !== null) return;
@@ -256,7 +260,7 @@ export class SmallMirror {
     if (record && record.current[failed[0]!] === undefined) this.#set(failed[0]!, { lacks: "confirmed" });
   }
 
-  /** The copies find out which of them is older. */
+  /** Reconnects the replicas, and determines which is older. */
   #meet(world: MirrorWorld): void {
     const [a, b] = Object.keys(this.copies) as [string, string];
     const source = this.#source(a, b);
@@ -282,13 +286,13 @@ export class SmallMirror {
     this.#lookAll(world);
   }
 
-  /** Returns the server with the later copy. */
+  /** Returns the server with the newer replica. */
   #source(a: string, b: string): string {
     if (this.discarded !== null) return this.#other(this.discarded);
     const [one, other] = [this.#of(a), this.#of(b)];
     if (one.state === "inconsistent" || other.state === "inconsistent") return one.state === "inconsistent" ? b : a;
     if (one.alone !== other.alone) return one.alone ? a : b;
-    // What one side has written without being told that it is certain is given up.
+    // Writes of one side that were never acknowledged are discarded.
     if (one.lacks === "nothing" || other.lacks === "nothing") {
       const whole = [a, b].filter((server) => this.#of(server).lacks === "nothing");
       return whole.find((server) => server === this.primary) ?? whole[0]!;

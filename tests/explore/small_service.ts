@@ -1,13 +1,13 @@
 /**
- * A service of a small world that a `check` asks once in each interval. It may be slow to start, and may crash. Its
- * group is called online only after it has answered, and it is recovered only after a crash.
+ * A service in the explorer that a `check` probes once per interval. It may be slow to start, and may crash. The
+ * invariants: its group is reported online only after it has responded, and it is recovered only after a crash.
  */
 import type { Event } from "../../core/cluster/events.ts";
 import type { Reason } from "../../core/cluster/reasons.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { CHECK, GROUP } from "./clusters.ts";
 
-/** The time until a slow service answers, in milliseconds. It is within the grace. */
+/** The time until a slow service answers, in milliseconds. It is within the grace period. */
 const STARTS_MS = 2_500;
 
 /** The service on one server. It is replaced, never changed. */
@@ -39,7 +39,7 @@ export function check(service: SmallService, nowMs: number): { service: SmallSer
   };
 }
 
-/** Checks what an engine says of its service. */
+/** Checks what an engine reports about its service. */
 export function judge(server: string, { answered, servesMs }: SmallService, reasons: readonly Reason[]): void {
   for (const { kind } of reasons) {
     if (kind === "online" && !answered) throw new Violation(`${GROUP} is called online on ${server} before it answers`);

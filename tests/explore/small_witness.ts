@@ -1,20 +1,20 @@
-/** The record of the group in a witness, which answers at once or not at all. */
+/** The explorer's witness, with the record of the one group. It responds at once or not at all. */
 import type { Command, Event, WitnessRecord } from "../../core/cluster/events.ts";
 
-/** The names of the versions of the record. */
+/** The prefix of the record's version strings. */
 export const PAGE = "page";
 
-/** A question to the witness, and its answer. */
+/** A request to the witness, and its outcome. */
 type Question = Extract<Command, { do: "witness-read" | "witness-write" }>;
 type Outcome = Extract<Event, { type: "witness" }>["outcome"];
 
-/** The record; it is replaced, never changed. */
+/** The record and its version. It is replaced, never mutated. */
 export interface Page {
   version: number;
   record: WitnessRecord | null;
 }
 
-/** Returns the record after a question, and the answer. */
+/** Returns the record after a request, and the outcome. */
 export function answerOf(page: Page, question: Question): { page: Page; outcome: Outcome } {
   const { version, record } = page;
   const named = record === null ? null : versionOf(version);
@@ -31,7 +31,7 @@ export function answerOf(page: Page, question: Question): { page: Page; outcome:
   };
 }
 
-/** Named like a life of a server, since it counts up in the same way. */
+/** Formatted like an incarnation, so that fingerprints normalize it in the same way. */
 function versionOf(count: number): string {
   return `${PAGE}-${count}`;
 }

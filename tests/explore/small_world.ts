@@ -1,7 +1,6 @@
 /**
- * A cluster in which nothing happens by chance: real engines, a network that delivers at once, and time that passes in
- * whole intervals. What goes wrong is done to it from outside (`moves.ts`). It can be copied at any instant, which
- * costs little.
+ * The explorer's deterministic cluster: real engines, a network that delivers at once, and time that passes in whole
+ * heartbeat intervals. Faults are injected from outside (`moves.ts`). It is cheap to copy at any instant.
  */
 import { Engine } from "../../core/cluster/engine.ts";
 import type { Command, Event, OperatorRequest } from "../../core/cluster/events.ts";
@@ -19,21 +18,18 @@ import { type MirrorWorld, SmallMirror } from "./small_mirror.ts";
 import { check, judge, NEW_SERVICE, started } from "./small_service.ts";
 import { answerOf, type Page } from "./small_witness.ts";
 
-/**
- * How long a stop takes: less than its share of the stop time, and so long that the next instant is near. In
- * milliseconds.
- */
+/** How long a stop takes, in milliseconds: within its share of the stop time, but almost until the next instant. */
 const STOP_MS = 450;
-/** More events within one instant never end. */
+/** More events than this within one instant indicate an endless loop. */
 const MOST_AT_ONCE = 500;
-/** So many intervals a group may be down while nothing is wrong any more. */
+/** The number of intervals for which a group may be down without any remaining fault. */
 const MOST_IDLE = 30;
 
 /** A heartbeat that is late. */
 export interface Late {
   from: string;
   to: string;
-  /** Null: it is the next one that will be. */
+  /** Null until the heartbeat to be delayed has been sent. */
   heartbeat: Heartbeat | null;
 }
 
@@ -46,22 +42,22 @@ export class SmallWorld implements MirrorWorld {
   cut: readonly string[] = [];
   /** The servers that reach the tie-breaker or the witness. */
   reach: readonly string[];
-  /** The servers whose questions to the witness are carried out, but not answered. */
+  /** The servers whose requests to the witness are executed, but not answered. */
   unanswered: readonly string[] = [];
   late: Late | null = null;
   page: Page = { version: 0, record: null };
-  /** The latest epoch under which the group went up, and where; null where epochs may come twice. */
+  /** The latest epoch under which the group went up, and where; null where epochs may repeat. */
   latest: { epoch: number; server: string } | null = { epoch: 0, server: "" };
   readonly freezes: Freezes;
-  /** The data of the group; null: it has none. */
+  /** The mirrored data of the group; null if it has none. */
   readonly mirror: SmallMirror | null;
-  /** For how many intervals nobody has carried the group although nothing was wrong. */
+  /** For how many intervals no server has run the group although there was no fault. */
   idle = 0;
-  /** The messages, if a caller wants them. */
+  /** The trace, if a caller wants one. */
   told: string[] | null = null;
   readonly #queue: [Server, Event][] = [];
 
-  /** A world in which nothing has been started, or another that is at the same instant. */
+  /** Creates a cluster in which nothing has started, or a copy of another one. */
   constructor(from: ClusterSpec | SmallWorld) {
     if (from instanceof SmallWorld) {
       this.spec = from.spec;
@@ -80,7 +76,7 @@ export class SmallWorld implements MirrorWorld {
     this.mirror = from.groups[0]?.mirrored ? new SmallMirror(from.servers) : null;
   }
 
-  /** The same instant, to go on in another way. */
+  /** Returns an independent copy. */
   fork(): SmallWorld {
     return new SmallWorld(this);
   }
@@ -146,11 +142,11 @@ export class SmallWorld implements MirrorWorld {
     this.#tell(server);
   }
 
-  /** It goes on, with the clock or with what has waited. */
+  /** Ends the stall of an agent. It gets either a clock tick or its queued events first. */
   resume(server: Server, eventsFirst: boolean): void {
     const waiting = server.waiting ?? [];
     server.waiting = null;
-    // The switch has been told in time that the lease goes on.
+    // The switch has learned in time that the lease continues.
     server.slow?.fireAt(Infinity);
     if (server.active && server.stopping === null && server.downAtMs > this.nowMs + STOP_MS) server.downAtMs = Infinity;
     if (!eventsFirst) this.deliver(server, { type: "tick" });
@@ -159,13 +155,13 @@ export class SmallWorld implements MirrorWorld {
     this.settle();
   }
 
-  /** An operator asks an agent for something. */
+  /** Sends an operator's request to an agent. */
   ask(server: Server, request: OperatorRequest): void {
     this.deliver(server, { type: "operator", request });
     this.settle();
   }
 
-  /** The write that hangs is done. */
+  /** Completes the write that hangs. */
   sync(server: Server): void {
     const { hanging } = server;
     server.hanging = null;
@@ -175,7 +171,7 @@ export class SmallWorld implements MirrorWorld {
     this.settle();
   }
 
-  /** The fence answers at last. */
+  /** Delivers the delayed response of the fence. */
   answer(server: Server): void {
     const { fenced } = server;
     server.fenced = null;
@@ -183,7 +179,7 @@ export class SmallWorld implements MirrorWorld {
     this.settle();
   }
 
-  /** The heartbeat that is late arrives. */
+  /** Delivers the delayed heartbeat. */
   arrive(): void {
     const { late } = this;
     this.late = null;
@@ -212,7 +208,7 @@ export class SmallWorld implements MirrorWorld {
     this.#lookAtIdleness();
   }
 
-  /** Hands an event to an engine and carries out what comes of it. */
+  /** Passes an event to an engine and executes the resulting commands. */
   deliver(server: Server, event: Event): void {
     if (server.waiting) return this.#keep(server, server.waiting, event);
     const engine = server.own();
@@ -224,7 +220,7 @@ export class SmallWorld implements MirrorWorld {
     this.#tell(server);
     if (output.reasons.some(({ kind }) => kind === "operator-discards")) this.mirror?.giveUp();
     const write = output.persist;
-    // One that only tries the disk has nothing to say that could be lost.
+    // A write that only probes the disk changes nothing that could be lost.
     const hangs = write !== undefined && server.hanging === true &&
       JSON.stringify(write.state) !== JSON.stringify(server.disk);
     if (hangs) server.hanging = write;
@@ -243,12 +239,12 @@ export class SmallWorld implements MirrorWorld {
     }
   }
 
-  /** Notes what happened, where somebody wants to know. */
+  /** Adds a line to the trace, if there is one. */
   say(server: Server, text: string): void {
     this.told?.push(`${this.nowMs / 1_000} ${server.name} ${text}`);
   }
 
-  /** An agent looks at the copy of its server, and reports what is new. */
+  /** Reports the state of a server's replica to its engine, if it has changed. */
   look(server: Server, copy: Copy): void {
     const text = JSON.stringify(copy);
     if (!server.engine || text === server.reported) return;
@@ -256,13 +252,13 @@ export class SmallWorld implements MirrorWorld {
     this.#queue.push([server, { type: "copy", group: GROUP, copy }]);
   }
 
-  /** The data of the group can be used. */
+  /** Called when a server has become primary. */
   promoted(server: Server): void {
     const epoch = server.raising;
     if (epoch !== null) this.#queue.push([server, { type: "activated", group: GROUP, resource: RESOURCE, epoch }]);
   }
 
-  /** Of each kind, and of each server, only the latest matters. */
+  /** Queues an event for a stalled agent. Only the latest of each kind and sender matters. */
   #keep(server: Server, waiting: readonly Event[], event: Event): void {
     if (event.type === "tick" || event.type === "tie-breaker" || event.type === "witness") return;
     const others = waiting.filter((other) =>
@@ -272,7 +268,7 @@ export class SmallWorld implements MirrorWorld {
     server.waiting = [...others, event];
   }
 
-  /** An agent that starts goes on with a frozen group that still runs, and removes whatever else is left of one. */
+  /** A starting agent adopts a frozen group that still runs, and otherwise cleans up what is left of the group. */
   #lookForGroup(server: Server): void {
     if (server.engine?.queries.adopts(GROUP)) {
       if (server.active) return this.deliver(server, { type: "adopted", group: GROUP });
@@ -376,12 +372,12 @@ export class SmallWorld implements MirrorWorld {
     return active && slow?.manner !== "early" ? slow : null;
   }
 
-  /** Tells the switch of a slow service how long the lease lasts. */
+  /** Reports the end of the lease to the switch of a slow service. */
   #tell({ active, slow, engine }: Server): void {
     if (active && slow && engine) slow.tell(engine.leaseUntilMs(GROUP), engine.timing(GROUP));
   }
 
-  /** Lets all happen to slow stops that is due before `untilMs`, in its order. */
+  /** Processes the events of slow stops that are due before `untilMs`, in time order. */
   #goOnStopping(untilMs: number): void {
     for (;;) {
       const [server] = this.servers.filter(({ slow }) => slow && slow.next.atMs < untilMs)
@@ -405,7 +401,7 @@ export class SmallWorld implements MirrorWorld {
     }
   }
 
-  /** Lets the check of a server ask its service, if it runs. */
+  /** Runs the check of a server's service, if that check is active. */
   #check(server: Server): void {
     if (!server.service.checked || server.waiting) return;
     const { service, event } = check(server.service, this.nowMs);
@@ -413,7 +409,7 @@ export class SmallWorld implements MirrorWorld {
     this.#queue.push([server, event]);
   }
 
-  /** Stops another server, and says so at once unless something is wrong with the fence. */
+  /** Fences another server, and responds at once unless the fence has a fault. */
   #fence(from: Server, { server, request }: Extract<Command, { do: "fence" }>): void {
     const target = this.servers.find(({ name }) => name === server);
     if (from.fenceFault !== "lost" && target) this.powerOff(target);
@@ -421,7 +417,7 @@ export class SmallWorld implements MirrorWorld {
     if (answer) this.#queue.push([from, answer]);
   }
 
-  /** A stop that began in the interval before this instant ends now, or has not ended in time. */
+  /** Completes a stop that began in the previous interval, or reports that it has timed out. */
   #goDown(server: Server): void {
     const { stopping, sweeping } = server;
     this.nowMs = server.downAtMs;
@@ -462,7 +458,7 @@ export class SmallWorld implements MirrorWorld {
     this.latest = { epoch, server: server.name };
   }
 
-  /** Nothing is wrong, and everybody wants the group up: it has to be, after a while. */
+  /** Liveness: without faults, a group that should be up has to be up after a while. */
   #lookAtIdleness(): void {
     const well = this.cut.length === 0 && this.reach.length === this.servers.length && this.unanswered.length === 0 &&
       this.late === null && this.freezes.holder === null && this.mirror?.isWell(this.servers) !== false &&

@@ -1,6 +1,6 @@
 /**
- * The role of each field of an engine's state in the comparison of two (`fingerprint.ts`). Whatever is not named here
- * counts as it is. So a new field can only make equal worlds look different, which costs time and nothing else.
+ * How each field of an engine's state enters the explorer's fingerprint (`fingerprint.ts`). A field that is not named
+ * here is hashed as it is. So a new field can only make equivalent states look different, which only costs time.
  */
 import { MOST_RELAXATIONS, patienceMs } from "../../core/cluster/stopping/last_resort.ts";
 import { SMALL_TIMING } from "./clusters.ts";
@@ -8,8 +8,7 @@ import { SMALL_TIMING } from "./clusters.ts";
 const { intervalMs, leaseMs, detectionMs } = SMALL_TIMING;
 
 /**
- * Fields by which nothing is decided here: names that never change, counts of requests, sentences, and one group's
- * pauses for others.
+ * Fields that affect no decision here: constant names, request counters, messages, and one group's waits for others.
  */
 const IGNORED: ReadonlySet<string> = new Set([
   "claims.before",
@@ -63,11 +62,11 @@ const IGNORED: ReadonlySet<string> = new Set([
 /** With one group none waits for another. */
 export const BRANCHES_IGNORED: ReadonlySet<string> = new Set(["dependencies", "starts"]);
 
-/** The texts for people, wherever it stands. */
+/** Fields with text for people, wherever they occur. */
 const REASONS: ReadonlySet<string> = new Set(["message", "reason", "said", "waitsFor", "why"]);
 
 /**
- * After how long it is all the same how long ago something was, in milliseconds; all else after two detection times.
+ * The age in milliseconds beyond which a timestamp no longer matters. For all other fields it is two detection times.
  */
 const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "copies.carriedMs": 0,
@@ -115,7 +114,7 @@ const OVER_AFTER_MS: Readonly<Record<string, number>> = {
   "witness.sinceMs": detectionMs,
 };
 
-/** Lengths of time, which stay what they are. */
+/** Durations, which are hashed as they are. */
 const LENGTHS: ReadonlySet<string> = new Set([
   "detectionMs",
   "budgetMs",
@@ -129,25 +128,25 @@ const LENGTHS: ReadonlySet<string> = new Set([
   "pauseMs",
   "stopMs",
   "stopTimeMs",
-  // The waits that are named and promised for it.
+  // The waiting times that are requested and promised for the group.
   "needsMs",
   "waitsMs",
   "wantedWaitMs",
 ]);
 
-/** Sentences of which only matters whether they are there. */
+/** Messages of which only the presence matters. */
 const SAID: ReadonlySet<string> = new Set(["crowded", "slow", "unwell"]);
 
-/** Counts of which only matters by how much one is behind another. */
+/** Counters of which only the differences matter. */
 const EPOCHS: ReadonlySet<string> = new Set(["epoch", "claim", "under"]);
 const VERSIONS: ReadonlySet<string> = new Set(["seen", "served"]);
 
-/** How a field is written. */
+/** How a field is hashed. */
 export interface Rule {
   kind: "ignored" | "said" | "few" | "time" | "epoch" | "version" | "generation" | "pins" | "copies" | "plain";
   name: number;
   overMs: number;
-  /** Counts above it are all alike. */
+  /** Counts above this are all equivalent. */
   few: number;
 }
 
@@ -157,7 +156,9 @@ export interface Branch {
   rules: Map<string, Rule>;
 }
 
-/** From here on one more try makes no difference (`last_resort.ts`, and the longest pause of `fencing.ts`). */
+/**
+ * Beyond these counts, one more attempt makes no difference (`last_resort.ts`, and the longest delay of `fencing.ts`).
+ */
 const FEW: Readonly<Record<string, number>> = { tries: 3, relaxations: MOST_RELAXATIONS, failures: 5 };
 const WORDS = new Map<string, number>();
 /** Returns a number for a word, the same in every process. */
@@ -178,7 +179,7 @@ export function branchOf(name: string): Branch {
   return branch;
 }
 
-/** Returns how a field is written. */
+/** Returns how a field is hashed. */
 export function ruleOf(branch: Branch, field: string): Rule {
   let rule = branch.rules.get(field);
   if (!rule) branch.rules.set(field, rule = newRule(branch, field));

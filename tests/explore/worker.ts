@@ -1,4 +1,4 @@
-/** One of several workers. */
+/** The entry point of a worker thread of the search. */
 import { type Answer, type Order, servant } from "./servant.ts";
 
 const scope = self as unknown as {

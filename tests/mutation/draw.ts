@@ -1,6 +1,6 @@
 /**
- * Draws faults for a room. Which ones is a matter of their own text and the seed: a change of one line draws no others
- * elsewhere, so that what was noticed yesterday is what is tried today.
+ * Selects random mutants of a package. The choice depends only on each mutant's own text and the seed, so changing one
+ * line does not change the selection elsewhere, and later runs try the same mutants.
  *
  * @module
  */
@@ -14,10 +14,12 @@ export interface Mutant extends Fault {
   file: string;
 }
 
-/** The rooms whose faults are drawn. The engine has its own: the simulator judges it (`deno task mutations`). */
+/**
+ * The packages that are mutated. The engine has its own mutants, which the simulator checks (`deno task mutations`).
+ */
 export const ROOMS = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
 
-/** Draws up to `count` faults of a room below `root`. */
+/** Selects up to `count` mutants of a package below `root`. */
 export async function draw(root: string, room: string, count: number, seed: number): Promise<Mutant[]> {
   const sources = new Map<string, string>();
   for await (const file of sourcesOf(root, room)) sources.set(file, await Deno.readTextFile(join(root, file)));

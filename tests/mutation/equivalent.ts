@@ -1,18 +1,18 @@
 /**
- * Drawn faults that change nothing that anybody could notice, each with the reason. A line that is not in the source
- * any more fails the quick tests, so that the list stays true.
+ * Equivalent mutants: those without an observable effect, each with the reason. An entry whose line is no longer in the
+ * source fails the quick tests, so that the list stays true.
  */
 
-/** One of them. */
+/** An equivalent mutant. */
 export interface Equivalent {
   file: string;
-  /** The line of the source, trimmed, and what the fault makes of it. */
+  /** The source line, trimmed, and its mutated form. */
   from: string;
   to: string;
   why: string;
 }
 
-/** All of them. */
+/** All known equivalent mutants. */
 export const EQUIVALENT: readonly Equivalent[] = [
   {
     file: "core/aws/retry.ts",

@@ -1,20 +1,20 @@
 /**
- * Which tests judge a file: those of `tests/unit`, `tests/integration` and `tests/environment` that import it, directly
- * or through others; first those whose paths say that they are about the same, of these the nearest first, as they are
- * the most likely to notice.
+ * Finds the tests that can detect a mutant of a file: those in `tests/unit`, `tests/integration` and
+ * `tests/environment` that import it, directly or indirectly. The most likely to detect it come first: those with a
+ * similar path, and among them the nearest in the import graph.
  *
  * @module
  */
 import { dirname, join, normalize } from "node:path/posix";
 import { importsOf } from "../unit/house_source.ts";
 
-/** A test of a lane that judges: what concerns rooms, no whole agents. The house's own rules judge no behaviour. */
+/** Matches the eligible tests: those of packages, not of whole agents. The project's rule tests check no behaviour. */
 const JUDGE = /^tests\/(?:unit|integration|environment)\/.+\/.+_test\.ts$/;
 
-/** Coverage does not see all of what such a test runs: programs that are killed, or get none of its variables. */
+/** Coverage misses some of what such a test runs: programs that are killed, or that don't inherit its environment. */
 const ELSEWHERE = /\bDeno\.execPath\(\)|\/core\/host\//;
 
-/** Finds the judges of files below `root`, of which `files` are all. */
+/** Finds the tests of the files below `root`. */
 export class Judges {
   /** The files that import a file at run time. */
   readonly #importers = new Map<string, string[]>();
@@ -53,7 +53,7 @@ export class Judges {
     return this.#elsewhere.has(test);
   }
 
-  /** The tests of a file, the most likely to notice first. */
+  /** Returns the tests of a file, the most likely to detect a mutant first. */
   testsOf(file: string): string[] {
     const seen = new Set([file]);
     const tests: string[] = [];
@@ -63,16 +63,16 @@ export class Judges {
         !seen.has(each)
       );
       for (const each of next) seen.add(each);
-      // Who imports a test's helper judges as well.
+      // A test that imports the file through a helper counts too.
       tests.push(...next.filter((each) => JUDGE.test(each)).sort());
       ring = next;
     }
-    // Stable: what shares as many words stays in the order of imports.
+    // The sort is stable, so ties stay in import order.
     return tests.sort((a, b) => wordsInCommon(file, b) - wordsInCommon(file, a));
   }
 }
 
-/** How many words of the paths a file and a test share: rooms, folders, and what they are about. */
+/** Returns how many words the paths of a file and a test share. */
 function wordsInCommon(file: string, test: string): number {
   const words = new Set(wordsOf(file));
   return new Set(wordsOf(test)).intersection(words).size;

@@ -1,17 +1,17 @@
 /**
- * Which lines a run of tests has executed, from its coverage: a test that never comes by a line can't notice a fault in
- * it, and need not be run.
+ * Reads from a coverage report which lines a test run has executed. A test that never reaches a line can't detect a
+ * mutant of it, and need not be run.
  *
  * @module
  */
 import { relative } from "node:path";
 
-/** A line of which a part may have been run: the report says 0 as soon as another part was not. */
+/** Matches a line that may have run in part: the report shows 0 as soon as one part did not run. */
 const BRANCH = /\b(?:if|for|while|switch|case)\b|\?|&&|\|\||=>/;
 
 /** The lines that a run has executed. */
 export class LinesRun {
-  /** Of each file that was loaded the lines that were not run. */
+  /** For each loaded file, the lines that did not run. */
   readonly #idle = new Map<string, Set<number>>();
 
   /** Reads a report of `deno coverage --lcov` about files below `root`; `textOf` has the sources. */
@@ -32,13 +32,13 @@ export class LinesRun {
   }
 }
 
-/** The lines with a count of 0, but for those whose condition may have been looked at. */
+/** Returns the lines with a count of 0, except those whose condition may have been evaluated. */
 function idleLines(counts: ReadonlyMap<number, string | undefined>, lines: readonly string[]): Set<number> {
   const indent = (line: number) => lines[line - 1]!.search(/\S|$/);
   const wasRun = (line: number): boolean => {
     if (counts.get(line) !== "0") return true;
     if (!BRANCH.test(lines[line - 1]!)) return false;
-    // What comes before it in its block tells, or else what the block is in.
+    // The preceding line in its block decides, or else the enclosing block.
     for (let before = line - 1; before > 0; before--) {
       const text = lines[before - 1]!;
       if (!counts.has(before) || indent(before) > indent(line) || /^\s*[})\]]/.test(text)) continue;

@@ -1,6 +1,6 @@
 /**
- * `deno task mutants`: draws one-line faults in the rooms around the engine, and runs the tests that execute the line.
- * Linux, root.
+ * `deno task mutants`: mutation testing of the packages around the engine. It selects random one-line mutants, and runs
+ * the tests that execute the line. Needs Linux and root.
  */
 import { fileURLToPath } from "node:url";
 import { draw, type Mutant, ROOMS } from "./draw.ts";
@@ -74,7 +74,7 @@ for (const room of ROOMS) {
 }
 const queue = Array.from({ length: count }, (_, turn) => rooms.flatMap((mutants) => mutants.slice(turn, turn + 1)))
   .flat();
-/** Those that were tried. */
+/** The mutants that were tried. */
 const all: Mutant[] = [];
 const drawn = queue.length;
 let untried = 0;
@@ -93,7 +93,7 @@ async function work(): Promise<void> {
       try {
         outcome = await trial.try(mutant, noticedBy.judgeOf(mutant));
       } catch (error) {
-        // The others can still be tried; this one was not, and counts as not noticed.
+        // The others can still be tried; this one was not, and counts as undetected.
         console.log(`NOT TRIED   ${file}:${line} ${what}\n            ${(error as Error).message}`);
         untried++;
         continue;

@@ -1,7 +1,7 @@
 /**
- * Which test has noticed which fault before. That test is asked first, as in the incremental analysis of PIT: the search
- * for it takes ten times as long as its run. This is no result. The test has to notice the fault again, or the search
- * begins.
+ * Caches which test has detected which mutant. That test runs first, as in the incremental analysis of PIT, because
+ * searching for it takes ten times as long as running it. The cache is only a hint: the test has to detect the mutant
+ * again, or the search begins.
  *
  * @module
  */
@@ -13,7 +13,7 @@ export interface Judge {
   name?: string;
 }
 
-/** The tests that have noticed faults. */
+/** The tests that have detected mutants. */
 export class NoticedBy {
   readonly #next = new Map<string, Judge>();
 
@@ -24,7 +24,7 @@ export class NoticedBy {
     return new NoticedBy(path, JSON.parse(await Deno.readTextFile(path)));
   }
 
-  /** Returns the test that has noticed this fault, also if its line has moved since. */
+  /** Returns the test that has detected this mutant, even if its line has moved since. */
   judgeOf(mutant: Mutant): Judge | undefined {
     return this.former[keyOf(mutant)];
   }
@@ -40,9 +40,12 @@ export class NoticedBy {
   }
 }
 
-/** Returns the test that `line` calls red in a run of `files`. It names none that hangs, nor the file of a shared one. */
+/**
+ * Returns the test that `line` reports as failed in a run of `files`. The result has no name for a test that hangs, and
+ * no specific file for a shared test.
+ */
 export function judgeIn(line: string, files: readonly string[]): Judge {
-  // The runner puts the names of steps behind that of their test.
+  // The runner appends the names of steps to that of their test.
   const name = /^(.*?)(?: \.\.\. .*)? => \.\/tests\/\S+$/.exec(line)?.[1];
   const named = files.filter((file) => line.includes(file));
   return { files: named.length > 0 ? named : files, ...name === undefined ? {} : { name } };

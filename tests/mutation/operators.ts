@@ -1,6 +1,6 @@
 /**
- * One-line faults as people make them: a condition turned round, an `await` left out, a bound off by one, a line that
- * is missing.
+ * The mutation operators, which imitate typical one-line mistakes: an inverted condition, a missing `await`, an
+ * off-by-one bound, a missing line.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export interface Fault {
   to: string;
 }
 
-/** `pattern` in bare code, and what takes its place. */
+/** A pattern in code without its strings and comments, and the replacement. */
 interface Swap {
   what: string;
   pattern: RegExp;
@@ -38,7 +38,7 @@ const SWAPS: readonly Swap[] = [
   { what: "smallest for largest", pattern: /\bMath\.max\(/g, by: "Math.min(" },
 ];
 
-/** A statement for itself: a call or an assignment, no declaration and nothing that decides where it goes on. */
+/** Matches a standalone statement: a call or an assignment, but no declaration or control flow. */
 const STATEMENT =
   /^\s*(?!(?:const|let|var|return|import|export|throw|type|readonly|private|static|override|if|else|for)\b)[\w#].*;\s*$/;
 
@@ -69,8 +69,8 @@ export function faultsOf(source: string): Fault[] {
 }
 
 /**
- * True for an `await` whose value is what the function returns, with nothing left to do: it makes no difference there.
- * After it something happens in a `try`, and in a block that has a `using`.
+ * True for an `await` whose value the function returns directly, so that removing it makes no difference. That does not
+ * hold inside a `try`, or in a block that has a `using`.
  */
 function handsOver(code: string, at: number): boolean {
   const [, word] = /(\breturn|=>) $/.exec(code.slice(Math.max(0, at - 8), at)) ?? [];
@@ -129,7 +129,7 @@ export function withFault(source: string, { line, to }: Fault): string {
   return lines.join("\n");
 }
 
-/** True when the fault can be compiled, and changes what runs. */
+/** True if the mutant compiles, and changes the code that runs. */
 export function matters(source: string, fault: Fault): boolean {
   try {
     return compiled(source) !== compiled(withFault(source, fault));

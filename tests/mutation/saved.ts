@@ -1,6 +1,6 @@
 /**
- * The results of a run in a file, so that another run can go on with the faults that are left. A fault whose line has
- * changed since is tried again.
+ * Saves the results of a run in a file, so that another run can continue with the remaining mutants. A mutant whose
+ * line has changed since is tried again.
  *
  * @module
  */
@@ -17,7 +17,7 @@ export class Saved {
       if (error instanceof Deno.errors.NotFound) return "";
       throw error;
     });
-    // The last line may have been cut off with its run.
+    // The last line may be truncated if its run was killed.
     const whole = text.slice(0, text.lastIndexOf("\n") + 1);
     if (whole !== text) await Deno.writeTextFile(path, whole);
     const lines = whole.split("\n").filter((line) => line !== "");

@@ -1,6 +1,6 @@
 /**
- * A copy of the repository in which faults are tried, one at a time, each in namespaces of its own: a fault in what
- * ends machines and processes ends nothing of this one.
+ * A copy of the repository in which mutants are tried one at a time. Each runs in its own namespaces, so that a mutant
+ * of the code that kills processes or powers off machines can't harm this machine.
  *
  * @module
  */
@@ -11,41 +11,42 @@ import { LinesRun } from "./lines_run.ts";
 import { type Judge, judgeIn } from "./noticed_by.ts";
 import { withFault } from "./operators.ts";
 
-/** How a red test, or a file of tests that could not be loaded, is named. */
+/** Matches the runner's line for a failed test, or for a test file that could not be loaded. */
 const RED = / => \.\/tests\/\S+:\d+:\d+$|^\.\/tests\/\w+\/\S+ \(uncaught error\)/;
 
-/** The outcome of a fault. `test`, `by`: the first that noticed it. `judges`: how many tests came by its line. */
+/**
+ * The outcome of a mutant. `test`, `by`: the first test that detected it. `judges`: how many tests executed its line.
+ */
 export type Outcome = { noticed: true; test: string; by?: Judge } | { noticed: false; judges: number };
 
-/** The facts about a file of tests that is green without any fault. */
+/** The facts about a test file that passes without a mutant. */
 interface Green {
   /** How long it took, in milliseconds. */
   tookMs: number;
   lines: LinesRun;
 }
 
-/** Files of tests, with what is known of each; undefined: it is red without any fault. */
+/** Test file -> its baseline; undefined if it fails even without a mutant. */
 export type Known = Map<string, Promise<Green | undefined>>;
 
-/** Without a fault a file of tests that takes longer is red, in milliseconds. */
+/** A test file that takes longer than this without a mutant counts as failed. */
 const GREEN_MS = 120_000;
 
 /**
- * With a fault tests hang that take this much, and this many times as long as without, on a machine with more to do.
+ * With a mutant, tests count as hung after this time plus this multiple of their baseline, which allows for a busy
+ * machine.
  */
 const HANGS = { ms: 10_000, times: 4 };
 
-/** How often a test may be red without any fault before it judges nothing. */
+/** How often a test may fail without a mutant before it is excluded. */
 const GREEN_LOOKS = 3;
 
-/**
- * A file that half of the program imports is not judged by half of the tests: as many are looked at, and as many judge.
- */
+/** For a file that much of the program imports: the maximum number of tests that are examined, and that are run. */
 const MOST = { looked: 40, judges: 30 };
 
 /**
- * Process 1 of the namespace reaps what is left behind, and with it all ends. The kernel's door to power leads nowhere.
- * The network is one below, so that the agents know that they are a part of a machine.
+ * Process 1 of the namespace reaps orphans, and everything ends with it. The kernel's power interface is disabled. The
+ * network namespace is nested, so that agents can tell that they run in only a part of a machine.
  */
 const ALONE = [
   ...["unshare", "-m", "-p", "--fork", "--kill-child", "--mount-proc", "sh", "-c"],
@@ -54,7 +55,7 @@ const ALONE = [
   "alone",
 ];
 
-/** The runner has an order of its own among the files of one run: the likely ones have runs for themselves. */
+/** The test runner orders the files of one run itself, so the most likely tests get runs of their own. */
 const SIZES = [1, 2, 6, MOST.judges] as const;
 
 /** A copy of the files of a repository. */
@@ -80,8 +81,8 @@ export class Trial {
   }
 
   /**
-   * Runs the tests that come by the line of the fault, with the fault in it, until one is red twice: what is red once
-   * may have met a busy machine. Each was green without any fault. `first` is asked before all others.
+   * Runs the tests that execute the mutant's line, with the mutant applied, until one fails twice: a single failure may
+   * be due to a busy machine. Each of them passed without the mutant. `first` runs before all others.
    */
   async try(mutant: Mutant, first?: Judge): Promise<Outcome> {
     const again = first && await this.#noticesAgain(first, mutant);
@@ -95,7 +96,7 @@ export class Trial {
     return { noticed: false, judges };
   }
 
-  /** Returns the line about this test, if it is green without the fault and red twice with it. */
+  /** Returns the failure line of this test, if it passes without the mutant and fails twice with it. */
   async #noticesAgain({ files, name }: Judge, mutant: Mutant): Promise<string | undefined> {
     if (!new Set(files).isSubsetOf(new Set(this.judges.testsOf(mutant.file)))) return undefined;
     const only = name === undefined ? [] : [`--filter=${name}`];
@@ -106,7 +107,7 @@ export class Trial {
     return await this.#with(mutant, async () => await run() && await run());
   }
 
-  /** Does `work` while the fault is in its file. */
+  /** Runs `work` with the mutant applied. */
   async #with<T>(mutant: Mutant, work: () => Promise<T>): Promise<T> {
     const path = join(this.folder, mutant.file);
     const source = await Deno.readTextFile(path);
@@ -118,7 +119,7 @@ export class Trial {
     }
   }
 
-  /** The judges of a fault, a few at a time. */
+  /** Yields the tests for a mutant, a few at a time. */
   async *#inTurn(mutant: Mutant): AsyncGenerator<{ tests: string[]; deadlineMs: number }> {
     const sizes = [...SIZES];
     const turn = () => ({ tests: [] as string[], deadlineMs: HANGS.ms });
@@ -140,7 +141,7 @@ export class Trial {
     if (next.tests.length > 0) yield next;
   }
 
-  /** The test of these that is red, and red again. After one that is red once only the others have yet to be run. */
+  /** Returns the test that fails twice. After one that fails only once, the others still have to run. */
   async #redTwice(tests: readonly string[], deadlineMs: number): Promise<string | undefined> {
     for (let left = tests; left.length > 0;) {
       const first = await this.#firstRed(left, deadlineMs);
@@ -160,7 +161,7 @@ export class Trial {
     return green;
   }
 
-  /** Runs a file of tests without any fault. */
+  /** Runs a test file without a mutant. */
   async #lookedAt(test: string): Promise<Green | undefined> {
     const folder = await Deno.makeTempDir({ prefix: "baton-coverage-" });
     let red: string | undefined;
@@ -190,7 +191,7 @@ export class Trial {
     return new LinesRun(new TextDecoder().decode(stdout), this.folder, textOf);
   }
 
-  /** The first test that is red; undefined when all are green. */
+  /** Returns the first test that fails; undefined if all pass. */
   async #firstRed(
     tests: readonly string[],
     deadlineMs: number,
@@ -209,7 +210,7 @@ export class Trial {
     let late = false;
     const deadline = setTimeout(() => {
       late = true;
-      // Nothing less: unshare(1) ignores SIGTERM while it waits. With it goes all that it has started.
+      // SIGKILL, because unshare(1) ignores SIGTERM while it waits. Everything that it has started dies with it.
       child.kill("SIGKILL");
     }, deadlineMs);
     const { success, stdout, stderr } = await child.output();
@@ -218,7 +219,7 @@ export class Trial {
     if (late) return `not done after ${Math.round(deadlineMs / 1_000)} s`;
     const output = new TextDecoder().decode(stdout) + new TextDecoder().decode(stderr);
     const named = output.split("\n").find((line) => RED.test(line));
-    // A run that could not even begin must not pass for one that noticed something.
+    // A run that could not even begin must not count as a detection.
     if (named === undefined) throw new Error(`the tests did not run: ${output.trim().slice(-1_000)}`);
     return named.trim();
   }

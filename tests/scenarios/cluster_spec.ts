@@ -25,7 +25,8 @@ const BY_WHOM = ["auto", "manual"] as const;
 
 /**
  * `cluster servers=server1,server2 tie-breaker|witness timing=fast emergency-stop=shutdown fence=auto survivor=server1
- * keep=monitor,activation,deactivation power-actions=3`. `keep`: whose final actions the last server does without.
+ * keep=monitor,activation,deactivation power-actions=3`. `keep`: the kinds of failures for which the last server skips
+ * the final action.
  */
 export function clusterOf(words: Words): ClusterSpec {
   onlyOptions(words, ["servers", "timing", "emergency-stop", "fence", "survivor", "keep", "power-actions"]);

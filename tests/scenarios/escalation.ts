@@ -1,7 +1,7 @@
 /**
- * The command `escalation script=1 reactivations=2 failovers=1`: a cluster of its own, in which the monitor of the
- * scenario finds nothing but errors, one check after the other, until nothing more is done about them. One line for
- * each check: where it failed and which step was taken.
+ * The scenario command `escalation script=1 reactivations=2 failovers=1`. It runs a separate cluster in which every
+ * check of the scenario's monitor fails, until no recovery step is left. It prints one line for each check: where it
+ * failed and which step was taken.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
@@ -11,9 +11,9 @@ import { numberOf, onlyOptions, type Words } from "./words.ts";
 
 /** More checks than any of these takes. */
 const MAX_CHECKS = 30;
-/** Time from one check to the next, in milliseconds: a move and a farewell are over by then. */
+/** The interval between checks; long enough for a move or a graceful shutdown. */
 const CHECK_MS = 2_000;
-/** The reported result of a check. */
+/** The kinds of reasons that are printed for a check. */
 const TOLD = ["recovery", "recovery-script", "recovery-skipped", "final-action", "final-action-suppressed"];
 
 /** Plays one combination of counts. */
@@ -34,7 +34,7 @@ export function escalation(spec: ClusterSpec, words: Words, open: (spec: Cluster
   const lines: string[] = [];
   for (let check = 1; check <= MAX_CHECKS; check++) {
     const watches = world.machines.filter((machine) => machine.monitors.has(monitor.name));
-    // The server that has what is watched; a local one is always the first.
+    // The server that runs the recovery target; for `local-server` always the first.
     const at = recovery.target.kind === "local-server"
       ? watches.find(({ name }) => name === spec.servers[0])
       : watches.find((machine) => spec.groups.some(({ name }) => machine.active(name)));

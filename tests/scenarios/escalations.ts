@@ -1,9 +1,9 @@
 /**
- * The scenarios of recovery: one file for each target and final action, with every combination of counts in it. They
- * are made from here, so that none is forgotten; what comes of each is in the files, to be read.
+ * Generates the recovery scenarios: one file for each target and final action, with every combination of counts, so
+ * that none is forgotten. The expected output is in the files, for review.
  */
 
-/** Servers and groups of all of them. */
+/** The servers and groups of all these scenarios. */
 const CLUSTER = "cluster servers=server1,server2 tie-breaker";
 
 const TARGETS = {
@@ -20,14 +20,14 @@ const FINAL_ACTIONS = ["none", "stop-resource", "stop-group", "stop-service", "s
 
 const COUNTS = [0, 1, 2];
 
-/** A file: what it is called, and its commands. */
+/** The name and the commands of a scenario file. */
 export interface EscalationFile {
   file: string;
   title: string;
   commands: string[];
 }
 
-/** All of them, without what comes of the commands. */
+/** Returns all scenario files, without their expected output. */
 export function escalationFiles(): EscalationFile[] {
   return Object.entries(TARGETS).flatMap(([target, { groups, word }]) =>
     FINAL_ACTIONS.filter((final) => meaningful(target, final)).map((final) => ({

@@ -7,9 +7,9 @@ const update = Deno.env.get("UPDATE") === "1";
 
 for (const { file, title, commands } of escalationFiles()) {
   const url = new URL(file, here);
-  // A new one is written without what comes of it; `slow/escalations_test.ts` fills that in.
+  // A new file is written without its expected output; `slow/escalations_test.ts` fills that in.
   if (update && !exists(url)) Deno.writeTextFileSync(url, [title, ...commands].join("\n") + "\n");
-  Deno.test(`escalations: ${file} has every combination, each with what comes of it`, () => {
+  Deno.test(`escalations: ${file} has every combination, each with its expected output`, () => {
     const text = Deno.readTextFileSync(url);
     const { blocks } = parse(text);
     assert.ok(text.startsWith(title), title);

@@ -1,4 +1,4 @@
-/** The output of `problems`: the list of problems of a server, with what to do. */
+/** The output of the scenario command `problems`: the problems that a server reports, with their next steps. */
 import { problemsOf } from "../../core/problems/problems.ts";
 import { tellProblem } from "../../core/sentences/problems/tell.ts";
 import type { Machine } from "../../core/simulation/machine.ts";

@@ -1,4 +1,4 @@
-/** Declares the tests of the `*.txt` files beside this one. */
+/** Declares the tests of the `*.txt` files in this directory. */
 import { strict as assert } from "node:assert";
 import { Stage } from "./stage.ts";
 import { format, parse, type Transcript } from "./transcript.ts";

@@ -1,6 +1,6 @@
 /**
- * Runs the `*.txt` files beside this one and compares what the cluster said with what is written there. The escalations
- * run in `slow`. After a change of behaviour: `UPDATE=1 deno test -A tests/scenarios`, then read the diff.
+ * Runs the `*.txt` files in this directory and compares the cluster's output with the expected output in them. The
+ * escalations run in `slow`. After a change of behaviour: `UPDATE=1 deno test -A tests/scenarios`, then read the diff.
  */
 import { strict as assert } from "node:assert";
 import { isEscalation, SCENARIOS, scenarioTest } from "./scenario_suite.ts";

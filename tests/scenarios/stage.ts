@@ -1,6 +1,6 @@
 /**
- * Carries out the commands of one scenario on a simulated cluster. Nothing here is random: every packet takes 1 ms,
- * every resource 10 ms, so a transcript changes only when a decision does.
+ * Executes the commands of one scenario on a simulated cluster. Nothing here is random: every packet takes 1 ms, every
+ * resource 10 ms, so a transcript changes only when a decision does.
  */
 import type { EngineVerdict, OperatorRequest } from "../../core/cluster/events.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
@@ -26,14 +26,14 @@ const STEADY: Conditions = {
   emergencyStopShare: [0.1, 0.1],
 };
 
-/** Always the middle of every range. */
+/** A random generator that always returns the middle of a range. */
 class Steady extends Random {
   override next(): number {
     return 0.5;
   }
 }
 
-/** The requests of an operator to one server, that of the option `at`. */
+/** The operator requests that go to the server named by the option `at`. */
 const ASKED = new Set([
   "freeze",
   "thaw",
@@ -51,19 +51,19 @@ const ASKED = new Set([
 
 const MARKS = { info: " ", warning: "!", error: "!!" } as const;
 
-/** One scenario on its way. */
+/** A running scenario. */
 export class Stage {
   #spec: ClusterSpec | null = null;
   #world: World | null = null;
   #told = 0;
   #tolerated = 0;
 
-  /** `look` is called after everything that happens. */
+  /** `observer` is called after every event. */
   constructor(private readonly look: ((world: World) => void) | null = null) {}
 
-  /** Carries out one command; returns its output. */
+  /** Executes one command and returns its output. */
   perform(command: string): string[] {
-    // What a scenario is not about is left out.
+    // `quietly` hides output that the scenario is not about.
     if (command.startsWith("quietly ")) return this.perform(command.slice("quietly ".length)), [];
     const words = wordsOf(command);
     if (words.name === "cluster") {
@@ -101,7 +101,7 @@ export class Stage {
     return world;
   }
 
-  /** Returns the events since the last look. */
+  /** Returns the trace lines since the last call. */
   #news(world: World): string[] {
     const lines = world.trace.slice(this.#told).map(lineOf);
     this.#told = world.trace.length;
@@ -155,7 +155,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     return ask(world, words, { op: "suspend", monitor, by: "alice", ...facts });
   },
   "resume-monitor": (world, words) => ask(world, words, { op: "resume", monitor: words.plain[0] ?? "", by: "alice" }),
-  /** All servers forget what was counted for a group. */
+  /** All servers reset their recovery counters for a group. */
   reset: (world, words) => ask(world, words, { op: "reset", group: words.plain[0] ?? "", by: "alice" }),
   /** `freeze failover1`, `freeze failover1 2h "a new version"`. */
   freeze: (world, words) => {
@@ -164,12 +164,14 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     return ask(world, words, { op: "freeze", group, note, by: "alice" });
   },
   thaw: (world, words) => ask(world, words, { op: "thaw", group: words.plain[0] ?? "", by: "alice" }),
-  /** `install server1 1`: its next agent speaks this cluster version. */
+  /** `install server1 1`: its next agent supports this cluster version. */
   install: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) machine.installed = Number(plain[1]);
   },
   "raise-version": (world, words) => ask(world, words, { op: "raise-version", by: "alice" }),
-  /** `blind server1 server2`: the first gets a packet of an agent of the second that can't hear it. */
+  /**
+   * `blind server1 server2`: the first gets a packet from an agent of the second that does not receive its heartbeats.
+   */
   blind: (world, { plain: [at = "", server = ""] }) =>
     void world.machine(at).deliver({
       type: "unclear",
@@ -183,7 +185,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
       machine.deliver({ type: "operator", request: { op: "leave", by: "alice" } });
     }
   },
-  /** `restart-agent server1 2s`: systemd restarts the agent, which is away for so long. */
+  /** `restart-agent server1 2s`: systemd restarts the agent, which is down for that time. */
   "restart-agent": (world, { plain }) => {
     for (const machine of machines(world, plain[0])) machine.restartAgent(durationOf(plain[1]));
   },
@@ -201,7 +203,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
       machine.crash(plain[1] !== "losing-its-disk");
     }
   },
-  /** EC2 tells the others that the instance of a server that is off is terminated. */
+  /** EC2 reports to the others that the instance of a server that is off is terminated. */
   terminated: (world, { plain }) => {
     for (const to of world.machines) {
       const event = terminationOf(world.machine(plain[0] ?? ""), to);
@@ -218,19 +220,21 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     for (const [from, to] of ways(world, plain)) world.mend(from, to);
   },
   heal: (world) => world.heal(),
-  /** `hold a b`, `hold a > b`: heartbeats that are sent from now on wait, until `heal`; what waits then is lost. */
+  /**
+   * `hold a b`, `hold a > b`: heartbeats are held in transit from now on, until `heal`, which drops those still held.
+   */
   hold: (world, { plain }) => {
     for (const [from, to] of ways(world, plain)) world.held.hold(from, to);
   },
-  /** `deliver a > b`: the oldest that waits there arrives; `deliver a > b all`: each of them, one after the other. */
+  /** `deliver a > b`: delivers the oldest held heartbeat; `deliver a > b all`: each of them, in order. */
   deliver: (world, { plain }) =>
     heldHeartbeats(world, plain, "arrives", ({ arrive }) => {
       arrive();
       world.run(0);
     }),
-  /** The same for what gets lost. */
+  /** Like `deliver`, but drops the heartbeats. */
   drop: (world, { plain }) => heldHeartbeats(world, plain, "is lost", () => {}),
-  /** Prints the memory of a server's engine, or a part of it: `state server1 groups.failover1.lease`. */
+  /** Prints the state of a server's engine, or a part of it: `state server1 groups.failover1.lease`. */
   state: (world, { plain }) => {
     const [server = "", path] = plain;
     const { engine } = world.machine(server);
@@ -239,9 +243,11 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     if (part === undefined) throw new Error(`the state of an engine has no ${path}`);
     return stateLines(part);
   },
-  /** Servers that start for the first time have a memory, as if they had heard each other before. */
+  /** Servers that start for the first time have a stored state, as if they had been in contact before. */
   acquaint: (world) => world.acquaint(),
-  /** `rekey server2`: another key in its key file, for its next start; `rekey server2 back`: the one that all have. */
+  /**
+   * `rekey server2`: puts a different key in its key file, for its next start; `rekey server2 back`: the shared key.
+   */
   rekey: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) machine.keyFile = plain[1] === "back" ? 0 : 1;
   },
@@ -249,7 +255,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   narrow: (world, { plain }) => {
     for (const [from, to] of ways(world, plain)) world.understanding.narrow(from, to);
   },
-  /** `impostor server3 server1`: one more machine, which calls itself as one that is there. */
+  /** `impostor server3 server1`: adds a machine that uses the name of an existing server. */
   impostor: (world, { plain }) => {
     const machine = world.addMachine(plain[0] ?? "");
     machine.as = plain[1] ?? "";
@@ -270,7 +276,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** An operator deletes the record of a group. */
   forget: (world, { plain }) => world.witness.delete(plain[0] ?? ""),
-  /** `fence server1 off`: it can't stop anybody; `fence takes 20s`: how long a stop takes. */
+  /** `fence server1 off`: it can't fence other servers; `fence takes 20s`: how long fencing takes. */
   fence: (world, { plain }) => {
     if (plain[0] === "takes") {
       const ms = durationOf(plain[1]);
@@ -280,14 +286,17 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     if (plain[1] !== "on" && plain[1] !== "off") throw new Error("usage: fence SERVER|all on|off, fence takes TIME");
     for (const machine of machines(world, plain[0])) world.fence.reach(machine.name, plain[1] === "on");
   },
-  /** An operator says that a server is off. */
+  /** An operator confirms that a server is off. */
   confirm: (world, words) => ask(world, words, { op: "confirm-stopped", server: words.plain[0] ?? "", by: "alice" }),
-  /** A resource goes down while no agent looks: `lose server1 failover1 app1`. */
+  /** A resource goes down without an agent noticing: `lose server1 failover1 app1`. */
   lose: (world, { plain }) => {
     const [server = "", group = "", resource = ""] = plain;
     world.machine(server).on.get(group)?.delete(resource);
   },
-  /** `fail activation server2 vip1 2 times`: also deactivation, sweep of a group, script of a monitor, and stall. */
+  /**
+   * `fail activation server2 vip1 2 times`: also deactivation, sweep (the startup cleanup) of a group, script of a
+   * monitor, and stall.
+   */
   fail: (world, { plain }) => {
     const [what, server = "", name = "", times = "1"] = plain;
     const { trouble } = world.machine(server);
@@ -302,22 +311,24 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   mistake: (world, { plain: [server, ...resources] }) => {
     for (const machine of machines(world, server)) machine.setMistakes(resources);
   },
-  /** Stopping what is left without a lease takes longer than it may; `hang server1 off`: as long as ever again. */
+  /** `hang server1`: self-fencing exceeds its time limit; `hang server1 off`: it takes its usual time again. */
   hang: (world, { plain }) => {
     world.machine(plain[0] ?? "").manners.emergencyStopShare = plain[1] === "off" ? STEADY.emergencyStopShare : [2, 2];
   },
-  /** `stops server1 10s [GROUP]`: its services need so long from the first request to stop, and nothing can kill them. */
+  /**
+   * `stops server1 10s [GROUP]`: its services need that long from the first request to stop, and nothing can kill them.
+   */
   stops: (world, { plain }) => {
     for (const machine of machines(world, plain[0])) {
       Object.assign(machine.manners, { stopsMs: durationOf(plain[1]), slowGroup: plain[2] });
     }
   },
-  /** The file of a server has no stop times, from its next start on. */
+  /** The configuration of a server has no stop times, from its next start on. */
   "without-stop-times": (world, { plain }) => {
     const machine = world.machine(plain[0] ?? "");
     machine.file = { ...world.spec, groups: world.spec.groups.map(({ stopTimeMs: _, ...group }) => group) };
   },
-  /** `blip server1 6s`: it reaches no server and no further vote for this time. */
+  /** `blip server1 6s`: it reaches no server, witness or tie-breaker for this time. */
   blip: (world, { plain: [server = "", time] }) => {
     for (const [from, to] of ways(world, [server, "all"])) world.cut(from, to);
     world.tieBreakerReach(server, false);
@@ -325,7 +336,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     world.run(durationOf(time));
     world.heal();
   },
-  /** Nobody reaches anybody or anything, until `heal`. */
+  /** Cuts all connections, until `heal`. */
   blackout: (world) => {
     for (const [from, to] of ways(world, ["all", "all"])) world.cut(from, to);
     for (const { name } of world.machines) {
@@ -335,13 +346,13 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     // The default timeout of the agent's requests.
     world.witness.manners.limitMs = world.spec.timing.leaseMs / 4;
   },
-  /** `exits server1 20s`: killed processes need so long to exit. */
+  /** `exits server1 20s`: killed processes need that long to exit. */
   exits: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.exitMs = durationOf(plain[1])),
-  /** `freezes server1 5s`: a freeze needs so long to take effect. */
+  /** `freezes server1 5s`: the cgroup freezer needs that long to pause processes. */
   freezes: (world, { plain }) => void (world.machine(plain[0] ?? "").manners.freezeMs = durationOf(plain[1])),
-  /** Somebody thaws the paused services of a server. */
+  /** An outsider unfreezes the paused services of a server. */
   "foreign-thaw": (world, { plain }) => world.machine(plain[0] ?? "").thaw(),
-  /** The next agent of a server is of 0.2.0. */
+  /** The next agent of a server is release 0.2.0. */
   "previous-release": (world, { plain }) => void (world.machine(plain[0] ?? "").hasPrevious = true),
   /** How long a write to a disk takes from here on: `disk server1 1500ms`, `disk server1 well`. */
   disk: (world, { plain }) => {
@@ -359,12 +370,12 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     const ms = plain[1] === "well" ? 0 : durationOf(plain[1]);
     for (const [from, to] of ways(world, [plain[0] ?? "", "all"])) world.network.delay(from, to, [ms, ms]);
   },
-  /** From here on the dead man's switches of groups that come up release them. */
+  /** From here on, the dead man's switch of a group that comes up sends an early release when it fires. */
   releases: (world) => void (world.releases = { fails: 0, late: 0, recorded: 0 }),
-  /** The dead man's switch of a group fires beside its agent: `fire server1 failover1`. */
+  /** The dead man's switch of a group fires although its agent is running: `fire server1 failover1`. */
   fire: (world, { plain: [server = "", group = ""] }) =>
     void world.machine(server).deliver({ type: "switch-fired", group }),
-  /** The agent finds that it does not see the processes of a group: `unseen server1 web`. */
+  /** The agent finds that it can't track the processes of a group: `unseen server1 web`. */
   unseen: (world, { plain: [server = "", group = ""] }) =>
     void world.machine(server).deliver({ type: "unseen", group }),
   /** How long resources take to activate and to deactivate. */
@@ -407,7 +418,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
     const refused = world.machine(server).deliver({ type: "operator", request })?.refused;
     return refused === undefined ? [] : [`refused: ${clause(refused)}`];
   },
-  /** From here on two carriers at once are part of the story instead of a failure. */
+  /** From here on, a split brain is recorded in the output instead of failing the test. */
   tolerate: (world) => {
     world.tolerated = [];
   },
@@ -424,7 +435,7 @@ function isGroup(world: World, name: string): boolean {
   return world.spec.groups.some((group) => group.name === name);
 }
 
-/** An operator asks the server `at=`, or the first that runs. */
+/** Sends an operator's request to the server `at=`, or else to the first that runs. */
 function ask(world: World, words: Words, request: OperatorRequest): string[] {
   onlyOptions(words, ["at"]);
   const at = words.options.get("at");
@@ -434,7 +445,7 @@ function ask(world: World, words: Words, request: OperatorRequest): string[] {
   return output?.refused === undefined ? [] : [`refused: ${clause(output.refused)}`];
 }
 
-/** Takes what waits on the ways of `plain`, the oldest first: one of each way, or all. */
+/** Takes held heartbeats from the links in `plain`, oldest first: one per link, or all. */
 function heldHeartbeats(
   world: World,
   plain: readonly string[],

@@ -1,4 +1,4 @@
-/** The output of `status`: the view of each server, and what is really on. */
+/** The output of the scenario command `status`: the view of each server, and what is really up. */
 import { clause } from "../../core/sentences/why.ts";
 import { list } from "../../core/sentences/words.ts";
 import type { GroupView, View } from "../../core/cluster/view.ts";
@@ -41,7 +41,7 @@ function ofGroup({ name, status, epoch, resources, waiting, why, carrier }: Grou
     (waiting === null ? `why: ${clause(why)}` : `waits: ${clause(waiting)}`);
 }
 
-/** Where a group is in truth. */
+/** Describes where a group really runs. */
 export function reallyOn(world: World, group: string): string {
   const carriers = world.machines.filter((machine) => machine.active(group));
   if (carriers.length === 0) return "nowhere";

@@ -1,19 +1,19 @@
 /**
- * A scenario as text: commands, each followed by `----` and what the cluster said and did. Lines that start with `#`
- * are for the reader; a block ends with an empty line.
+ * A scenario as text: commands, each followed by `----` and the cluster's output. Lines that start with `#` are for the
+ * reader; a block ends with an empty line.
  *
  *     kill server1
  *     ----
  *        5.000 server1 !  The agent is killed.
  */
 
-/** One command and what came of it. */
+/** One command and its output. */
 export interface Block {
-  /** Comments and empty lines before it, as they are. */
+  /** The comments and empty lines before it, verbatim. */
   before: string[];
   command: string;
   expected: string[];
-  /** Of the command, from 1. */
+  /** The line number of the command, from 1. */
   line: number;
 }
 
@@ -51,7 +51,7 @@ export function parse(text: string): Transcript {
   return { blocks, after: before.filter((line) => line !== "") };
 }
 
-/** Writes a scenario with what really came of its commands. */
+/** Formats a scenario with the actual output of its commands. */
 export function format(transcript: Transcript, outputs: readonly (readonly string[])[]): string {
   const lines: string[] = [];
   transcript.blocks.forEach((block, i) => {

@@ -1,15 +1,15 @@
-/** The words of a scenario's command: its name, plain words, `key=value`, and one quoted text. */
+/** Parses a scenario's command into its name, positional words, `key=value` options, and one quoted text. */
 
-/** A command taken apart. */
+/** A parsed command. */
 export interface Words {
   name: string;
-  /** In order, without the name. */
+  /** The positional words, without the name. */
   plain: string[];
   options: Map<string, string>;
   text: string | undefined;
 }
 
-/** Takes a command apart. */
+/** Parses a command. */
 export function wordsOf(command: string): Words {
   const quoted = /"([^"]*)"\s*$/.exec(command);
   const rest = quoted ? command.slice(0, quoted.index) : command;
@@ -57,7 +57,7 @@ export function namesOf(options: ReadonlyMap<string, string>, key: string, fallb
   return options.get(key)?.split(",") ?? [...fallback];
 }
 
-/** Fails on options that nobody reads: a misspelt one would quietly test something else. */
+/** Fails on unknown options: a misspelt one would silently test something else. */
 export function onlyOptions({ name, options }: Words, known: readonly string[]): void {
   for (const key of options.keys()) {
     if (!known.includes(key)) throw new Error(`${name} has no option ${key}; it has ${known.join(", ") || "none"}`);

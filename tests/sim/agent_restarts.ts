@@ -1,4 +1,7 @@
-/** Systemd restarts agents under running groups, and some come back late or unheard. They have their own random numbers. */
+/**
+ * Adds random agent restarts to a history: systemd restarts agents while their groups keep running, and some come back
+ * late or unreachable. Uses its own random stream.
+ */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";

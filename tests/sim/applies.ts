@@ -1,7 +1,9 @@
 /**
- * `baton apply`, edits by hand and replaced instances in a simulated world: what the agents do around their engines. It is bolder than
- * they are. It removes groups that run, changes the witness under them, and lets agents restart in any order, because
- * the engines alone must keep one carrier.
+ * Simulates `baton apply`, manual edits of the configuration and replaced instances: the part that real agents perform
+ * around their engines. It is less careful than they are. It removes running groups, changes the witness under them,
+ * and lets agents restart in any order, because the engines alone must prevent split brain.
+ *
+ * A *revision* summarizes the applied changes (`editions.ts`); a *stamp* stores it in a witness record.
  */
 import { adoptable, rebuilt } from "../../core/cluster/files/adopt.ts";
 import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
@@ -17,13 +19,15 @@ import type { World } from "../../core/simulation/world.ts";
 import { edited, type File, outlineOf, TYPO } from "./edits.ts";
 import { type WatchedChange, Watches, watchOf } from "./watches.ts";
 
-/** The time between two looks of an agent at its files, and of the server that applies one at its stamps. */
+/**
+ * The interval at which an agent polls its configuration, and at which the coordinator of an apply polls its stamps.
+ */
 const LOOK_MS = 250;
 const STAMP_LOOK_MS = 20;
-/** The time for the stamps if all servers take part, and if not. */
+/** The time limit for writing the stamps, if only some or if all servers take part. */
 const STAMPS_MS = { some: 2_000, all: 10_000 };
 
-/** A file that was applied, or is about to be. */
+/** A configuration that was applied, or is about to be. */
 interface Version extends File {
   generation: number;
   edition?: Edition | undefined;
@@ -34,7 +38,7 @@ interface Version extends File {
   isUnstamped?: boolean;
 }
 
-/** A version that a server has prepared. It waits for the commit until `untilMs`, if its agent lives so long. */
+/** A version that a server has prepared. It waits for the commit until `untilMs`, if its agent runs that long. */
 interface Prepared {
   version: Version;
   from: Machine;
@@ -49,16 +53,16 @@ interface Manner {
   lost: number;
   presented?: boolean;
   watched?: boolean;
-  /** Removes a running server without an edition, as an edit by hand beside 0.1.0 can. */
+  /** Removes a running server without a revision, as a manual edit can in a cluster with 0.1.0. */
   unasked?: boolean;
   undoes?: WatchedChange;
 }
 
-/** The files of one world. */
+/** The configuration changes of one simulated cluster. */
 export class Applies {
-  /** The number of files that have counted. */
+  /** The number of configurations that were committed. */
   committed = 0;
-  /** The number of edits by hand that all servers have presented and prepared. */
+  /** The number of manual edits that all servers have started with and prepared. */
   presented = 0;
   /** The number of changes that were undone. */
   undone = 0;
@@ -67,9 +71,9 @@ export class Applies {
   #losses = 0;
   readonly #watches = new Watches();
   readonly #prepared = new Map<Machine, Prepared>();
-  /** The versions that have counted. */
+  /** The versions that were committed. */
   readonly #counted = new Set<Version>();
-  /** The edited file of each machine, and its life at the edit. Only later agents present it. */
+  /** Each machine's manually edited configuration, and its agent run at the edit. Only later agents propose it. */
   readonly #edited = new Map<Machine, { file: File; life: number }>();
   readonly #random: Random;
   /** The machine that waits to replace that of a server. */
@@ -93,7 +97,7 @@ export class Applies {
     "apply": ({ params, servers }) => servers().slice(0, 1).forEach((machine) => this.apply(machine, params)),
     "edit": ({ params, servers }) => this.edit(servers(), params),
     "launch": ({ servers }) => servers().slice(0, 1).forEach((machine) => this.launch(machine)),
-    // The only copy of the latest generation is not lost: that is like a file changed by hand.
+    // The only copy of the latest generation is never lost: that would be like a manually changed configuration.
     "lose-disk": ({ world, servers }) => {
       for (const machine of servers()) {
         const hasCopy = (other: Machine) => other !== machine && other.applied.generation >= machine.applied.generation;
@@ -114,7 +118,10 @@ export class Applies {
     return file !== undefined && this.#propose(machine, file, { ...manner, ...more });
   }
 
-  /** Edits the file of the first machine by hand, and copies it to the others `except` one. `also` is a second edit. */
+  /**
+   * Manually edits the first machine's configuration, and copies it to the others `except` one. `also` is a second
+   * edit.
+   */
   edit(all: readonly Machine[], params: Params): void {
     const machines = all.filter(({ name }) => !params.has("except") || name !== params.text("except"));
     const [first] = machines;
@@ -126,7 +133,7 @@ export class Applies {
     for (const machine of file ? machines : []) this.#edited.set(machine, { file: file!, life: machine.life });
   }
 
-  /** Applies an edited file if every server that stays has started with it. */
+  /** Applies a manual edit if every remaining server has started with it. */
   #present(machine: Machine): void {
     const presented = (one: Machine | undefined) => {
       const edit = one && this.#edited.get(one);
@@ -149,7 +156,7 @@ export class Applies {
     if (!engine || machine.paused || !file.spec.servers.includes(me) || machine.spec !== machine.file) return false;
     const view = engine.view();
     if (view.leaving && !machine.isPrevious) return false;
-    // 0.2.0 commits no edit by hand, and its rules for the first cluster version are known to be wrong.
+    // 0.2.0 commits no manual edit, and its rules for the first cluster version are known to be wrong.
     if (machine.isPrevious && (presented || (view.version?.uses ?? 0) < EDITIONS_VERSION)) return false;
     const absent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
     const others = view.servers.filter(({ name }) => name !== me && !absent.includes(name))
@@ -182,7 +189,7 @@ export class Applies {
       this.#meetsDemands(one, one.spec === one.file ? difference : differenceTo(file, one), decision.proposal !== null);
     const isRefused = !view.votes.quorum || decision.obstacles.length > 0 || asked.length <= others.length ||
       !asked.every(isReady) || (absent.length > 0 && !manner.without);
-    // Nothing would tell a running server of a removal without an edition (`still-runs` in `demands.ts`).
+    // A running server would not learn of a removal without a revision (`still-runs` in `demands.ts`).
     if (decision.proposal === null && !manner.unasked && asked.some(({ as }) => !servers.includes(as))) return false;
     if (isRefused || (absent.length > 0 && !this.#mayLeaveOut(view, file, before, absent, gone))) return false;
     if (presented) this.presented += 1;
@@ -190,7 +197,7 @@ export class Applies {
       this.world.invariants.announcesVersion(before.spec.servers.filter((server) => !servers.includes(server)));
     }
     for (const server of gone) if (this.world.machines.some(({ name }) => name === server)) this.world.retire(server);
-    // Besides another witness, only that server may have known an epoch.
+    // Apart from another witness, only that server may have known an epoch.
     if (gone.some((server) => strangers.includes(server))) this.world.invariants.forgetEpochs();
     if (gone.length > 0 || before.spec.servers.some((server) => !servers.includes(server))) this.#removals += 1;
     const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
@@ -234,7 +241,7 @@ export class Applies {
     machine.start();
   }
 
-  /** Ends the instance that a new one waits to replace, and says so. */
+  /** Terminates the instance that a new one waits to replace, and reports that. */
   terminate(): void {
     const { world } = this, machine = this.#successor;
     if (machine === null) return;
@@ -244,7 +251,9 @@ export class Applies {
     machine.name = machine.as;
   }
 
-  /** Ends the machines that the latest file does not have. */
+  /**
+   * Ends the fault phase: removes the machines that the latest configuration lacks, and does what an operator would.
+   */
   quiet(): void {
     const { world } = this;
     this.terminate();
@@ -256,24 +265,25 @@ export class Applies {
         machine.deliver({ type: "operator", request: { op: "thaw", group, by: "operator" } });
       }
     }
-    // After deleted stamps, a removed server may have gone on with files of its own. The operator keeps the later side.
+    // After stamps were deleted, a removed server may have continued with its own configurations. The operator keeps
+    // the newer side.
     for (const { name, file, applied: { generation } } of world.machines) {
-      // A newly added server is ahead too, but shares its file with a server that this one knows.
+      // A newly added server is ahead too, but shares its configuration with a server that this one knows.
       const isAhead = (other: Machine) =>
         other.applied.generation > generation &&
         !world.machines.some((one) => one.file === other.file && file.servers.includes(one.as));
       if (world.witness.deletedStamps.has(generation) && world.machines.some(isAhead)) world.retire(name);
     }
-    // The latest file may have gone with its instance.
+    // The latest configuration may have been lost with its instance.
     const latest = world.machines.reduce((a, b) => b.applied.generation > a.applied.generation ? b : a);
     world.spec = latest.file;
-    // A server may have committed its removal after a later file had added it again.
+    // A server may have committed its removal after a later configuration had added it again.
     const hasLeft = ({ as, file, running }: Machine) => !running && !file.servers.includes(as);
     const returning = world.machines.filter((one) => hasLeft(one) && world.spec.servers.includes(one.as));
     this.#addServers(returning.map(({ as }) => as), latest.applied.place);
     for (const { name } of world.machines) if (!world.spec.servers.includes(name)) world.retire(name);
-    // If nobody has the file that the others have heard of, the status asks for another one.
-    // So it does if both sides of a partition have applied a file without an edition.
+    // If no server has the configuration that the others know of, the status asks for a new apply. It also does if both
+    // sides of a partition have applied a configuration without a revision.
     const hasTwin = ({ file, applied }: Machine) =>
       world.machines.some((other) => other.applied.generation === applied.generation && other.file !== file);
     const stuck = world.machines.find((one) => one.engine?.view().files?.later?.servers.length === 0 || hasTwin(one));
@@ -288,10 +298,10 @@ export class Applies {
     if (name && world.machines.every(isOwed) && world.invariants.loseDisk(name)) {
       return this.#addServers([name], latest.applied.place);
     }
-    // An operator whose apply has failed types it again, because that server is gone.
+    // An operator whose apply has failed repeats it, because that server is gone.
     const waiting = name && this.#random.pick(world.machines);
     if (waiting && this.#random.chance(0.1)) {
-      // Without a record in the witness, the status first asks for the word that it is off.
+      // Without a record in the witness, the status first asks for confirmation that it is off.
       if ([...waiting.engine?.state().witness.pages.values() ?? []].some(({ record }) => record === null)) {
         waiting.deliver({ type: "operator", request: { op: "confirm-stopped", server: name, by: "operator" } });
       }
@@ -300,12 +310,12 @@ export class Applies {
     }
   }
 
-  /** Returns what keeps the latest file from being in full use; undefined if nothing does. */
+  /** Returns what keeps the latest configuration from being in full use; undefined if nothing does. */
   unfinished(): string | undefined {
     const { machines, spec: { servers, witness } } = this.world;
-    // Alone, a server can't begin a record in the witness.
+    // Alone, a server can't create a record in the witness.
     const isAlone = witness && machines.length === 1 && servers.length === 2;
-    // Nor does a server without a state vote before it has heard all others.
+    // Nor does a server without stored state vote before it has been in contact with all others.
     const isAwaited = servers.some((server) => !machines.some(({ as }) => as === server)) &&
       machines.some(({ as, disk }) => disk?.voteTransfer.closed[as] === undefined);
     if (isAlone || isAwaited) return "a server that is gone is still in the file";
@@ -318,7 +328,7 @@ export class Applies {
     return undefined;
   }
 
-  /** The rules of the agent for servers that are left out; and what is not promised for them without a witness. */
+  /** Whether the agent's rules allow leaving these servers out, and Baton's guarantees cover that without a witness. */
   #mayLeaveOut(view: View, file: File, before: File, absent: readonly string[], gone: readonly string[]): boolean {
     const { spec } = file;
     const staying = absent.filter((server) => spec.servers.includes(server));
@@ -339,7 +349,7 @@ export class Applies {
     });
   }
 
-  /** A removed server and a deleted record may have been all that knew an epoch (`safety.md`). */
+  /** A removed server or a deleted record may have held the only record of an epoch (`safety.md`). */
   #forgetLostEpochs(): void {
     const { witness: { lostRecords }, invariants } = this.world;
     if (lostRecords === 0 || this.#removals === 0 || this.#losses === lostRecords + this.#removals) return;
@@ -359,7 +369,7 @@ export class Applies {
     machine.tellGeneration();
   }
 
-  /** Each server compares the file with the one that it runs: no more than one vote may differ. */
+  /** Each server compares the configuration with the one that it runs: at most one vote may differ. */
   #isNear({ spec, place }: Machine, file: File): boolean {
     const all = new Set([...spec.servers, ...file.spec.servers]);
     return 2 * all.size - spec.servers.length - file.spec.servers.length + Number(place !== file.place) <= 1;
@@ -391,7 +401,7 @@ export class Applies {
       if (!keepsFile(machine)) this.#commit(machine, version);
       else if (proposal?.strict !== false || !machine.spec.witness) return abort();
       else {
-        // The stamps stay, so this server commits the file later, like any other that has prepared it.
+        // The stamps stay, so this server commits the configuration later, like any other that has prepared it.
         machine.prepared = {
           generation: version.generation,
           servers: version.spec.servers,
@@ -417,9 +427,10 @@ export class Applies {
     const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
     const isPromised = world.spec.witness ||
       !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
-    // A server that is cut off can't know of a stamp that somebody has deleted.
+    // A server that is cut off can't know of a stamp that was deleted.
     const isForgotten = world.witness.deletedStamps.has(version.generation);
-    // An earlier release forgets that it has prepared a file, which may count without a stamp (`upgrading.md`).
+    // An earlier release forgets that it has prepared a configuration, which may be committed without a stamp
+    // (`upgrading.md`).
     const isUnseen = twin?.isUnstamped && machine.isPrevious;
     const isHeld = world.machines.some(({ file }) => file === twin?.spec);
     if (twin && version.edition && isPromised && !isForgotten && !isUnseen && isHeld) {
@@ -436,13 +447,13 @@ export class Applies {
     this.#addServers(version.spec.servers, version.place);
   }
 
-  /** Installs those of the servers that are not in their own file. */
+  /** Installs those of the servers that are missing from their own configuration. */
   #addServers(names: readonly string[], place: number): void {
     const { world } = this;
     for (const name of names) {
       const known = world.machines.find((one) => one.as === name);
       if (known?.file.servers.includes(name)) continue;
-      // A server that has left with a file returns with an empty state folder.
+      // A server that a configuration has removed returns with an empty state directory.
       if (known) world.retire(known.name);
       const added = world.addMachine(name);
       Object.assign(added, { names: [`instance:${name}`], applied: { generation: 0, place } });
@@ -481,7 +492,7 @@ export class Applies {
       this.#propose(machine, previous, { without: true, gone: false, lost: 0, undoes });
     }
     if (!machine.running) return;
-    // An operator says that the old instance is off, as the status asks.
+    // An operator confirms that the old instance is off, as the status asks.
     for (
       const { name, replacement } of this.#successor || !engine!.state().replacements.waitingMs.size
         ? []
@@ -494,13 +505,13 @@ export class Applies {
     if (machine.running && machine.spec !== machine.file) this.#takeUp(machine);
   }
 
-  /** Returns whether a fetch of this generation would make the server forget a later file that may count. */
+  /** Returns whether fetching this generation would make the server forget a later one that may be committed. */
   #awaitsLater(machine: Machine, generation: number): boolean {
     return (machine.prepared?.generation ?? 0) > generation && !machine.isPrevious &&
       (this.#isHeld(machine) || machine.engine!.proposals.keepsPrepared([]) !== undefined);
   }
 
-  /** Commits or drops a prepared file without its coordinator. */
+  /** Commits or drops a prepared configuration without its coordinator. */
   #rollForward(machine: Machine): void {
     const { version, from } = this.#prepared.get(machine) ?? {};
     if (version === undefined || machine.prepared === undefined || machine.prepared.ownInLife === machine.life) return;
@@ -518,12 +529,14 @@ export class Applies {
     const stays = file.servers.includes(me);
     const goesOn = stays && adoptable(spec, file) && machine.place === machine.applied.place;
     const groups = goesOn ? rebuilt(spec, file) : spec.groups.map(({ name }) => name);
-    // On a slow processor the file would reach the engine later than this look, which it never does in an agent.
+    // On a slow processor the configuration would reach the engine after this poll, which never happens in a real
+    // agent.
     const mayStart = (name: string) => machine.isBusy && !engine!.state().editions.vacated.includes(name);
     const isUp = ({ name, raised, phase }: { name: string; raised: number; phase: string }) =>
       raised > 0 || (goesOn && (phase === "sweeping" || mayStart(name) || (machine.isBusy && phase !== "offline")));
     if (engine!.state().groups.some((group) => groups.includes(group.name) && isUp(group))) {
-      // Now and then an agent is killed during a slow stop, and starts with the new file beside its switches.
+      // Now and then an agent is killed during a slow stop, and starts with the new configuration while its switches
+      // still run.
       if (!this.#random.chance(machine.manners.stopsMs ? 0.03 : 0) || !stays || this.isSteady) {
         return void machine.deliver({ type: "vacate", groups });
       }
@@ -553,12 +566,12 @@ export class Applies {
   }
 }
 
-/** Each server compares a new file with the one that it runs. */
+/** Compares a new configuration with the one that a server runs. */
 function differenceTo(file: File, { spec, place }: Machine): Difference {
   return differenceOf(outlineOf({ spec, place }), outlineOf(file));
 }
 
-/** Returns whether a group may outlive the agent, which then commits no file. */
+/** Returns whether a group may outlive the agent, which then commits no configuration. */
 function keepsFile(machine: Machine): boolean {
   return machine.engine?.view().leaving === true || isFrozen(machine);
 }

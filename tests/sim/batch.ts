@@ -1,4 +1,4 @@
-/** Many histories, and the figures of what they came to. */
+/** Runs a batch of simulated histories, and collects their statistics. */
 import { history } from "./history.ts";
 import type { Wish } from "./faults.ts";
 import { loadPreviousEngine } from "./previous_engine.ts";
@@ -10,12 +10,12 @@ export interface Failure {
   violation: string;
 }
 
-/** Figures of some histories. */
+/** The statistics of some histories. */
 export interface Figures {
   seeds: number;
   simulatedMs: number;
   heartbeats: number;
-  /** Time of one processor that it took. */
+  /** The CPU time that they took. */
   busyMs: number;
   failures: Failure[];
   /** Kind of cluster -> histories; action -> how often. */
@@ -29,7 +29,7 @@ export interface Order extends Wish {
   seeds: number;
 }
 
-/** Figures of no history. */
+/** Returns empty statistics. */
 export function nothing(): Figures {
   return { seeds: 0, simulatedMs: 0, heartbeats: 0, busyMs: 0, failures: [], kinds: {}, faults: {} };
 }
@@ -62,7 +62,7 @@ export async function runBatch({ first, seeds, ...wish }: Order): Promise<Figure
   return figures;
 }
 
-/** Adds the figures `more` to `sum`. */
+/** Adds the statistics `more` to `sum`. */
 export function add(sum: Figures, more: Figures): void {
   sum.seeds += more.seeds;
   sum.simulatedMs += more.simulatedMs;

@@ -1,4 +1,7 @@
-/** Random histories in which resources that have never been online neither start nor stop on some servers. */
+/**
+ * Random histories in which resources that have never been online neither start nor stop on some servers, so that Baton
+ * blocks their group there.
+ */
 import assert from "node:assert/strict";
 import { planOf } from "./faults.ts";
 import { play } from "./history.ts";

@@ -1,14 +1,17 @@
 /**
- * Faults with an intention. Some rules of the engine only matter when three or four things go wrong in one order within
- * a second, which blind chance takes too long to find. Each campaign sets the stage for one such rule and leaves the
- * exact moments to the seed. For three or five servers without a tie-breaker; all within what the engine promises to
- * survive. Who plays which part is known when the history has come so far: see `tests/sim/runner.ts`.
+ * Targeted fault sequences. Some rules of the engine only matter when three or four things go wrong in one order within
+ * a second, which purely random faults take too long to produce. Each campaign sets up the situation for one such rule
+ * and leaves the exact moments to the seed. They are for three or five servers without a tie-breaker, and stay within
+ * what the engine guarantees to survive.
+ *
+ * Faults are aimed at roles, which `tests/sim/runner.ts` assigns during the run: the active server (`@carrier`), the
+ * *friend* that stays in contact with it longest, and the *challenger* that claims the group.
  */
 import type { Timing } from "../../core/cluster/timing.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
-/** Before the first, and from one to the next, with room for the cluster to settle, in milliseconds. */
+/** The time before the first campaign, and between campaigns, which lets the cluster settle. In milliseconds. */
 export const FIRST_CAMPAIGN_MS = 4_000;
 export const CAMPAIGN_MS = 18_000;
 
@@ -22,7 +25,7 @@ export class Campaigns {
     private readonly servers: number,
   ) {}
 
-  /** Something to do now, whatever the history has come to. */
+  /** The campaigns that can begin at any point of a history. */
   get all(): (() => void)[] {
     const ofFive = [() => this.#secondHandVote(), () => this.#votePassedOn()];
     const ofThree = [
@@ -43,14 +46,16 @@ export class Campaigns {
     });
   }
 
-  /** All is well and everybody is there; the parts are given out. */
+  /** Heals everything, starts all servers, and assigns the roles. */
   #raise(): void {
     this.draft.act("heal");
     this.draft.act("start", { server: "all" });
     this.draft.act("roles", { pick: this.random.next() });
   }
 
-  /** Only the friend still hears the carrier; then it hears nothing either, and leaves its vote to the challenger. */
+  /**
+   * Only the friend still hears the active server; then it is cut off too, and transfers its vote to the challenger.
+   */
   #lonelyVote(): void {
     const atMs = this.timing.detectionMs + this.draft.between(0, 500);
     this.#part("@carrier", "@challenger", 0);
@@ -58,7 +63,7 @@ export class Campaigns {
     this.draft.act("leave", { server: "@friend" }, atMs + this.timing.leaseMs + this.draft.between(0, 200));
   }
 
-  /** The friend loses its memory, and the carrier's voice, at the same moment. */
+  /** The friend loses its stored state and its contact with the active server at the same moment. */
   #forgetfulVoter(): void {
     const atMs = this.timing.detectionMs + this.draft.between(0, 500);
     this.#part("@carrier", "@challenger", 0);
@@ -67,7 +72,7 @@ export class Campaigns {
     this.draft.act("start", { server: "@friend" }, atMs + this.draft.between(10, 100));
   }
 
-  /** A carrier that is cut off, and whose resources don't stop in time. */
+  /** The active server is cut off, and its resources don't stop in time. */
   #hangingStop(): void {
     const { draft } = this;
     draft.act("manners", { server: "@carrier", "emergency-stop": [2, 4] });
@@ -77,7 +82,7 @@ export class Campaigns {
     draft.act("manners", { server: "@carrier" }, 2 * this.timing.detectionMs);
   }
 
-  /** The friend is restarted, and does not hear the carrier any more whose heartbeat it confirmed a moment before. */
+  /** The friend restarts, and no longer hears the active server whose heartbeat it acknowledged a moment before. */
   #restartedVoter(): void {
     const { draft } = this;
     const atMs = this.timing.detectionMs + draft.between(0, 500);
@@ -88,9 +93,9 @@ export class Campaigns {
   }
 
   /**
-   * The friend leaves and returns while the carrier keeps its vote. Then the carrier is gone, the friend loses its
-   * memory, and leaves its vote to the next carrier: as far as it knows, for the first time. Both come back, and the
-   * former carrier still says that this first time is over.
+   * The friend leaves and returns while the active server keeps its vote. Then the active server is gone, and the
+   * friend loses its stored state and transfers its vote to the next active server: as far as it knows, for the first
+   * time. Both come back, and the former active server still reports that this first transfer is over.
    */
   #repeatedSerial(): void {
     const { draft } = this;
@@ -109,7 +114,7 @@ export class Campaigns {
     this.#part("@challenger", "@friend", atMs);
   }
 
-  /** A vote that the carrier held comes back to a server that then loses the carrier. */
+  /** A vote that the active server held returns to a server that then loses contact with the active server. */
   #returnedVote(): void {
     const { draft } = this;
     const atMs = this.timing.detectionMs + 500;
@@ -122,7 +127,7 @@ export class Campaigns {
     this.#part("@carrier", "@friend", partMs);
   }
 
-  /** Two claim a group that has just been freed; one of them does not hear that the other got it. */
+  /** Two servers claim a group that has just been released; one of them does not learn that the other got it. */
   #deafClaimant(): void {
     const { draft } = this;
     this.#ask("@friend", "stop", 0);
@@ -134,7 +139,10 @@ export class Campaigns {
     draft.act("mend", { from: "@friend", to: "@challenger" }, deafMs + draft.between(600, 1_300));
   }
 
-  /** A server is cut off while it activates, and sleeps through the end of its lease; an answer waits when it wakes. */
+  /**
+   * A server is cut off while it activates, and stalls through the end of its lease; a response is queued when it
+   * resumes.
+   */
   #sleepAtTheEnd(): void {
     const { draft } = this;
     const { leaseMs, pauseMs } = this.timing;
@@ -148,7 +156,7 @@ export class Campaigns {
     draft.act("manners", { server: "@friend" }, atMs + 2 * leaseMs);
   }
 
-  /** Late packets still say yes to the epoch before, while the carrier, stopped and started, asks for the next one. */
+  /** Late packets still grant the previous epoch, while the active server, stopped and started, claims the next one. */
   #staleYes(): void {
     const { draft } = this;
     draft.act("weather", { delay: [200, 700] });
@@ -164,9 +172,7 @@ export class Campaigns {
     this.#ask("@carrier", "start", againMs);
   }
 
-  /**
-   * Late packets of a process that is gone say that it has nothing, while its successor has just been given the group.
-   */
+  /** Late packets of a dead agent report that it runs nothing, while its successor has just been granted the group. */
   #ghost(): void {
     const { draft } = this;
     this.#ask("@friend", "stop", 0);
@@ -183,8 +189,8 @@ export class Campaigns {
   }
 
   /**
-   * The friend leaves its vote to the carrier, and the group goes to the challenger. The friend gets its vote back
-   * without hearing the challenger, and meets two servers that have not heard it for long either.
+   * The friend transfers its vote to the active server, and the group moves to the challenger. The friend gets its vote
+   * back without hearing the challenger, and meets two servers that have not heard it for long either.
    */
   #secondHandVote(): void {
     const { draft } = this;
@@ -203,8 +209,8 @@ export class Campaigns {
   }
 
   /**
-   * A vote goes from the friend to the carrier and on to the challenger, while the friend still says that it gives it
-   * away.
+   * A vote goes from the friend to the active server and on to the challenger, while the friend still reports that it
+   * is transferring it.
    */
   #votePassedOn(): void {
     const { draft } = this;

@@ -1,16 +1,18 @@
-/** Changes of the file and of the instances, drawn over the faults of a history. */
+/** Adds random configuration changes and instance replacements to a history, on top of its faults. */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft, Words } from "./draft.ts";
 
 const OF_GROUPS = ["move-resource", "move-resource", "swap", "drop", "restore", "split", "join", "rename", "rename"];
-/** Detection times, in milliseconds. None allows a shorter pause than the first, for which the faults are drawn. */
+/**
+ * Detection times, in milliseconds. None tolerates a shorter stall than the first, for which the faults are generated.
+ */
 const DETECTIONS = [3_000, 3_000, 6_000, 9_000];
 /** The first edit comes when the groups run, in milliseconds. */
 const FIRST_MS = 3_500;
 
 /**
- * Adds changes to a plan. A `steady` history restarts no agent. Faults around a tie-breaker are drawn for fixed
+ * Adds changes to a plan. A `steady` history restarts no agent. Faults around a tie-breaker are generated for fixed
  * servers, and `mirrored` data stays on its servers.
  */
 export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft, mirrored = false): void {
@@ -18,7 +20,7 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
   const servers = [...spec.servers];
   const edits = [...OF_GROUPS, "timing", "timing", "stop-time", "stop-time", "nothing"];
   if (spec.witness) edits.push("witness");
-  // A server without memory has to hear all others, and one of them may be gone for good.
+  // A server without stored state has to hear all others, and one of them may be gone for good.
   const grows = !mirrored && !spec.tieBreaker && !draft.has("lose-disk") && random.chance(0.6);
   if (grows) edits.push("add-server", "add-server", "remove-server", "remove-server", "remove-server");
   draft.wait(FIRST_MS);
@@ -40,7 +42,7 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
     const server = random.pick(servers.filter((one) => one !== away));
     if (!spec.tieBreaker && random.chance(0.5)) leaveOut(away, inMs, random, draft);
     draft.act("apply", { server, ...words }, inMs);
-    // The other side of a partition has its own ideas.
+    // The other side of a partition applies a different change.
     if (random.chance(0.15)) {
       draft.act("apply", { ...words, server: away, edit: random.pick(OF_GROUPS) }, inMs + random.pick([0, 50, 2_000]));
     }
@@ -59,7 +61,9 @@ export function drawChanges(seed: number, spec: ClusterSpec, steady: boolean, dr
   draft.act("terminate", {}, inMs + Math.round(random.between(0, 12_000)));
 }
 
-/** Adds edits by hand: the file is copied to most servers, and their agents or machines restart in any order. */
+/**
+ * Adds manual edits: the configuration is copied to most servers, and their agents or machines restart in any order.
+ */
 export function drawHandEdits(seed: number, spec: ClusterSpec, draft: Draft, mirrored: boolean): void {
   const random = new Random(seed ^ 0x9b05688c);
   const hasFixedServers = mirrored || spec.tieBreaker || draft.has("lose-disk") || draft.has("wipe") ||
@@ -87,7 +91,7 @@ export function drawHandEdits(seed: number, spec: ClusterSpec, draft: Draft, mir
   }
 }
 
-/** Adds changes that the agents watch: most have a typo, and the others fail only by chance. */
+/** Adds changes that the agents watch and may undo: most have a typo, and the others fail only by chance. */
 export function drawWatchedChanges(seed: number, spec: ClusterSpec, draft: Draft): void {
   const random = new Random(seed ^ 0x1f83d9ab);
   for (let count = random.pick([0, 1, 2]); count > 0; count--) {
@@ -102,7 +106,7 @@ export function drawWatchedChanges(seed: number, spec: ClusterSpec, draft: Draft
   }
 }
 
-/** Takes a server out of sight before a change, and brings it back later: with the others, or first by itself. */
+/** Makes a server unreachable before a change, and brings it back later: with the others, or first by itself. */
 function leaveOut(server: string, inMs: number, random: Random, draft: Draft): void {
   const fromMs = inMs - Math.round(random.between(1_300, 3_400));
   const backMs = inMs + Math.round(random.between(100, 6_000));

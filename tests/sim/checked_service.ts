@@ -1,4 +1,6 @@
-/** One service whose check runs at its configured pace, and which can break apart from that check. */
+/**
+ * A simulated service whose check runs at its configured interval. The service and the check can break independently.
+ */
 import type { Command, EngineVerdict } from "../../core/cluster/events.ts";
 import { GRACE_PAUSE } from "../../core/cluster/recovery/grace.ts";
 import type { MonitorSpec } from "../../core/cluster/spec.ts";
@@ -23,7 +25,7 @@ export class CheckedService extends Services {
   readonly broken = new Map<string, CheckFault>();
   /** A fault of the check on every server. */
   checkFault: CheckFault | undefined;
-  /** A crash of the running service. The next start takes `takesMs`, and meanwhile the check finds `shows`. */
+  /** A crash of the running service. The next start takes `takesMs`, and meanwhile the check reports `shows`. */
   recovery: { takesMs: number; shows: CheckFault } | undefined;
   #starting = { untilMs: 0, shows: REFUSED };
   readonly #loops = new Map<Server, { grace: boolean }>();
@@ -32,7 +34,9 @@ export class CheckedService extends Services {
     super(scene);
   }
 
-  /** The stories judge this service, which may be served without a pass. */
+  /**
+   * The recovery stories (`recovery.ts`) check this service instead, because it may be served without a passed check.
+   */
   override stepped(): void {}
 
   override ordered(machine: Server, command: Command): void {
@@ -49,7 +53,7 @@ export class CheckedService extends Services {
     else this.#loop(machine, { grace: command.grace ?? false });
   }
 
-  /** Returns the server whose clients get answers, and which says so; undefined if there is none. */
+  /** Returns the server that serves clients and reports the group online; undefined if there is none. */
   servedBy(): Server | undefined {
     return this.scene.machines.find((machine) => {
       if (machine.engine?.queries.status(GROUP) !== "online" || !machine.carries(GROUP, VIP)) return false;

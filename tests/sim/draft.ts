@@ -1,37 +1,37 @@
-/** A plan while it is being drawn up: a cursor in time, and the words of actions. */
+/** A builder for the plan of a history: a cursor in time, and the actions so far. */
 import { type Action, type Plan, tenths, type Value } from "./plan.ts";
 import type { Random } from "../../core/simulation/random.ts";
 
-/** Parameters; what is undefined is left out. */
+/** The parameters of an action; undefined ones are omitted. */
 export type Words = Readonly<Record<string, Value | undefined>>;
 
 /** Collects actions. */
 export class Draft {
-  /** Where the plan has come to, in milliseconds. */
+  /** The current time of the plan, in milliseconds. */
   nowMs = 0;
   readonly #actions: Action[] = [];
 
   constructor(private random: Random) {}
 
-  /** From here on numbers are drawn from `random`. */
+  /** Uses `random` from here on. */
   drawnFrom(random: Random): this {
     this.random = random;
     return this;
   }
 
-  /** Time goes on. */
+  /** Advances the time. */
   wait(ms: number): void {
     this.nowMs += ms;
   }
 
-  /** Something that is done now, or `inMs` later. */
+  /** Adds an action now, or `inMs` later. */
   act(what: string, words: Words = {}, inMs = 0): void {
     const params: Record<string, Value> = {};
     for (const [key, value] of Object.entries(words)) if (value !== undefined) params[key] = short(value);
     this.#actions.push({ atMs: tenths(this.nowMs + inMs), what, params });
   }
 
-  /** A number of a range with few digits, so that plans are readable. */
+  /** Returns a random number in a range, rounded so that plans are readable. */
   between(from: number, to: number): number {
     return brief(this.random.between(from, to));
   }
@@ -47,7 +47,7 @@ export class Draft {
   }
 
   plan(head: Omit<Plan, "quietMs" | "actions">): Plan {
-    // Stable: what is planned for the same moment happens in the order in which it was drawn.
+    // The sort is stable, so simultaneous actions keep the order in which they were added.
     const actions = [...this.#actions].sort((a, b) => a.atMs - b.atMs);
     const quietMs = Math.max(this.nowMs, actions.at(-1)?.atMs ?? 0);
     return { ...head, quietMs: tenths(quietMs), actions };

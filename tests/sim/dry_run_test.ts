@@ -1,4 +1,7 @@
-/** A dry run asks a fork of the engine. In states that histories pass through, it says what the real request does. */
+/**
+ * A dry run sends the request to a fork of the engine. In the states of random histories, it must predict the real
+ * request.
+ */
 import assert from "node:assert/strict";
 import { Random } from "../../core/simulation/random.ts";
 import { planOf } from "./faults.ts";

@@ -1,4 +1,4 @@
-/** The edits that an operator makes to the file of a simulated cluster. */
+/** The edits that an operator makes to the configuration of a simulated cluster. */
 import type { Outline } from "../../core/cluster/files/difference.ts";
 import type { ClusterSpec, GroupSpec, MonitorSpec, ResourceSpec } from "../../core/cluster/spec.ts";
 import { TIMING_PRESETS, timingFor } from "../../core/cluster/timing.ts";
@@ -6,13 +6,13 @@ import { voterSetOf } from "../../core/cluster/votes/voter_set.ts";
 import type { Params } from "./runner.ts";
 import { withServers } from "../../core/simulation/with_servers.ts";
 
-/** A file, and the place of its witness. */
+/** A configuration, and the location of its witness. */
 export interface File {
   spec: ClusterSpec;
   place: number;
 }
 
-/** Returns the cluster with one more resource in each group. These are the ones that change their groups. */
+/** Returns the cluster with one more resource in each group. These are the ones that edits move between groups. */
 export function withDatabases(spec: ClusterSpec): ClusterSpec {
   const withOne = (group: GroupSpec, i: number) => {
     const db = { ...group.resources.find(({ address }) => !address)!, name: `db${i + 1}` };
@@ -27,7 +27,8 @@ function withResources(group: GroupSpec, more: readonly ResourceSpec[]): GroupSp
 }
 
 /**
- * Returns what decides about ownership. A simulated resource claims its name; those with an even number say nothing.
+ * Returns the parts that determine ownership. A simulated resource claims its name; those with an even number claim
+ * nothing.
  */
 export function outlineOf({ spec, place }: File): Outline {
   const { timing, killStopMs } = spec;
@@ -49,7 +50,7 @@ export function outlineOf({ spec, place }: File): Outline {
   };
 }
 
-/** Returns the file after the edit that `params` describe; undefined if that edit is not possible. */
+/** Returns the configuration after the edit that `params` describe; undefined if that edit is not possible. */
 export function edited(file: File, params: Params): File | undefined {
   const edit = params.text("edit");
   if (edit === "witness") {
@@ -68,7 +69,7 @@ type Edit = (spec: ClusterSpec, pick: number, params: Params) => ClusterSpec | u
 const isDatabase = ({ name }: ResourceSpec) => name.startsWith("db");
 const picked = <One>(all: readonly One[], pick: number): One | undefined => all[pick % all.length];
 
-/** Returns the groups without a database that is picked among those which are not alone in their group. */
+/** Picks a database that is not alone in its group, and returns the groups without it. */
 function taken({ groups }: ClusterSpec, pick: number) {
   const from = picked(groups.filter(({ resources }) => resources.length > 1 && resources.some(isDatabase)), pick);
   const db = from?.resources.find(isDatabase);
@@ -103,7 +104,7 @@ const EDITS: Readonly<Record<string, Edit>> = {
     const groups = spec.groups.map((one) => one === a ? swapped(a, b ?? a) : one === b ? swapped(b, a!) : one);
     return b && { ...spec, groups };
   },
-  // A resource leaves with one file, and comes back in another group with a later one.
+  // One configuration removes a resource, and a later one adds it to another group.
   "drop": (spec, pick) => {
     const take = taken(spec, pick);
     return take && { ...spec, groups: take.rest };

@@ -1,4 +1,6 @@
-/** How long a failover takes: the bound that follows from the timing, and what it really takes after one fault. */
+/**
+ * Computes the upper bound of a failover's duration from the timing, and measures the real duration after one fault.
+ */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { CLOCK_DRIFT } from "../../core/cluster/timing.ts";
 import { SURE } from "../../core/simulation/fence.ts";
@@ -9,23 +11,23 @@ import { CALM } from "../../core/simulation/conditions.ts";
 import { World } from "../../core/simulation/world.ts";
 import { clusterOf, type Kind } from "./kinds.ts";
 
-/** The fault of the carrier: its power fails, it is cut off from everything, or its agent does not run. */
+/** The fault of the active server: its power fails, it is cut off from everything, or its agent hangs. */
 export type Blow = "crash" | "cut" | "hang";
 
 /** Far longer than the detection time. */
 const HANG_MS = 20_000;
-/** The world is looked at so often. */
+/** The interval at which the cluster is inspected. */
 const STEP_MS = 10;
 
 /**
- * The longest time, in milliseconds, from the moment at which a carrier is lost until a successor is online, when
- * nothing else is wrong. In order:
+ * The longest time, in milliseconds, from the moment at which the active server is lost until a successor is online,
+ * when nothing else is wrong. In order:
  *
  * - the detection time on a slow clock. It counts from the latest heartbeat, which may still be in flight;
- * - two intervals: for the rule that those who come before get one to settle, and until the next heartbeat says so;
- * - the claim: it goes out, the yes comes back;
+ * - two intervals: one that the preferred servers get to settle, and one until the next heartbeat reports that;
+ * - the claim: it goes out, the vote comes back;
  * - with a witness: the next of its reads is due within a third of a lease, the read and the write go there and back;
- * - with a fence that a failover waits for: the head start of the other server, then the order, and the stop;
+ * - with a fence that a failover waits for: the head start of the other server, then the request, and the stop;
  * - the activation of all resources.
  */
 export function failoverBoundMs({ timing, witness, fence, tieBreaker, servers, groups }: ClusterSpec): number {
@@ -38,7 +40,7 @@ export function failoverBoundMs({ timing, witness, fence, tieBreaker, servers, g
     resources * CALM.activateMs[1];
 }
 
-/** Lets `blow` befall the carrier of a cluster that has been well; returns how long until another one is online. */
+/** Injects `fault` into the active server of a healthy cluster; returns how long until another server is online. */
 export function failover(kind: Kind, blow: Blow, seed: number): { tookMs: number; boundMs: number } {
   const world = new World(clusterOf(kind, 1), seed);
   const boundMs = failoverBoundMs(world.spec);

@@ -1,6 +1,6 @@
 /**
- * One fault at a time: the next carrier is online within the bound that follows from the timing, and no sooner than it
- * may.
+ * After a single fault, the next server is online within the bound that follows from the timing, and no sooner than is
+ * safe.
  */
 import { strict as assert } from "node:assert";
 import { TIMING_PRESETS } from "../../core/cluster/timing.ts";
@@ -10,14 +10,14 @@ import { type Blow, failover } from "./failover.ts";
 const BLOWS: readonly Blow[] = ["crash", "cut", "hang"];
 const SEEDS = 12;
 
-// Two servers and no further vote: one alone takes nothing over.
+// With two servers and no further vote, one server alone can't take over.
 for (const kind of KINDS.filter((kind) => kind !== "two")) {
   for (const blow of BLOWS) {
-    Deno.test(`failover: ${kind}, ${blow} of the carrier`, () => {
+    Deno.test(`failover: ${kind}, ${blow} of the active server`, () => {
       for (let seed = 1; seed <= SEEDS; seed++) {
         const { tookMs, boundMs } = failover(kind, blow, seed);
         assert.ok(tookMs <= boundMs, `seed ${seed}: ${tookMs} ms is more than ${boundMs} ms`);
-        // It was heard an interval ago at the latest.
+        // Its last heartbeat arrived at most an interval before the fault.
         const { detectionMs, intervalMs } = TIMING_PRESETS.fast;
         assert.ok(
           tookMs >= 0.99 * (detectionMs - intervalMs),

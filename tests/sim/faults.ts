@@ -1,7 +1,8 @@
 /**
- * The faults of a history, drawn up front. Everything here stays within what the engine promises to survive: pauses
- * up to `pauseMs`, clock rates within the drift, and with a tie-breaker alone never two servers that reach it and don't
- * hear each other in either direction. Each action is so for itself: taken out of the plan it harms no other.
+ * Generates the random faults of a history in advance. Everything here stays within what the engine guarantees to
+ * survive: stalls up to `pauseMs`, clock rates within the drift, and with only a tie-breaker never two servers that
+ * reach it and don't hear each other in either direction. This holds for each action by itself, so removing one from
+ * the plan does not affect the others.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { CLOCK_DRIFT, MIN_DETECTION_MS, type Timing } from "../../core/cluster/timing.ts";
@@ -29,23 +30,23 @@ import { ServiceFaults } from "./service_faults.ts";
 import { SlowFaults } from "./slow_faults.ts";
 import { drawSlowServices } from "./slow_services.ts";
 
-/** Share of the histories that are campaigns. */
+/** Share of the histories that consist of targeted fault sequences (`campaigns.ts`). */
 const CAMPAIGNS: Readonly<Partial<Record<Kind, number>>> = { three: 0.5, five: 0.2 };
 /** Share of the histories in which routes are simulated, and in which servers come and go. */
 const WITH_CLOUD = 0.3;
 const ROLLING = 0.12;
-/** Share of the histories in which whole machines stand still, clocks and all. */
+/** Share of the histories in which whole machines sleep, including their clocks. */
 const WITH_SUSPENSIONS = 0.15;
-/** Share of the histories in which the files of the servers come to differ in their times. */
+/** Share of the histories in which the servers' configurations come to differ in their timing. */
 const WITH_OTHER_TIMES = 0.12;
-/** Detection times that somebody writes there, in milliseconds. */
+/** The range of the detection times in those configurations, in milliseconds. */
 const OTHER_TIMES: readonly [number, number] = [MIN_DETECTION_MS, 12_000];
 /** The largest step of a clock, in milliseconds. */
 const LONGEST_STEP_MS = 3_600_000;
-/** An agent that does not run, while its machine does, may not run for ever. */
+/** The longest hang of an agent whose machine keeps running. */
 const LONGEST_HANG_MS = 15_000;
 
-/** Share of the histories that begin with servers that know each other from before. */
+/** Share of the histories that begin with servers that have been in contact before. */
 const ACQUAINTED = 0.5;
 
 /** Share of the histories at whose end a minority is slow. */
@@ -54,16 +55,16 @@ const GREY = 0.3;
 /** Shares of the combined histories with mirrors, and with freezes. */
 const [COMBINED_MIRRORS, COMBINED_FREEZES] = [0.3, 0.5];
 
-/** The histories that are drawn. Left out: any. */
+/** Restricts the histories that are generated. Default: any. */
 export interface Wish {
   kind?: Kind | undefined;
   /** Only histories with mirrored data. */
   mirrored?: boolean | undefined;
   /** Only histories whose services are slow to start and to stop. */
   services?: boolean | undefined;
-  /** Only histories in which the file changes. Their services are slow too. */
+  /** Only histories in which the configuration changes. Their services are slow too. */
   changes?: boolean | undefined;
-  /** Only such histories, which also have freezes, mirrors, mixed releases and edits by hand. */
+  /** Only such histories, which also have freezes, mirrors, mixed releases and manual edits. */
   combined?: boolean | undefined;
   /** Only histories whose groups pause. */
   pauses?: boolean | undefined;
@@ -75,7 +76,7 @@ export interface Wish {
   admin?: boolean | undefined;
 }
 
-/** Draws the plan of a seed. */
+/** Generates the plan of a seed. */
 export function planOf(seed: number, wish: Wish = {}): Plan {
   if (wish.admin) return administrationPlanOf(seed, wish.kind);
   if (wish.recovery) return recoveryPlanOf(seed, wish.kind, wish.mirrored);
@@ -104,11 +105,11 @@ function faultsOf(
   if (combined) return combine({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft, mirrored);
   if (changes) return withChanges({ seed, kind, groups, cloud, ...paused }, spec, faults.steady, draft);
   misunderstand(spec, faults.steady, new Random(seed ^ 0x2545f491), draft);
-  // An agent that stands still can't take a file as it runs, and is restarted.
+  // A stalled agent can't apply a configuration while it runs, and is restarted.
   if (!faults.steady) drawNewGroup(seed, spec.servers, groups, draft);
   drawFreezes(seed, spec, faults.steady, draft);
   drawReleases(seed, spec.servers, faults.steady, draft);
-  // A server without memory says nothing before it has heard the others, whatever else happens to it.
+  // A server without stored state stays silent until it has heard the others, whatever else happens to it.
   if (new Random(seed ^ 0x7f4a7c15).chance(ACQUAINTED)) draft.act("acquaint", {}, -draft.nowMs);
   overload.draw(spec.servers, spec.timing, new NetworkFaults(spec, new Random(seed), draft), draft);
   const maintained = drawMaintenance(seed, spec, draft) ? { maintained: true } : {};
@@ -129,7 +130,7 @@ function faultsOf(
   const plan = draft.plan({ ...head, ...(slow.chance(GREY) ? { grey: true } : {}), ...maintained });
   if (!isMirrored(mirrored ? null : seed, plan.actions)) return plan;
   drawMirrorFaults(seed, draft);
-  // With two copies, one slow server can already be one too many.
+  // With two replicas, one slow server can already be one too many.
   return draft.plan({ ...head, ...maintained, mirrored: true });
 }
 
@@ -143,7 +144,7 @@ function mostlySmall(seed: number, kind: Kind): Kind {
 
 type Head = Omit<Plan, "quietMs" | "actions">;
 
-/** Returns the plan of a history in which changes meet freezes, mirrors, mixed releases and edits by hand. */
+/** Returns the plan of a history in which changes meet freezes, mirrors, mixed releases and manual edits. */
 function combine(head: Head, spec: ClusterSpec, steady: boolean, draft: Draft, wishesMirrors = false): Plan {
   const { seed } = head;
   const mirrored = new Random(seed ^ 0x428a2f98).chance(COMBINED_MIRRORS) || wishesMirrors;
@@ -173,17 +174,17 @@ function withChanges(head: Head, spec: ClusterSpec, steady: boolean, draft: Draf
   return draft.plan({ ...head, timed, services: true, changes: true });
 }
 
-/** Faults of one history: which kinds there are at all is drawn first, so that histories differ in character. */
+/** The faults of one history. The set of fault kinds is chosen first, so that histories differ in character. */
 class Faults {
   readonly #servers: readonly string[];
   readonly #groups: readonly string[];
   readonly #timing: Timing;
   readonly #tieBreaker: boolean;
   readonly #network: NetworkFaults;
-  /** Processes that have heard each other live on. */
+  /** True if no agent restarts once the agents have been in contact. */
   steady = false;
   #diskLost = false;
-  /** In some histories machines stand still where in others processes do. */
+  /** True if whole machines sleep where, in other histories, processes stall. */
   #suspends = false;
   #standsStillUntilMs = -Infinity;
 
@@ -203,8 +204,8 @@ class Faults {
 
   draw(cloud: boolean, applies = false): void {
     const { random, draft, kind } = this;
-    // Processes that have heard each other and live on: then even a link that is cut in one direction, while both of
-    // its ends reach the tie-breaker, must not lead to two carriers.
+    // If agents have been in contact and don't restart, even a link that is cut in one direction, while both of its
+    // ends reach the tie-breaker, must not lead to split brain.
     const steady = this.steady = this.#tieBreaker && random.chance(0.3);
     this.#suspends = random.chance(WITH_SUSPENSIONS);
     const planned = random.chance(CAMPAIGNS[kind] ?? 0);
@@ -227,7 +228,7 @@ class Faults {
     const few = kind === "five" ? 2 : 4;
     const rounds = planned ? few + Math.floor(random.next() * few) : 6 + Math.floor(random.next() * 8);
     for (let round = 0; round < rounds; round++) {
-      // Some blows come together: that is where histories get interesting.
+      // Some faults come together: that is where histories get interesting.
       if (planned) draft.wait(round === 0 ? FIRST_CAMPAIGN_MS : CAMPAIGN_MS);
       else draft.wait(random.chance(0.3) ? random.between(0, 1_300) : random.between(100, 5_000));
       random.pick(chosen)();
@@ -299,8 +300,8 @@ class Faults {
   }
 
   /**
-   * Nothing on a machine that stands still can notice that a lease ends, so all that it is away while it stops counts
-   * as one pause: the next comes when this one is long over.
+   * A sleeping machine can't notice that a lease expires, so all its sleep during a stop counts as one stall. The next
+   * sleep therefore comes long after this one.
    */
   #suspend(server: string, ms: number, inMs: number): void {
     const { draft } = this;
@@ -310,7 +311,7 @@ class Faults {
     } else draft.act("step", { server: this.#someone(), by: draft.between(1, LONGEST_STEP_MS) }, inMs);
   }
 
-  /** A server is cut off and then sleeps just when its lease ends. */
+  /** A server is cut off and then stalls just when its lease expires. */
   #pauseAtTheEnd(): void {
     const server = this.#someone();
     this.#network.isolate(server);
@@ -329,11 +330,11 @@ class Faults {
   }
 
   /**
-   * A machine comes back without its disk, once in a history. An epoch that only that disk and a server now out of
-   * reach remembered is gone: from then on epochs may repeat. Carriers must not.
+   * A machine comes back without its disk, at most once in a history. An epoch that only that disk and a now
+   * unreachable server remembered is lost, so epochs may repeat from then on. Split brain must still not occur.
    */
   #loseDisk(rolling: boolean): void {
-    // Of those who would have to be heard one may be gone for good.
+    // One of the servers that it would have to hear may be gone for good.
     if (this.#diskLost || rolling) return;
     this.#diskLost = true;
     const server = this.#someone();
@@ -341,7 +342,7 @@ class Faults {
     this.draft.act("start", { server }, this.draft.between(20, 1_500));
   }
 
-  /** One after the other leaves in order, and returns after a while. */
+  /** The servers leave gracefully one after the other, and return after a while. */
   #procession(): void {
     let atMs = 0;
     for (const server of this.#servers) {
@@ -386,7 +387,7 @@ class Faults {
     });
   }
 
-  /** An operator who can't wait, while something else goes wrong. */
+  /** An impatient operator, while something else goes wrong. */
   #hurry(): void {
     const { random } = this;
     for (let asked = 0; asked < 4; asked++) this.#operator(random.between(0, 1_500));
@@ -394,7 +395,10 @@ class Faults {
     else this.#pause(this.#someone(), random.between(0, 1_500));
   }
 
-  /** The file of one server gets other times, and its agent is started again; in the end all have the same file. */
+  /**
+   * One server's configuration gets a different timing, and its agent restarts; in the end all have the same
+   * configuration.
+   */
   #retime(): void {
     const { random, draft } = this;
     const server = this.#someone();
@@ -404,11 +408,11 @@ class Faults {
     if (random.chance(0.3)) draft.act("take-file", { server }, draft.between(3_000, 8_000));
   }
 
-  /** A server more, or one less; the others are restarted one after the other. */
+  /** Adds or removes a server; the others are restarted one after the other. */
   #roll(): void {
     const { random, draft } = this;
     const growing = random.chance(0.5);
-    // Who does not run yet is started first: a change of servers waits for everybody.
+    // Start all servers first, because a change of servers waits for all of them.
     draft.act("heal");
     draft.act("start", { server: "all" });
     const newcomer = `server${this.#servers.length + 1 + Math.floor(random.next() * 1_000)}`;

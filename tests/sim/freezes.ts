@@ -1,7 +1,7 @@
 /**
- * Maintenance in the middle of everything else: groups are frozen, agents are replaced under them, servers crash, disks
- * are lost, and somebody thaws the groups, often at the wrong moment. Drawn from numbers of its own, so that a history
- * that has none of it is what it was before.
+ * Adds random maintenance to a history: groups are frozen, their agents are replaced, servers crash, disks are lost,
+ * and an operator thaws the groups, often at the wrong moment. Uses its own random stream, so the rest of the history
+ * is unaffected.
  */
 import { Random } from "../../core/simulation/random.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
@@ -12,10 +12,10 @@ const SHARE = 0.25;
 /** When the first freeze comes, and how long each lasts, in milliseconds. */
 const FIRST: readonly [number, number] = [2_000, 12_000];
 const LASTS: readonly [number, number] = [300, 9_000];
-/** An agent that is replaced is away for so long, in milliseconds. */
+/** How long an agent that is replaced is down, in milliseconds. */
 const AWAY: readonly [number, number] = [10, 6_000];
 
-/** Adds to what has been drawn up. `steady`: processes that have heard each other live on. */
+/** Adds freezes to a plan. A `steady` history restarts no agent. */
 export function drawFreezes(seed: number, spec: ClusterSpec, steady: boolean, draft: Draft, share = SHARE): void {
   const random = new Random(seed ^ 0x1b873593);
   if (!random.chance(share)) return;
@@ -39,7 +39,7 @@ export function drawFreezes(seed: number, spec: ClusterSpec, steady: boolean, dr
         draft.act("start", { server }, whenMs + Math.round(random.between(...AWAY)));
       }
     }
-    // Some are thawed by nobody before the end of the history.
+    // Some groups are not thawed before the end of the history.
     if (random.chance(0.8)) draft.act("ask", { server: someone(), op: "thaw", group: name }, Math.round(untilMs));
     atMs = untilMs + random.between(0, 4_000);
   }

@@ -1,14 +1,14 @@
 /**
- * Grey is bounded: whatever the disks, processors and links of a minority do (slow, not dead), a majority of well
- * servers carries within the bound. When a history has come to rest, as many servers become slow as the others can do
- * without, and groups are made to move: by a monitor, by an operator, and by a pause or the loss of the carrier where
- * that leaves a majority. After each, every group has to be online again within the bound, and not to be lost again and
- * again.
+ * Checks that grey failures are bounded: however slow the disks, processors and links of a minority are, a healthy
+ * majority runs the groups within the bound. When a history has settled, as many servers become slow as the others can
+ * do without, and groups are forced to move: by a monitor, by an operator, and by a stall or the loss of the active
+ * server where that leaves a majority. After each move, every group has to be online again within the bound, and must
+ * not be lost repeatedly.
  *
- * With a tie-breaker, answers that take longer than a lease are bounded for one server with a prompt disk
- * (`core/cluster/protocol/detection_promise.ts`). It has to write down that it waits longer before a carrier may count
- * on that. And of four servers, two well ones have no majority without the tie-breaker, which waits for both slow ones.
- * So there the links are less slow.
+ * With a tie-breaker, responses that take longer than a lease are only covered for one server with a fast disk
+ * (`core/cluster/protocol/detection_promise.ts`). It has to persist that it waits longer before the active server may
+ * rely on that. And of four servers, two healthy ones have no majority without the tie-breaker, which waits for both
+ * slow ones. So in those cases the links are less slow.
  */
 import { MOST_RELAXATIONS } from "../../core/cluster/stopping/last_resort.ts";
 import { failService } from "../../core/simulation/services.ts";
@@ -25,29 +25,28 @@ import { HANGING_MS, LATEST_MS, LONGEST_SYNC_MS } from "./slow_faults.ts";
 const MOVES = 4;
 /** Verdicts in a row that make a monitor ask for a failover: two for a reactivation, two more for the failover. */
 const VERDICTS = 6;
-/** Losses of a group by a move itself: a monitor has it activated again, and then moved. */
+/** How often a move itself takes a group down: a monitor has it reactivated, and then moved. */
 const LOSSES = 2;
 /**
- * Share of the longest pause that a step takes at most on a server that groups are moved to. A slower one can't keep a
- * group, and only shows that after it has lost some. Those that are well have to carry beside it all the same.
+ * The longest step on a server that groups are moved to, as a share of the tolerated stall. A slower server can't keep
+ * a group, which only shows after it has lost some. The healthy servers have to run the groups all the same.
  */
 const CARRYING_SHARE = 0.25;
 /** How late links are at most if a round trip has to stay below a lease, in milliseconds. */
 const LATEST_IN_LEASE_MS = 300;
-/** Between two looks, in milliseconds. */
 const LOOK_MS = 50;
 
-/** Servers that may be slow while the others, with a third vote, are a majority. */
+/** Returns how many servers may be slow while the others, with any additional vote, are a majority. */
 export function slowAtMost({ servers, tieBreaker, witness }: ClusterSpec): number {
   const total = servers.length + (tieBreaker || witness ? 1 : 0);
   return total - (Math.floor(total / 2) + 1);
 }
 
 /**
- * A move: what makes it necessary (a monitor needs some verdicts), the detection time where somebody was lost, the time
- * in which a slow server notices that it is one, and a claim of the next. Beside a tie-breaker, a server that is
- * answered late waits longer for silence, here by at most one more detection time. A fence also has to stop a server
- * that was too slow to stop its group. In milliseconds.
+ * Returns the bound for a move, in milliseconds: its trigger (a monitor needs some verdicts), the detection time if a
+ * server was lost, the time in which a slow server notices that it is slow, and a claim by the next server. With a
+ * tie-breaker, a server that gets late responses waits longer for silence, here by at most one more detection time. A
+ * fence also has to stop a server that was too slow to stop its group.
  */
 export function greyBoundMs({ timing, tieBreaker, fence }: ClusterSpec): number {
   return 400 * VERDICTS + (3 + (tieBreaker ? 1 : 0) + (fence ? 1 : 0)) * timing.detectionMs;
@@ -83,7 +82,7 @@ function chosen(machines: readonly Machine[], count: number, random: Random): Ma
   return Array.from({ length: count }, () => rest.splice(Math.floor(random.next() * rest.length), 1)[0]!);
 }
 
-/** Its disk, its processor, its links, or several of them. */
+/** Slows down a server's disk, its processor, its links, or several of them. */
 function slowDown(world: World, machine: Machine, alone: boolean, random: Random): void {
   const { timing, tieBreaker } = world.spec;
   const of = random.pick(["disk", "disk", "disk", "processor", "link", "disk and link"]);
@@ -124,7 +123,7 @@ function poke(world: World, slow: readonly Machine[], spare: number, random: Ran
     const monitor = world.spec.monitors.find(({ recovery: { target } }) =>
       target.kind === "group" && target.group === group
     );
-    // What it has counted in an earlier move is forgiven.
+    // Reset the monitor's count from an earlier move.
     const normal = { status: "normal", message: "the service answers" } as const;
     if (monitor) carrier.deliver({ type: "verdict", monitor: monitor.name, verdict: normal });
     if (monitor) failService(world, carrier, { monitor: monitor.name, status: "error", times: VERDICTS });
@@ -139,14 +138,15 @@ function poke(world: World, slow: readonly Machine[], spare: number, random: Ran
 }
 
 /**
- * Lets time pass, and asserts that no group is down for longer than the bound at a time, nor lost again and again:
- * beside the move, each slow server may lose it twice, and then it is with one that is well. Not less than that: links
- * that are late by chance are prompt until they are not, and a slow processor shows only by two short leases
- * (`core/cluster/protocol/lateness.ts`). The second one may get the group from the first, but neither gets it back.
+ * Lets time pass, and asserts that no group is down for longer than the bound at a time, or is lost repeatedly. Apart
+ * from the move, each slow server may lose it twice, and then it must be on a healthy one. The limit can't be lower:
+ * randomly late links are prompt at first, and a slow processor only shows by two short leases
+ * (`core/cluster/protocol/lateness.ts`). The second slow server may get the group from the first, but neither gets it
+ * back.
  *
- * A healthy server loses no group without an order, unless it needs a tie-breaker. Then it may lose the group when the
- * answers of its peer become later than a lease, because the peer can't have said yet that it waits longer; and once
- * more when such a peer has ended its machine and starts again.
+ * A healthy server loses no group without a request, unless it needs a tie-breaker. Then it may lose the group when the
+ * responses of its peer become later than a lease, because the peer can't have announced yet that it waits longer; and
+ * once more when such a peer has powered off its machine and starts again.
  */
 function carried(world: World, slow: readonly Machine[], why: string): void {
   const boundMs = greyBoundMs(world.spec);
@@ -155,7 +155,7 @@ function carried(world: World, slow: readonly Machine[], why: string): void {
   const relaxedMs = new Map<string, number>();
   const losses = new Losses(slow.map(({ name }) => name), world.spec.tieBreaker);
   while (world.nowMs < untilMs || downSinceMs.size > 0) {
-    // A service that has been moved is well where it goes, and where it was.
+    // Once a service has been moved, it is healthy on both servers.
     if (world.spec.groups.some(({ name }) => recovered(world, name))) world.serviceFaults.clear();
     for (const { name } of world.spec.groups) {
       const [carrier, ...more] = world.online(name);
@@ -181,7 +181,7 @@ function carried(world: World, slow: readonly Machine[], why: string): void {
 class Losses {
   readonly #carriers = new Map<string, string>();
   readonly #losses = new Map<string, number>();
-  /** Groups that somebody carried when the move was made, or before anybody did after it. */
+  /** Group -> the server that ran it when the move was made, or that ran it first afterwards. */
   readonly #moved = new Map<string, string>();
 
   constructor(private readonly slow: readonly string[], private readonly tieBreaker: boolean) {}
@@ -191,10 +191,10 @@ class Losses {
     if (!this.#moved.has(group)) this.#moved.set(group, server);
   }
 
-  /** A group is down. Returns what is wrong with that. */
+  /** Records that a group is down. Returns the violation, if any. */
   lost(group: string): string | undefined {
     const server = this.#carriers.get(group);
-    // It was down before the move, or is still: what was not carried since can't be lost once more.
+    // It was down before the move, or still is: a group that has not run since can't be lost again.
     if (server === undefined) return undefined;
     this.#carriers.delete(group);
     const key = `${group} on ${server}`;
@@ -206,12 +206,12 @@ class Losses {
   }
 }
 
-/** A monitor has moved it away. */
+/** Whether a monitor has moved the group away. */
 function recovered(world: World, group: string): boolean {
   return world.machines.some(({ engine }) => engine?.queries.intent(group)?.recovery);
 }
 
-/** Stopped by an order, or on its way back to the server that it prefers: that is no loss. */
+/** Whether the group was stopped on request, or is failing back. Neither counts as a loss. */
 function ordered(world: World, group: string): boolean {
   return world.machines.some(({ engine }) => {
     const intent = engine?.queries.intent(group);
@@ -223,7 +223,9 @@ function isFailback(by: Asker): boolean {
   return typeof by === "object" && by.kind === "failback";
 }
 
-/** Too many are gone (by a final action), or have their votes with one that is slow: no majority is well. */
+/**
+ * Whether no healthy majority is left: too many servers are gone (by a final action), or a slow one holds their votes.
+ */
 function beyond(world: World, slow: readonly Machine[]): boolean {
   const lost = world.machines.filter((machine) =>
     !slow.includes(machine) && machine.engine?.queries.votes.includes(machine.name) !== true

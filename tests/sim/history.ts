@@ -1,6 +1,6 @@
 /**
- * One seed, one history: a cluster, a mix of faults drawn from the seed, safety asserted at every event, then quiet,
- * and liveness asserted after a bound computed from the timing.
+ * Runs one simulated history from a seed: a cluster with a random mix of faults. Safety is asserted at every event.
+ * Then the faults stop, and liveness is asserted after a bound computed from the timing.
  */
 import type { Engine } from "../../core/cluster/engine.ts";
 import { Runner } from "./runner.ts";
@@ -30,9 +30,9 @@ export interface HistoryResult {
   world: World;
   /** The plan, with names in place of roles. */
   spoken: Action[];
-  /** The number of files that have counted. */
+  /** The number of configurations that were committed. */
   applied: number;
-  /** The number of edits by hand that were prepared. */
+  /** The number of manual edits that were prepared. */
   presented: number;
   /** The number of changes that Baton has undone. */
   undone: number;
@@ -41,11 +41,11 @@ export interface HistoryResult {
 /** How a history is run. */
 export interface PlayOptions {
   keepTrace?: boolean;
-  /** Two carriers at once are noted in the world instead of ending the history. */
+  /** True to record a split brain in the world instead of ending the history. */
   tolerant?: boolean;
-  /** Called after everything that happens. */
+  /** Called after every event. */
   look?: (world: World) => void;
-  /** The real engine of 0.2.0. Left out: its servers run this one without what is new. */
+  /** The real engine of 0.2.0. Default: its servers run the current engine, without the newer features. */
   previousEngine?: typeof Engine | undefined;
 }
 
@@ -103,7 +103,7 @@ export function play(
       }
     }
   } catch (thrown) {
-    // Also what the engine itself asserts.
+    // This includes failed assertions in the engine.
     if (!(thrown instanceof Error)) throw thrown;
     violation = thrown.message;
   }
@@ -120,13 +120,13 @@ export function play(
   return violation === undefined ? result : { ...result, violation };
 }
 
-/** Returns what happens to a cluster that has settled. */
+/** Returns the further tests that run once the cluster has settled. */
 function epiloguesOf(plan: Plan): ((world: World) => void)[] {
   return [plan.grey && grey, plan.maintained && maintain, plan.trial && tryPromise, plan.outage && tryPause]
     .filter((epilogue) => typeof epilogue === "function");
 }
 
-/** The common part of violations of the same kind: no names, no numbers. */
+/** Returns a violation without its names and numbers, so that violations of the same kind compare equal. */
 export function kindOf(violation: string): string {
   return violation.split(/[;:]/, 1)[0]!.replace(/(?:server|failover|vip|app|db|part|renamed)\d+/g, "_").replace(
     /\d+(?:\.\d+)?/g,

@@ -1,4 +1,4 @@
-/** The kinds of clusters that histories are drawn for. */
+/** The kinds of clusters that histories are generated for. */
 import type { ClusterSpec, GroupSpec, MonitorSpec } from "../../core/cluster/spec.ts";
 import { type Timing, TIMING_PRESETS } from "../../core/cluster/timing.ts";
 
@@ -32,7 +32,7 @@ const STOP_TIME_MS = 4_000;
 
 const SERVERS: Readonly<Record<string, number>> = { two: 2, three: 3, four: 4, five: 5 };
 
-/** True for what `--kind` may say. */
+/** True for a valid value of `--kind`. */
 export function isKind(word: string): word is Kind {
   return KINDS.some((kind) => kind === word);
 }
@@ -43,8 +43,8 @@ export function serversOf(kind: Kind): string[] {
 }
 
 /**
- * A cluster of `kind` with `groups` groups. A monitor looks at the service of each, and with `cloud` another one at the
- * route of its address.
+ * Returns a cluster of `kind` with `groups` groups. One monitor checks the service of each, and with `cloud` another
+ * checks the route of its address.
  */
 export function clusterOf(
   kind: Kind,
@@ -78,7 +78,7 @@ export function clusterOf(
 }
 
 function groupOf(index: number, all: readonly string[], mirrored: boolean): GroupSpec {
-  // A mirror has two copies, whatever other servers have a vote.
+  // A mirror has two replicas, however many servers have a vote.
   const servers = mirrored ? all.slice(0, 2) : all;
   return {
     name: `failover${index + 1}`,
@@ -97,7 +97,7 @@ function groupOf(index: number, all: readonly string[], mirrored: boolean): Grou
   };
 }
 
-/** First the same server again, then another one, and then what differs from group to group. */
+/** Recovers by a restart, then by a failover, and then by a final action that differs from group to group. */
 function serviceMonitorOf(index: number, group: string): MonitorSpec {
   return {
     name: `service${index + 1}`,
@@ -113,7 +113,7 @@ function serviceMonitorOf(index: number, group: string): MonitorSpec {
   };
 }
 
-/** It never gives up: a route that is wrong after the last fault has to be found and put right. */
+/** It never gives up: a route that is wrong after the last fault has to be found and repaired. */
 function routeMonitorOf(index: number, group: string): MonitorSpec {
   return {
     name: `route${index + 1}`,

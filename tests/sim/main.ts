@@ -14,7 +14,7 @@ import { shrink } from "./shrink.ts";
 import { tell } from "./tell.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
-/** No more seeds are tried after so many violations. */
+/** No more seeds are tried after this many violations. */
 const ENOUGH = 20;
 
 const USAGE = folded(
@@ -103,7 +103,7 @@ const wish = {
 };
 const previousEngine = args.pauses || args.recovery ? await loadPreviousEngine() : undefined;
 
-/** Plays a plan and tells it. Returns the exit status. */
+/** Runs a plan and prints its trace. Returns the exit status. */
 function show(plan: Plan): number {
   const { world, violation } = play(plan, { keepTrace: true, previousEngine });
   console.log(formatPlan(plan));

@@ -1,18 +1,17 @@
 /**
- * An operator maintains a server. When a history has come to rest, one server is drained and a monitor is suspended,
- * each by a request to any server. All groups have to leave the drained server, none may come back while agents are
- * restarted, and the monitor must not run before its time is over.
+ * An operator maintains a server. When a history has settled, one server is drained and a monitor is suspended, each by
+ * a request to any server. All groups have to leave the drained server, none may come back while agents are restarted,
+ * and the monitor must not run before its time is over.
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 
-/** Between two looks, in milliseconds. */
 const LOOK_MS = 100;
 /** A move of one group, without any wait for silence. In milliseconds. */
 const MOVE_MS = 2_000;
-/** The monitor is suspended for so long, in milliseconds. */
+/** How long the monitor is suspended, in milliseconds. */
 const SUSPENDED_MS = 30_000;
 
 /** Maintains a server. */
@@ -26,12 +25,12 @@ export function maintain(world: World): void {
     if (refused !== undefined) throw new Violation(`${request.op} was refused: ${refused.kind}`);
   };
   world.tell(`maintenance: ${drained.name} is drained, ${monitor} is suspended`);
-  // A server to which errors are held takes no group.
+  // A server with recorded errors takes no group.
   for (const { name: group } of groups) ask({ op: "reset", group, by: "operator" });
   const untilMs = world.nowMs + SUSPENDED_MS;
   ask({ op: "suspend", monitor, forMs: SUSPENDED_MS, by: "operator" });
   ask({ op: "drain", server: drained.name, force: false, by: "operator" });
-  // A server that was late is well again after the detection time.
+  // A server that was late counts as healthy again after the detection time.
   const boundMs = 3 * timing.detectionMs + MOVE_MS * groups.length;
   within(world, boundMs, `${drained.name} is drained, and still carries something`, () => isEmpty(world, drained));
   const restarted = random.chance(0.3) ? world.machines : [drained];
@@ -48,7 +47,7 @@ export function maintain(world: World): void {
     }
     return isEmpty(world, drained);
   });
-  // Where all restart, the disk has the time that was left up to a minute ago; and a clock may be slow.
+  // If all servers restart, the remaining time on their disks may be up to a minute old; and a clock may be slow.
   world.runUntil(Math.max(world.nowMs, restartedMs + 3 * LOOK_MS + SUSPENDED_MS * 1.01));
   if (!world.machines.some(({ monitors }) => monitors.has(monitor))) {
     throw new Violation(`${monitor} does not run, although its suspension is over`);

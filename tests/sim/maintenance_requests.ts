@@ -1,7 +1,6 @@
 /**
- * The requests of operators while they maintain servers and services, in the middle of everything else that goes wrong:
- * drains, suspended monitors and resets, and their ends. Drawn from numbers of its own, so that a history that has none
- * of it is what it was before.
+ * Adds random maintenance requests to a history, amid its other faults: drains, suspended monitors and resets, and
+ * their ends. Uses its own random stream, so the rest of the history is unaffected.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { Random } from "../../core/simulation/random.ts";
@@ -17,7 +16,7 @@ const FIRST_MS = 2_000;
 /** How long a monitor is suspended for, in milliseconds. */
 const SUSPENDED_MS: readonly [number, number] = [500, 15_000];
 
-/** Adds to what has been drawn up. Returns whether a server is maintained at the end. */
+/** Adds the requests to a plan. Returns whether a server is maintained at the end. */
 export function drawMaintenance(seed: number, spec: ClusterSpec, draft: Draft): boolean {
   const random = new Random(seed ^ 0x1b56c4e9);
   if (!random.chance(SHARE)) return false;

@@ -1,4 +1,4 @@
-/** The faults of mirrored data, drawn beside everything else that happens in a history. */
+/** Adds random faults of the mirror disk to a history, on top of its other faults. */
 import { Random } from "../../core/simulation/random.ts";
 import type { Plan } from "./plan.ts";
 import type { Draft } from "./draft.ts";
@@ -7,18 +7,18 @@ import type { Draft } from "./draft.ts";
 const MIRRORED = 0.25;
 /** Faults of one history. */
 const FAULTS: readonly [number, number] = [1, 7];
-/** Share of these histories in which an operator gives up the writes of a server. */
+/** Share of these histories in which an operator discards the writes of a server. */
 const DISCARDED = 0.2;
-/** Files that change servers or groups would change who has a copy of what. */
+/** Configuration changes to servers or groups would change which server has which replica. */
 const CHANGES_SERVERS: ReadonlySet<string> = new Set(["grow", "remove", "add-group"]);
 
-/** Returns whether the data of a history is mirrored. `seed`: null if it should be. */
+/** Returns whether the data of a history is mirrored. A null `seed` asks for mirrored data wherever possible. */
 export function isMirrored(seed: number | null, actions: Plan["actions"]): boolean {
   return (seed === null || new Random(seed ^ 0x1f83d9ab).chance(MIRRORED)) &&
     !actions.some(({ what }) => CHANGES_SERVERS.has(what));
 }
 
-/** Draws the faults of the mirror between now and the beginning. */
+/** Adds mirror faults between the beginning of the plan and its current time. */
 export function drawMirrorFaults(seed: number, draft: Draft): void {
   const random = new Random(seed ^ 0x5be0cd19);
   const untilMs = draft.nowMs;
@@ -34,7 +34,7 @@ export function drawMirrorFaults(seed: number, draft: Draft): void {
     const kind = random.pick(["link", "apart", "apart", "disk", "disk", "blank", "crash"]);
     const forMs = random.between(50, 12_000);
     if (kind === "apart") {
-      // Only such a carrier could go on alone while another one takes over.
+      // Only such an active server could continue alone while another one takes over.
       for (const [from, to] of [[server, "all"], ["all", server]]) {
         draft.act("cut", { from, to }, inMs);
         draft.act("mend", { from, to }, inMs + forMs);

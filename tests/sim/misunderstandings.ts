@@ -1,17 +1,17 @@
 /**
- * Servers that are there but not understood, drawn into a history beside its other faults. From a stream of their own,
- * so that the rest of the history is the same with and without them.
+ * Adds servers whose packets arrive but are unusable, for example because of a different key, to a history. Uses its
+ * own random stream, so the rest of the history is unaffected.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
-/** Share of the histories that have some; a weak vote is what they are about. */
+/** Share of the histories that have some. They matter most with a weak vote. */
 const SHARE = 0.15;
 const SHARE_WEAK = 0.5;
 
 /**
- * Draws them. `steady`: processes that have heard each other live on, and no more is promised of cut links than that.
+ * Adds the faults to a plan. A `steady` history restarts no agent, which the guarantee for its cut links depends on.
  */
 export function misunderstand(spec: ClusterSpec, steady: boolean, random: Random, draft: Draft): void {
   if (!random.chance(spec.tieBreaker ? SHARE_WEAK : SHARE)) return;

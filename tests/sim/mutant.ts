@@ -1,39 +1,37 @@
 import type { Kind } from "./kinds.ts";
 
-/** A replacement in the engine. */
+/** A text replacement in the engine's source. */
 export interface Fault {
   name: string;
-  /** Below `core/cluster`, or as `../simulation/...` a fault of what a driver does. */
+  /** The path relative to `core/cluster`; `../simulation/...` for a fault in what the agent would do. */
   file: string;
   /** Occurs exactly once in the file. */
   from: string;
   to: string;
 }
 
-/** One deliberate fault, and how the simulator notices it. */
+/** One deliberate fault, and the histories in which the simulator must detect it. */
 export interface Mutant extends Fault {
-  /** Seeds, from 1, within which it must be noticed. */
+  /** The number of seeds, from 1, within which it must be detected. */
   within: number;
   /** The kind of cluster in which it matters; any when left out. */
   kind?: Kind;
-  /** True to draw only histories with mirrored data. */
+  /** True to run only histories with mirrored data. */
   mirrored?: true;
-  /** True to draw only histories whose services are slow to start and to stop. */
+  /** True to run only histories whose services are slow to start and to stop. */
   services?: true;
-  /** True to draw only histories in which the file changes. */
+  /** True to run only histories in which the configuration changes. */
   changes?: true;
-  /** True to draw only such histories with freezes, mirrors, mixed releases and edits by hand. */
+  /** True to run only such histories with freezes, mirrors, mixed releases and manual edits. */
   combined?: true;
-  /** True to draw only histories whose groups pause. */
+  /** True to run only histories whose groups pause. */
   pauses?: true;
   /** True to play only stories about the recovery policy. */
   recovery?: true;
-  /** True to draw only histories whose starts overlap. */
+  /** True to run only histories whose starts overlap. */
   overlap?: true;
   /** True to play only an administrator's work on the service. */
   admin?: true;
-  /**
-   * A kept history (`tests/scenarios/histories`) that is played in the place of drawn ones, which would be too many.
-   */
+  /** A saved history (`tests/scenarios/histories`) to run instead of random ones, of which too many would be needed. */
   history?: string;
 }

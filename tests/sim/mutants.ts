@@ -1,5 +1,5 @@
 /**
- * Deliberate faults in the engine, each a replacement of exactly one place. The simulator must notice every one of
+ * Deliberate faults in the engine, each a replacement of exactly one place. The simulator must detect every one of
  * them: a test that can't fail proves nothing.
  */
 
@@ -31,7 +31,7 @@ export const CLAIM_RULE: Mutant = {
   to: "this.peers.silentMs(holder) >= 0;",
 };
 
-/** All of them. */
+/** All mutants. */
 export const MUTANTS: readonly Mutant[] = [
   CLAIM_RULE,
   ...SLOW_MUTANTS,

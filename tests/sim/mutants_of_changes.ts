@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in the rules for changes of the file and of the instances. */
+/** Deliberate faults in the rules for configuration changes and instance replacements. */
 export const MUTANTS_OF_CHANGES: readonly Mutant[] = [
   {
     name: "an heir does not wait for its givers",

@@ -1,8 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
 /**
- * Deliberate faults in rules that drawn histories need tens of thousands for. Each names the kept history that its rule
- * comes from, and must be noticed when that one is played.
+ * Deliberate faults that would take tens of thousands of random histories to detect. Each names the saved history that
+ * its rule comes from, and must be detected when that one is run.
  */
 
 export const MUTANTS_OF_HISTORIES: readonly Mutant[] = [

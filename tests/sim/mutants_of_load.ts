@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in what keeps load from moving with the groups, until no server is left. */
+/** Deliberate faults in the rules that keep an overload from following the groups until no server is left. */
 
 export const MUTANTS_OF_LOAD: readonly Mutant[] = [
   {

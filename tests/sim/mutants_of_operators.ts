@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in what operators ask for while they maintain servers and services. */
+/** Deliberate faults in the handling of operators' maintenance requests. */
 export const MUTANTS_OF_OPERATORS: readonly Mutant[] = [
   {
     name: "a drained server takes groups",

@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in the release of a dead man's switch, and in EC2's word on a terminated instance. */
+/** Deliberate faults in the release of a dead man's switch, and in the handling of terminated instances. */
 export const MUTANTS_OF_RELEASES: readonly Mutant[] = [
   {
     name: "a recorded release counts for a later life",

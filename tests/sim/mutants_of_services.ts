@@ -1,6 +1,6 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in what waits for services that are slow to start or to stop, and for their monitors. */
+/** Deliberate faults in the waits for services that are slow to start or to stop, and for their monitors. */
 export const MUTANTS_OF_SERVICES: readonly Mutant[] = [
   {
     name: "grace: a group has the status online while it waits for its monitors",

@@ -1,6 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in the times of groups, and in the time that a confirmed server gets. */
+/**
+ * Deliberate faults in the timing of groups, and in the extra stop time that a server gets when its lease is renewed.
+ */
 export const MUTANTS_OF_STOP_TIMES: readonly Mutant[] = [
   {
     name: "stop time: a termination shortens an inherited promise",

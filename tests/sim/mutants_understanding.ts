@@ -1,8 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in what is made of heartbeats that can't be true, and of servers that are not understood. */
+/** Deliberate faults in the handling of impossible heartbeats, and of servers whose packets are unusable. */
 
-/** All of them. */
+/** All mutants of this file. */
 export const UNDERSTANDING: readonly Mutant[] = [
   {
     name: "an acknowledgement of what was not sent yet is believed",

@@ -1,4 +1,4 @@
-/** Puts a fault into the engine and lets the simulator look for it. */
+/** Applies a mutant to the engine and lets the simulator search for a violation. */
 import type { Fault, Mutant } from "./mutant.ts";
 import { dirname, join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -8,7 +8,7 @@ const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The longest took 40 s on one core. */
 const DEADLINE_MS = 600_000;
 
-/** By which seed a fault was noticed, how, and the shortest plan that shows it where one was asked for. */
+/** The seed that detected a mutant, the violation, and on request the shortest plan that shows it. */
 export interface Caught {
   seed: number;
   how: string;
@@ -66,14 +66,14 @@ export async function runBroken(fault: Fault | null, run: string[]): Promise<str
   }
 }
 
-/** The plan of a kept history, without what was told. */
+/** Returns the plan of a saved history, without its trace. */
 async function planOf(history: string): Promise<string> {
   return parseKept(await Deno.readTextFile(join(ROOT, "tests/scenarios/histories", history))).planLines.join("\n");
 }
 
 /**
- * Writes the broken file to `folder`. Returns the imports that put it in the place of the sound one. All other files stay
- * where they are, so that they are compiled only once.
+ * Writes the mutated file to `directory`. Returns the import map that substitutes it for the original. All other files
+ * stay where they are, so that they are compiled only once.
  */
 async function apply({ name, file, from, to }: Fault, folder: string): Promise<Record<string, string>> {
   const [sound, broken] = [join(ROOT, "core/cluster", file), join(folder, "core/cluster", file)];

@@ -40,7 +40,7 @@ const jobs = numberOf("jobs") ?? 2;
 const most = numberOf("within") ?? Infinity;
 const waiting = MUTANTS.filter(({ name, file, within }) => within <= most && `${file} ${name}`.includes(args.only));
 const found = new Map<Mutant, Caught | null>();
-/** The name of a fault -> the seed that has shown it before. This only saves the search. */
+/** The name of a mutant -> the seed that has detected it before. This only shortens the search. */
 const NOTICED_BY = new URL("./noticed_by.json", import.meta.url);
 const likely: Record<string, number> = JSON.parse(await Deno.readTextFile(NOTICED_BY));
 

@@ -1,16 +1,19 @@
 /**
- * Faults of the network. The network is always set as a whole. With a tie-breaker exactly one side of a partition
- * reaches it, from one end of the partition to the other: that is what a weak vote assumes. A fence makes up for it.
+ * Generates random network faults. The network is always set as a whole. With a tie-breaker exactly one side of a
+ * partition reaches it, for the whole duration of the partition: that is what a weak vote assumes. With a fence, that
+ * assumption is not needed.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
-/** Draws what happens to the network. */
+/** Adds network faults to a plan. */
 export class NetworkFaults {
   readonly #servers: readonly string[];
   readonly #tieBreaker: boolean;
-  /** Nothing has to be assumed about who reaches the tie-breaker: a failover waits until the other is off. */
+  /**
+   * True if it does not matter who reaches the tie-breaker, because a failover waits until the other server is fenced.
+   */
   readonly #sound: boolean;
 
   constructor(spec: ClusterSpec, private readonly random: Random, private readonly draft: Draft) {
@@ -32,7 +35,7 @@ export class NetworkFaults {
     this.#set(ways(left, right, true), side, inMs);
   }
 
-  /** Nobody hears anybody. */
+  /** Cuts all links. */
   blackout(): void {
     this.#set(ways(this.#servers, this.#servers), []);
   }
@@ -48,8 +51,7 @@ export class NetworkFaults {
   }
 
   /**
-   * Single directions are cut here and there. Of those who may not hear each other at all only one reaches the
-   * tie-breaker.
+   * Cuts random single directions. Of servers that may not hear each other at all, only one reaches the tie-breaker.
    */
   partial(): void {
     const { random } = this;
@@ -57,7 +59,7 @@ export class NetworkFaults {
     this.#set(cut, random.chance(0.2) ? [] : [random.pick(this.#servers)]);
   }
 
-  /** One server is heard by nobody, or hears nobody. With `steady` processes all may reach the tie-breaker. */
+  /** Cuts all links from, or all links to, one server. In a `steady` history all may still reach the tie-breaker. */
   oneWay(steady: boolean): void {
     const { random } = this;
     const victim = random.pick(this.#servers);
@@ -67,7 +69,7 @@ export class NetworkFaults {
     this.#set(cut, side, 0, steady && random.chance(0.33));
   }
 
-  /** The link is cut and everybody reaches the tie-breaker: what a tie-breaker alone can't survive. */
+  /** Cuts the link while all servers reach the tie-breaker, which a tie-breaker alone can't survive. */
   linkCut(): void {
     this.#set(ways(this.#servers, this.#servers), this.#servers);
   }
@@ -83,7 +85,7 @@ export class NetworkFaults {
     });
   }
 
-  /** The tie-breaker is gone for everybody, or all is well again. */
+  /** Makes the tie-breaker unreachable for all, or heals everything. */
   deviceComesAndGoes(): void {
     if (this.random.chance(0.5)) this.draft.act("tie-breaker-dead");
     else this.heal();

@@ -1,27 +1,30 @@
 /**
- * Load that moves with the groups: many of them, stops that don't end in time, and a carrier that is out of touch for
- * just about as long as its lease lasts, back for a moment, and away again. Drawn from numbers of its own, so that a
- * history that has none of it is what it was before.
+ * Adds load that follows the groups to a history: many groups, stops that don't finish in time, and an active server
+ * that is unreachable for about as long as its lease lasts, back for a moment, and gone again. Uses its own random
+ * stream, so the rest of the history is unaffected.
  */
 import type { Timing } from "../../core/cluster/timing.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 import type { NetworkFaults } from "./network_faults.ts";
 
-/** Share of the histories with many groups, and of those that end with a carrier that is too busy to stop in time. */
+/**
+ * Share of the histories with many groups, and of those that end with an active server that is too busy to stop in
+ * time.
+ */
 const CROWDED = 0.03;
 const OVERLOADED = 0.12;
 /** Share of the overloaded ones in which the tie-breaker changes sides right before it is needed. */
 const CHANGING = 0.6;
-/** Groups where there are many. */
+/** The range of the number of groups in a history with many. */
 const MANY: readonly [number, number] = [10, 15];
 
-/** The share of one history. */
+/** The overload of one history. */
 export class Overload {
   readonly #random: Random;
   readonly #overloaded: boolean;
   readonly #later: Random;
-  /** Undefined: as many groups as ever. */
+  /** Undefined: the usual number of groups. */
   readonly groups: number | undefined;
 
   constructor(seed: number) {
@@ -31,7 +34,7 @@ export class Overload {
     this.groups = this.#random.chance(CROWDED) ? Math.floor(this.#random.between(...MANY)) : undefined;
   }
 
-  /** Adds to what has been drawn up. Stops that never end are within what is promised: the machine then ends. */
+  /** Adds the overload to a plan. Stops that never finish are within the guarantees: the machine then powers off. */
   draw(servers: readonly string[], timing: Timing, network: NetworkFaults, draft: Draft): void {
     if (!this.#overloaded) return;
     const random = this.#random;
@@ -55,8 +58,8 @@ export class Overload {
   }
 
   /**
-   * A carrier that can't stop is cut off; when its lease has ended the tie-breaker is reached from its side and not
-   * from the other, where nobody runs until a claim is due.
+   * An active server that can't stop is cut off. When its lease has expired, the tie-breaker is reachable from its side
+   * and not from the other, where no agent runs until a claim is due.
    */
   #changeSides(servers: readonly string[], timing: Timing, network: NetworkFaults, draft: Draft): void {
     const random = this.#later;

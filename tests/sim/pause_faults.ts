@@ -1,4 +1,7 @@
-/** Groups that pause, outages that make them, and what goes wrong meanwhile. Drawn from random numbers of their own. */
+/**
+ * Adds groups that pause on loss of quorum to a history, with outages that trigger the pause and faults during it. Uses
+ * its own random stream.
+ */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { Plan } from "./plan.ts";
 import { Random } from "../../core/simulation/random.ts";
@@ -15,12 +18,15 @@ const LEASE_MS = 2_300;
 export function withPauses(spec: ClusterSpec): ClusterSpec {
   const pausable = { endsAtOnce: true, maxPauseMs: MAX_PAUSE_MS } as const;
   const groups = spec.groups.map((group) => group.stopTimeMs ? group : { ...group, ...pausable });
-  // One monitor would go on by itself while its group is not online.
+  // One monitor would keep running while its group is not online.
   const monitors = spec.monitors.map((one) => one.name === "service2" ? { ...one, timing: "always" as const } : one);
   return { ...spec, killStopMs: 400, groups, monitors };
 }
 
-/** Adds to a plan; `wished`: for certain. A `steady` history restarts no agent. Returns the words for its head. */
+/**
+ * Adds pauses to a plan; `requested` forces them. A `steady` history restarts no agent. Returns the flags for the
+ * plan's header.
+ */
 export function drawPauses(
   seed: number,
   spec: ClusterSpec,
@@ -50,7 +56,7 @@ export function drawPauses(
   return { pauses: true, ...(random.chance(TRIED) && !changes ? { outage: true } : {}) };
 }
 
-/** Nobody has quorum, or one server has none. Something may happen during the pause, and links heal one by one. */
+/** No server has quorum, or one server has none. Something may happen during the pause, and links heal one by one. */
 function drawOutage(spec: ClusterSpec, random: Random, draft: Draft): void {
   const { servers } = spec;
   const network = new NetworkFaults(spec, random, draft);

@@ -1,4 +1,4 @@
-/** A cluster that has come to rest gets one more outage, for which a pause promises more than safety. */
+/** Checks the availability guarantees of pausing: a cluster that has settled gets one more outage. */
 import type { GroupSpec } from "../../core/cluster/spec.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import type { Random } from "../../core/simulation/random.ts";
@@ -8,11 +8,11 @@ import { isolate, runUntil } from "./trials.ts";
 
 type Trial = (world: World, holder: Machine, group: GroupSpec, random: Random) => void;
 
-/** Tries one promise. */
+/** Checks one randomly chosen guarantee. */
 export function tryPause(world: World): void {
   const random = world.streams("pause trial");
   const group = world.spec.groups.find(({ maxPauseMs, failback }) => maxPauseMs && failback === "manual");
-  // A fence ends a server that is cut off, as it is meant to.
+  // A fence powers off a server that is cut off, as it is meant to.
   if (!group || world.spec.fence || world.machines.length < 2) return;
   // A server whose leave has outlasted the settling is needed for quorum.
   if (world.machines.some(({ running }) => !running)) {
@@ -36,7 +36,7 @@ export function tryPause(world: World): void {
   ])(world, holder, group, random);
 }
 
-/** Nobody has quorum for a while, and the links of the holder heal last. The same processes go on at once. */
+/** No server has quorum for a while, and the links of the holder heal last. The same processes resume at once. */
 const blackout: Trial = (world, holder, { name }, random) => {
   const { detectionMs, intervalMs } = world.spec.timing;
   world.tell(`trial: nobody has quorum while ${holder.name} has ${name}`);
@@ -54,7 +54,7 @@ const blackout: Trial = (world, holder, { name }, random) => {
   }
 };
 
-/** The holder hears nothing, but is heard. Another server takes over as soon as from one that is silent. */
+/** The holder receives nothing, but its heartbeats arrive. Another server takes over as fast as from a silent one. */
 const deafHolder: Trial = (world, holder, group) => {
   world.tell(`trial: ${holder.name} hears nothing, and is still heard`);
   isolate(world, holder);
@@ -78,7 +78,7 @@ const lateReturn: Trial = (world, holder, group) => {
   }
 };
 
-/** Only the tie-breaker comes back. The group starts anew as soon as it would have without a pause. */
+/** Only the tie-breaker comes back. The group restarts as soon as it would have without a pause. */
 const weakVote: Trial = (world, holder, { name }) => {
   world.tell(`trial: ${holder.name} gets only the tie-breaker back`);
   const [before, waitMs] = [epochOn(holder, name), longestWaitMs(world)];

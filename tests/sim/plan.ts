@@ -1,6 +1,6 @@
 /**
  * The plan of a history: everything that is done to the world and when, as lines of text. The same plan always gives
- * the same history. A plan with a line less is a plan too, so a long history can be shortened.
+ * the same history. A plan without some of its lines is a plan too, so a long history can be shortened.
  *
  *     seed 347
  *     kind three
@@ -9,8 +9,8 @@
  *     0.5123 start server=server1
  *     3.2 pause server=@carrier for=300 events-first
  *
- * The time before an action is in seconds, times in it are in milliseconds. `a..b` is a range from which a value is
- * drawn. `@carrier` is a role that the latest `roles` has filled.
+ * The time before an action is in seconds, times in it are in milliseconds. `a..b` is a range for a random value.
+ * `@carrier` (the active server) is a role that the latest `roles` action has assigned.
  *
  * @module
  */
@@ -28,36 +28,38 @@ export interface Action {
 
 /** The plan of a history. */
 export interface Plan {
-  /** The seed of everything that is drawn while the history runs. */
+  /** The seed of all random choices while the history runs. */
   seed: number;
   /** The kind of cluster. */
   kind: string;
   groups: number;
-  /** True if routes are simulated, and monitors look at them. */
+  /** True if routes are simulated, and monitors check them. */
   cloud: boolean;
-  /** True if a minority becomes slow at the end, while groups have to move all the same. Left out: no. */
+  /** True if a minority becomes slow at the end, while groups have to move all the same. */
   grey?: boolean;
-  /** True if an operator maintains a server at the end: drains it, restarts it and uses it again. Left out: no. */
+  /** True if an operator maintains a server at the end: drains it, restarts it and uses it again. */
   maintained?: boolean;
-  /** True if the data of all groups is mirrored. Left out: they have none. */
+  /** True if the data of all groups is mirrored. */
   mirrored?: boolean;
-  /** True if switches may fire beside their agents, and EC2 may report terminations. Left out: no. */
+  /** True if dead man's switches may fire although their agents run, and EC2 may report terminations. */
   surprises?: boolean;
-  /** True if the first group has a stop time, and the second can be ended at once. Left out: all have the same times. */
+  /**
+   * True if the first group has a stop time, and the second can be killed at once. Otherwise all have the same timing.
+   */
   timed?: boolean;
-  /** True if services take time to answer, may crash, and have monitors with a grace. Left out: no. */
+  /** True if services take time to respond, may crash, and have monitors with a grace period. */
   services?: boolean;
-  /** True if a promise is tried at the end, with one more fault. It needs `services`. Left out: no. */
+  /** True if a guarantee is checked at the end, with one more fault (`trials.ts`). It needs `services`. */
   trial?: boolean;
-  /** True if files are applied and instances are replaced. Left out: no. */
+  /** True if configurations are applied and instances are replaced. */
   changes?: boolean;
-  /** True if the groups pause when their leases expire. Left out: no. */
+  /** True if the groups pause when their leases expire. */
   pauses?: boolean;
-  /** True if a promise about pauses is tried at the end. Left out: no. */
+  /** True if a guarantee about pauses is checked at the end (`pause_trials.ts`). */
   outage?: boolean;
-  /** True if the history consists of stories about the recovery policy, which follow from the seed. Left out: no. */
+  /** True if the history consists of stories about the recovery policy, which follow from the seed. */
   recovery?: boolean;
-  /** True if routes change while services start, and start jobs outlast them. It needs `services`. Left out: no. */
+  /** True if routes change while services start, and start jobs outlast them. It needs `services`. */
   overlap?: boolean;
   /** True if the history consists of an administrator's work on the service, which follows from the seed. Left out: no. */
   admin?: boolean;
@@ -67,7 +69,7 @@ export interface Plan {
   actions: readonly Action[];
 }
 
-/** The words that a plan has on a line of their own, or not at all. */
+/** The flags of a plan, each written on a line of its own if it is set. */
 const FLAGS = [
   "cloud",
   "grey",

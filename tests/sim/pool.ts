@@ -12,9 +12,9 @@ export interface Search extends Wish {
   first: number;
   seeds: number;
   jobs: number;
-  /** No further seeds are handed out after so many violations. */
+  /** No further seeds are handed out after this many violations. */
   enough: number;
-  /** Hears of figures as they come in. */
+  /** Receives statistics as they come in. */
   onFigures?(figures: Figures): void;
 }
 

@@ -1,4 +1,4 @@
-/** The real engine of 0.2.0, from the history of this repository. */
+/** Loads the real engine of 0.2.0 from the history of this repository. */
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import type { Engine } from "../../core/cluster/engine.ts";

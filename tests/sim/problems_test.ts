@@ -1,7 +1,6 @@
 /**
- * Plays every scenario, and a few drawn histories, and asks every server of them all the time for its problems. If a
- * group is online nowhere, there must be something to do about it that is true. If the cluster is healthy, there must
- * be no problem.
+ * Runs every scenario and a few random histories, and continually queries every server for its problems. If a group is
+ * online nowhere, a problem must suggest a valid next step. If the cluster is healthy, there must be no problem.
  */
 import { strict as assert } from "node:assert";
 import type { OperatorRequest } from "../../core/cluster/events.ts";
@@ -17,24 +16,24 @@ import { parse } from "../scenarios/transcript.ts";
 const here = new URL("../scenarios/", import.meta.url);
 const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
-/** How often a world is looked at, in milliseconds of its own time. */
+/** The interval at which a world is inspected, in simulated milliseconds. */
 const LOOK_MS = 100;
 
-/** Words that no sentence may contain. */
+/** Words that no message may contain. */
 const NONSENSE =
   /undefined|null|NaN|Infinity|\[object|: $|\(\)| {2}|\.\.|this version of Baton|this Baton version can't display|nobody/;
 
 const told = (view: View): ToldProblem[] => problemsOf({ view }).map(tellProblem);
 
-/** Looks at a world; each outage without a true to-do is a line of `wrong`. */
+/** Inspects a world, and adds a line to `wrong` for each outage without a valid next step. */
 class Observer {
   readonly wrong = new Set<string>();
   looks = 0;
-  /** The sentences so far, with numbers left out. */
+  /** The messages so far, with numbers left out. */
   readonly said = new Set<string>();
   #nextMs = 0;
 
-  /** Another world, whose time begins anew. */
+  /** Resets the clock for another world. */
   again(): void {
     this.#nextMs = 0;
   }
@@ -97,10 +96,10 @@ for (const file of files) {
     const stage = new Stage((world) => observer.look(last = world));
     for (const { command } of parse(Deno.readTextFileSync(new URL(file, here))).blocks) stage.perform(command);
     assert.deepEqual([...observer.wrong], []);
-    // What is asked for at the end is not refused.
+    // The requests that are suggested at the end must not be refused.
     for (const machine of last?.machines ?? []) {
       for (const { step, request } of machine.engine === null ? [] : requests(machine.engine.view())) {
-        // An operator who looks sees that this server is not off.
+        // An operator who checks would see that this server is not off.
         const named = request.op === "confirm-stopped" && last?.machine(request.server);
         if (named && named.on.size > 0) continue;
         const refused = machine.deliver({ type: "operator", request })?.refused;
@@ -111,7 +110,7 @@ for (const file of files) {
   });
 }
 for (const kind of KINDS) {
-  Deno.test(`problems: drawn histories of ${kind}`, () => {
+  Deno.test(`problems: random histories of ${kind}`, () => {
     const observer = new Observer();
     for (let seed = 1; seed <= 4; seed++) {
       observer.again();

@@ -1,4 +1,7 @@
-/** The end of every history: faults stop, and then everything that can run has to run, and clients have to find it. */
+/**
+ * The liveness check at the end of every history: all faults stop, and then every group that can run has to run, and
+ * clients have to reach it.
+ */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
 import { EDITIONS_VERSION, FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
@@ -17,18 +20,18 @@ import type { World } from "../../core/simulation/world.ts";
 import type { Applies } from "./applies.ts";
 import { isRestart, NO_PIN } from "../../core/cluster/freeze/pin.ts";
 
-/** Between two looks, and between two servers that take a new file, in milliseconds. */
+/** The interval between two polls, and between two servers that apply a new configuration, in milliseconds. */
 const STEP_MS = 500;
 const ROLL_MS = 4_000;
 /** When an operator thaws what is frozen, and when one starts what was stopped for good. */
 const THAW_MS = 3_000;
 const OPERATOR_MS = 6_000;
-/** When one gives up data that is lost. */
+/** When an operator accepts the loss of data that is gone. */
 const DISCARD_MS = 10_000;
-/** When one upgrades a server that is too old for the cluster. */
+/** When an operator upgrades a server that is too old for the cluster. */
 const UPGRADE_MS = 20_000;
 
-/** All faults stop. Returns false if the cluster is known to be beyond recovery. */
+/** Ends all faults. Returns false if the cluster is known to be beyond recovery. */
 export function quiet(world: World, applies?: Applies): boolean {
   world.heal();
   world.weather = { ...CLEAR };
@@ -43,7 +46,7 @@ export function quiet(world: World, applies?: Applies): boolean {
   }
   world.tearing = 0;
   if (world.releases) world.releases.fires = 0;
-  // Who sleeps wakes up.
+  // Wait until all stalls are over.
   world.runUntil(Math.max(world.nowMs, ...world.machines.map(({ pausedUntilMs }) => pausedUntilMs)));
   for (const machine of world.machines) {
     machine.manners = { ...CALM };
@@ -52,14 +55,14 @@ export function quiet(world: World, applies?: Applies): boolean {
     if (machine.trouble.mistakes.size > 0) machine.setMistakes([]);
     machine.stepMs = 0;
     machine.relieve();
-    // All have one key again.
+    // All servers have the same key again.
     machine.keyFile = 0;
     if (machine.key !== 0) machine.kill();
     machine.start();
   }
   if (applies) return finish(world, applies);
   if (settled(world)) return true;
-  // A change of the servers that was begun is brought to its end.
+  // Complete any change of the servers that was begun.
   for (const machine of world.machines) {
     takeFile(world, machine);
     world.run(ROLL_MS);
@@ -82,12 +85,13 @@ function isStranded({ machines }: World): boolean {
   return waiting.length > 0 && others.every(({ engine }) => engine?.view().votes.quorum === false);
 }
 
-/** Lets time pass until all servers use the latest file in full. A file may still be on its way at first. */
+/** Lets time pass until all servers fully use the latest configuration, which may still be in transit at first. */
 function finish(world: World, applies: Applies): boolean {
   const boundMs = settleMs(world);
   for (let passedMs = 0, wellMs = 0; wellMs < ROLL_MS; passedMs += STEP_MS) {
     applies.quiet();
-    // A group without a valid copy is not seen down either, so the heirs of its resources wait for the operator too.
+    // A group without a valid replica is not known to be down either, so the groups that take over its resources also
+    // wait for the operator.
     if (passedMs === DISCARD_MS) restart(world);
     if (passedMs > DISCARD_MS) goOnWithout(world);
     if (passedMs === UPGRADE_MS) upgrade(world);
@@ -104,21 +108,21 @@ function finish(world: World, applies: Applies): boolean {
 }
 
 /**
- * After the last fault everything that can run runs, within: the time to notice silence, a pause after failed
- * activations, and a few claims; doubled, as both may follow each other. In milliseconds.
+ * Returns the time after the last fault within which everything that can run must run, in milliseconds: the detection
+ * time, the cool-down after failed activations, and a few claims; doubled, as both may follow each other.
  */
 export function settleMs(world: World): number {
   const waitMs = Math.max(...world.spec.groups.map((group) => groupTiming(world.spec, group).detectionMs));
   return 2 * (COOL_DOWN_MS + 4 * waitMs);
 }
 
-/** Lets time pass until all is well, and asserts that it stays so. */
+/** Lets time pass until the cluster is healthy, and asserts that it stays so. */
 export function settle(world: World): void {
   const boundMs = settleMs(world);
   let problem: string | undefined = "";
   for (let passedMs = 0; problem !== undefined && passedMs < boundMs; passedMs += STEP_MS) {
     world.run(STEP_MS);
-    // One that was leaving when the last fault struck comes back too, and brings the orders that it alone has heard.
+    // A server that was leaving at the last fault comes back too, with the operator requests that only it has received.
     for (const machine of world.machines) machine.start();
     if (passedMs >= THAW_MS) thaw(world);
     if (passedMs === OPERATOR_MS) restart(world);
@@ -127,11 +131,11 @@ export function settle(world: World): void {
     problem = unwell(world);
   }
   if (problem !== undefined) throw new Violation(`${problem} after ${boundMs} ms of quiet: ${excuses(world)}`);
-  // A start may fail until here, because a grace only runs out when no other fault comes in between.
+  // A start may fail until here, because a grace period only runs out when no other fault comes in between.
   if (world.services) world.services.failingStarts = 0;
   if (mayGoBack(world)) {
-    // A server that was late counts as late for the detection time, and is well for as long before a group goes back to
-    // it.
+    // A server that was late counts as late for the detection time, and must then be healthy for as long before a group
+    // fails back to it.
     world.run(2 * world.spec.timing.detectionMs);
     for (let passedMs = 0; unwell(world) !== undefined && passedMs < boundMs; passedMs += STEP_MS) world.run(STEP_MS);
   }
@@ -155,14 +159,14 @@ function upgrade({ machines }: World): void {
   }
 }
 
-/** A group is not where it would go back to by itself. */
+/** Whether a group may still fail back by itself. */
 function mayGoBack(world: World): boolean {
   return world.spec.groups.some(({ name, failback, servers }) =>
     failback === "auto" && world.online(name)[0] !== servers[0]
   );
 }
 
-/** The first thing that is not as it should be; undefined when all is well. */
+/** Returns the first thing that is wrong; undefined if the cluster is healthy. */
 function unwell(world: World): string | undefined {
   if (world.fence.pending > 0 || (world.cloud?.pending ?? 0) > 0) return "a request is still in flight";
   for (const { name, engine } of world.machines) {
@@ -174,7 +178,7 @@ function unwell(world: World): string | undefined {
   const newer = world.machines.filter(({ engine, speaks }) => engine && speaks > FIRST_VERSION);
   if (new Set(newer.map(({ disk }) => disk?.version)).size > 1) return "the servers use two cluster versions";
   for (const { name, resources } of world.spec.groups) {
-    // An order given where nobody heard it may still be on its way.
+    // An operator request that no other server has received may still be on its way.
     const frozen = world.machines.find(({ engine }) => engine?.queries.frozen(name));
     if (frozen) return `${name} is still frozen on ${frozen.name}`;
     const waits = world.machines.find(({ engine }) =>
@@ -210,8 +214,8 @@ function excuses(world: World): string {
 }
 
 /**
- * An operator thaws whatever is frozen. A server that has heard nothing of a freeze refuses; one that comes back late
- * may bring an order that nobody else has heard.
+ * An operator thaws whatever is frozen. A server that does not know of a freeze refuses; one that comes back late may
+ * bring a request that no other server has received.
  */
 function thaw(world: World): void {
   for (const machine of world.machines) {
@@ -221,7 +225,7 @@ function thaw(world: World): void {
   }
 }
 
-/** An operator gives up data that is lost, if a server says that this is the way out. */
+/** An operator accepts the loss of data, if a server suggests that. */
 function goOnWithout(world: World): void {
   for (const [group, mirror] of world.mirrors) {
     if (world.online(group).length > 0) continue;
@@ -237,7 +241,7 @@ function goOnWithout(world: World): void {
   }
 }
 
-/** Returns what the status of a server lets an operator give up. */
+/** Returns the replicas that a server's status lets an operator discard. */
 function discardsAt(view: View, group: string): Discard[] {
   return problemsAbout(problemsOf({ view }), group).flatMap((problem) =>
     problem.kind === "group-down" && problem.facts.cause.kind === "no-server-ready" ? problem.facts.cause.discard : []

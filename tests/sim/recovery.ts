@@ -1,5 +1,6 @@
 /**
- * Short histories about the recovery policy. Beside the invariants of ownership, each one checks that:
+ * Short scripted histories ("stories") about the recovery policy. In addition to the safety invariants, each one checks
+ * that:
  *
  * - a broken service with a healthy standby fails over within the bound that `baton check` prints;
  * - a healthy service with a broken check ends up served, and then stays where it is.
@@ -19,9 +20,11 @@ import { APP, CheckedService, type CheckFault, GROUP, HANGS, REFUSED, type Timed
 import type { Kind } from "./kinds.ts";
 
 const GRACE_MS = 25_000;
-/** The promise for a check that also fails after the failover. */
+/** The guaranteed time until the service is served, if its check also fails after the failover. */
 const SERVED_MS = 15_000;
-/** The stop and start commands, the votes of a move, and the steps in which a grace is seen to be over. */
+/**
+ * The time for the stop and start commands, the votes of a move, and the steps that notice the end of a grace period.
+ */
 const COMMANDS_MS = 2_500;
 /** The limit for what only has to happen eventually. */
 const EVENTUALLY_MS = 900_000;
@@ -82,7 +85,7 @@ export class RecoveryStories {
     world.services = this.#service = new CheckedService(world, monitorOf(seed), usualMs);
   }
 
-  /** Throws a `Violation` if a promise is broken. */
+  /** Throws a `Violation` if a guarantee is broken. */
   play(): void {
     const random = this.#random;
     if (random.chance(0.1)) random.pick(this.world.machines).hasPrevious = true;
@@ -104,7 +107,7 @@ export class RecoveryStories {
     if (!active.isPrevious) {
       const isMeasured = active.engine!.state().monitors[0]!.startTookMs !== null;
       const monitor = fault.timedOut ? service.monitor : { ...service.monitor, timeoutMs: 0 };
-      // The first pass comes up to one pause late, and a mirror is promoted before the service starts.
+      // The first pass comes up to one check interval late, and a mirror is promoted before the service starts.
       const usualMs = service.usualMs + GRACE_PAUSE.mostMs + (this.world.mirrors.size > 0 ? 500 : 0);
       const { totalMs } = recoveryBound(monitor, isMeasured ? usualMs : Infinity);
       // A standby of 0.2.0 may fail back at once.

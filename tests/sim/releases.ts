@@ -1,4 +1,7 @@
-/** Servers of two releases: some begin with the earlier one, are upgraded or go back, and an operator raises the version. */
+/**
+ * Adds mixed releases to a history: some servers begin with the earlier one, are upgraded or downgraded, and an
+ * operator raises the cluster version.
+ */
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
@@ -12,7 +15,7 @@ export function drawReleases(seed: number, servers: readonly string[], steady: b
   const sometime = () => -Math.round(random.between(0, draft.nowMs));
   for (const server of servers) {
     if (random.chance(0.6)) draft.act("install", { server, speaks: 1 }, -draft.nowMs);
-    // The agent gets the release with its next start, whatever that comes from.
+    // The agent gets the release with its next start, whatever causes that.
     for (let more = Math.floor(random.next() * 3); more > 0; more--) {
       const atMs = sometime();
       draft.act("install", { server, speaks: random.chance(0.7) ? 2 : 1 }, atMs);

@@ -1,7 +1,7 @@
 /**
- * Changes a cluster while it runs. A new file has one server more or less, and each server takes the file when it
- * restarts. The next change has to wait until all servers have taken the one before: a majority of the new file and one
- * of the file before it always share a server, but with two changes between them they need not.
+ * Rolling changes of a running cluster. A new configuration has one server more or less, and each server applies it
+ * when it restarts. The next change has to wait until all servers have applied the previous one: majorities of two
+ * consecutive configurations always share a server, but with two changes between them they need not.
  *
  * @module
  */
@@ -10,26 +10,26 @@ import type { Machine } from "../../core/simulation/machine.ts";
 import { withServers } from "../../core/simulation/with_servers.ts";
 import type { World } from "../../core/simulation/world.ts";
 
-/** Returns whether all servers run, and with the latest file. */
+/** Returns whether all servers run, and with the latest configuration. */
 export function settled(world: World): boolean {
   return world.machines.every(({ running, spec }) => running && spec === world.spec);
 }
 
-/** Adds a server, which has the new file. The others take the file when they restart. */
+/** Adds a server with the new configuration. The others apply it when they restart. */
 export function grow(world: World, server: string): void {
   if (!settled(world) || world.spec.servers.includes(server)) return;
   world.spec = withServers(world.spec, [...world.spec.servers, server]);
   world.addMachine(server).start();
 }
 
-/** Removes a server. It is off for good, and then the others take the file without it when they restart. */
+/** Removes a server permanently. The others apply the configuration without it when they restart. */
 export function shrink(world: World, server: string): void {
   if (!settled(world) || !world.spec.servers.includes(server) || world.spec.servers.length <= 2) return;
   world.retire(server);
   world.spec = withServers(world.spec, world.spec.servers.filter((name) => name !== server));
 }
 
-/** Writes a new file with one more group, like the first one. A running agent takes this file without a restart. */
+/** Writes a configuration with one more group, like the first one. A running agent applies it without a restart. */
 export function addGroup(world: World, group: string): void {
   const { groups, monitors } = world.spec;
   const [first] = groups;
@@ -56,7 +56,7 @@ export function addGroup(world: World, group: string): void {
   };
 }
 
-/** Lets the agent go on with the latest file if it can, and otherwise restarts it with this file. */
+/** Applies the latest configuration to the running agent if possible, and otherwise restarts the agent with it. */
 export function takeFile(world: World, machine: Machine): void {
   machine.file = world.spec;
   if (machine.spec === world.spec && machine.running) return;

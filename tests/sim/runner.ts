@@ -1,8 +1,8 @@
 /**
- * Carries out the actions of a plan. An action whose server, role or occasion does not exist does nothing. So a plan
+ * Executes the actions of a plan. An action whose server, role or occasion does not exist does nothing. So a plan
  * without some of its lines is still a plan.
  *
- * As far as the promises of the engine go, the effect of an action does not depend on earlier actions. So the network
+ * As far as the engine's guarantees go, the effect of an action does not depend on earlier actions. So the network
  * around a tie-breaker is always set as a whole.
  *
  * @module
@@ -22,7 +22,7 @@ import { failService } from "../../core/simulation/services.ts";
 import { PROMPT } from "../../core/simulation/witness_store.ts";
 import type { World } from "../../core/simulation/world.ts";
 
-/** The surroundings of an action. */
+/** The context of an action. */
 export interface Scene {
   world: World;
   params: Params;
@@ -32,10 +32,10 @@ export interface Scene {
   group(): string | undefined;
 }
 
-/** Carries out one kind of action. */
+/** Executes one kind of action. */
 export type Act = (scene: Scene) => void;
 
-/** Carries out actions on one world. */
+/** Executes actions on one world. */
 export class Runner {
   /** The servers that have the roles since the latest `roles`. */
   roles: Roles | null = null;
@@ -64,7 +64,7 @@ export class Runner {
     });
   }
 
-  /** Returns the action with names instead of roles. A role that nobody plays stays as it is. */
+  /** Returns the action with names instead of roles. A role that is not assigned stays as it is. */
   spoken(action: Action): Action {
     const { roles } = this;
     if (!roles || !Object.values(action.params).some((value) => typeof value === "string" && value.startsWith("@"))) {
@@ -78,7 +78,9 @@ export class Runner {
   }
 }
 
-/** Returns whether the way back is closed. An earlier release without its state is not promised to work then. */
+/**
+ * Returns whether the cluster version has risen. An earlier release without its state is not guaranteed to work then.
+ */
 function hasRisen({ machines }: World): boolean {
   return machines.some(({ disk }) => disk?.version !== undefined);
 }
@@ -91,7 +93,7 @@ function requestOf({ world, params, servers, group }: Scene): OperatorRequest | 
   const op = params.text("op");
   const operation = OPERATIONS[op];
   if (!operation) throw new Error(`ask: there is no op=${op}, in ${world.spec.groups.length} groups`);
-  // In a plan, `server` is the one that is asked.
+  // In a plan, `server` is the one that receives the request.
   const about = (...keys: string[]) => servers(keys.find((key) => params.has(key)))[0]?.name;
   const read: Record<string, () => string | number | boolean | undefined> = {
     group,
@@ -127,7 +129,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   },
   clock: ({ params, servers }) => {
     for (const machine of servers()) {
-      // A clock never jumps while somebody looks at it.
+      // The clock of a running agent never jumps.
       if (machine.running) continue;
       machine.rate = params.number("rate");
       machine.offsetMs = params.number("offset");
@@ -149,11 +151,11 @@ const ACTS: Readonly<Record<string, Act>> = {
   crash: ({ servers }) => {
     for (const machine of servers()) machine.crash();
   },
-  /** This happens once in a history. */
   /** The service already runs on servers whose agent has not started yet. `unknown`: it can't be adopted. */
   preexisting: ({ params, servers, group }) => {
     for (const machine of servers()) machine.preexisting.set(group()!, params.has("unknown") ? "unknown" : "running");
   },
+  /** This happens at most once in a history. */
   "lose-disk": ({ world, servers }) => {
     for (const machine of servers()) {
       if (!world.invariants.loseDisk(machine.name)) continue;
@@ -161,14 +163,14 @@ const ACTS: Readonly<Record<string, Act>> = {
       if (hasRisen(world)) machine.installed = NEWEST_VERSION;
     }
   },
-  /** Installs the release that speaks this cluster version. The next agent is of that release. */
+  /** Installs the release that supports this cluster version, for the next agent. */
   install: ({ world, params, servers }) => {
     for (const machine of servers()) {
       const remembers = machine.disk?.voteTransfer.closed[machine.as] !== undefined;
       if (remembers || !hasRisen(world)) machine.installed = params.number("speaks");
     }
   },
-  /** The agent ends in order and another version of it starts. A frozen group does not notice. */
+  /** The agent exits gracefully and another version of it starts. A frozen group is not affected. */
   upgrade: ({ world, params, servers }) => {
     for (const machine of servers()) {
       machine.deliver({ type: "operator", request: { op: "leave", by: "operator" } });
@@ -179,7 +181,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   "restart-agent": ({ params, servers }) => {
     for (const machine of servers()) machine.restartAgent(params.number("for"));
   },
-  /** The agent is killed, and its state folder removed, while the machine runs on. This counts as a lost disk. */
+  /** The agent is killed, and its state directory removed, while the machine runs on. This counts as a lost disk. */
   wipe: ({ world, servers }) => {
     for (const machine of servers()) {
       if (!world.invariants.loseDisk(machine.name)) continue;
@@ -221,7 +223,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   suspend: ({ params, servers }) => {
     for (const machine of servers()) machine.suspend(params.number("for"));
   },
-  /** Moves the system's clock, which looks like a suspension but is none. */
+  /** Steps the system's clock, which looks as if the machine had slept. */
   step: ({ params, servers }) => {
     for (const machine of servers()) machine.deliver({ type: "suspended", forMs: params.number("by") });
   },
@@ -237,7 +239,7 @@ const ACTS: Readonly<Record<string, Act>> = {
     const reach = everybody ? world.machines.map(({ name }) => name) : params.list("reach");
     for (const { name } of world.machines) world.tieBreakerReach(name, reach.includes(name));
   },
-  /** Lets only small packets pass on these ways: `ways=a>b,c>d`. */
+  /** Lets only small packets pass on these links: `ways=a>b,c>d`. */
   narrow: ({ world, params }) => {
     for (const way of params.list("ways")) {
       const [from = "", to = ""] = way.split(">");
@@ -248,11 +250,11 @@ const ACTS: Readonly<Record<string, Act>> = {
   rekey: ({ params, servers }) => {
     for (const machine of servers()) machine.keyFile = params.number("key");
   },
-  /** Sends a heartbeat that can't be true, in the name of another server. */
+  /** Sends an impossible heartbeat in the name of another server. */
   forge: ({ world, params, servers }) => {
     for (const machine of servers()) world.understanding.forge(params.text("as"), machine);
   },
-  /** Lets nobody reach the tie-breaker. */
+  /** Makes the tie-breaker unreachable for all servers. */
   "tie-breaker-dead": ({ world }) => {
     for (const { name } of world.machines) world.tieBreakerReach(name, false);
   },
@@ -269,7 +271,7 @@ const ACTS: Readonly<Record<string, Act>> = {
   "mirror-link": ({ world, params }) => {
     for (const mirror of world.mirrors.values()) mirror.cut = params.has("cut");
   },
-  /** The disks with the mirrored data of a server fail, are there again with what they had, or are new and blank. */
+  /** Fails the mirror disks of a server, brings them back with their earlier data, or replaces them with blank ones. */
   copies: ({ world, params, servers }) => {
     for (const { name } of servers()) {
       for (const mirror of world.mirrors.values()) {
@@ -313,7 +315,10 @@ const ACTS: Readonly<Record<string, Act>> = {
       machine.manners = { ...machine.manners, stopsMs: params.number("for"), returnsEarly: params.has("early"), sight };
     }
   },
-  /** Sets how much longer the sweeps of a server take from now on, and how many of the next ones fail for each group. */
+  /**
+   * Sets how much longer the startup cleanups of a server take from now on, and how many of the next ones fail for each
+   * group.
+   */
   sweeps: ({ world, params, servers }) => {
     for (const machine of servers()) {
       machine.manners = { ...machine.manners, sweepMs: params.number("for", 0) };
@@ -338,7 +343,7 @@ const ACTS: Readonly<Record<string, Act>> = {
     const resource = world.spec.groups.find(({ name }) => name === params.text("group"))?.resources.at(-1);
     if (resource) { for (const machine of servers()) machine.setMistakes([resource.name]); }
   },
-  /** Somebody thaws the paused services behind the back of the agent. */
+  /** An outsider unfreezes the paused services without the agent's knowledge. */
   "foreign-thaw": ({ servers }) => {
     for (const machine of servers()) machine.thaw();
   },
@@ -412,26 +417,26 @@ const ACTS: Readonly<Record<string, Act>> = {
       deadlineMs: params.number("deadline", PUNCTUAL.deadlineMs),
     };
   },
-  /** Writes other times into the file of one server, which takes them when it restarts. */
+  /** Writes a different timing into the configuration of one server, which applies it when it restarts. */
   retime: ({ world, params, servers }) => {
     for (const machine of servers()) machine.file = { ...world.spec, timing: timingFor(params.number("detection")) };
   },
-  /** Writes a new file with one server more, or less. This only happens when all servers run with the latest file. */
+  /** Writes a configuration with one server more, or less. This only happens when all servers run the latest one. */
   grow: ({ world, params }) => grow(world, params.text("server")),
   remove: ({ world, params }) => shrink(world, params.text("server")),
-  /** Writes a new file with one more group. */
+  /** Writes a configuration with one more group. */
   "add-group": ({ world, params }) => addGroup(world, params.text("group")),
   "take-file": ({ world, servers }) => {
     for (const machine of servers()) takeFile(world, machine);
   },
 };
 
-// The roles in a history. Which servers play them is only known when the history has come so far.
+// The roles in a history. They are assigned to servers during the run.
 
-/** A carrier and two others, and a group that the carrier has. */
+/** An active server, two other servers, and a group that the active server runs. */
 interface Roles {
   carrier: string;
-  /** The server that stays in touch with the carrier the longest. */
+  /** The server that stays in contact with the active server the longest. */
   friend: string;
   /** The server that wants the group. */
   challenger: string;
@@ -442,8 +447,7 @@ interface Roles {
 }
 
 /**
- * Fills the roles; `pick` in [0, 1) chooses. Returns undefined while nobody carries anything, or with fewer than three
- * servers.
+ * Assigns the roles; `pick` in [0, 1) chooses. Returns undefined while no group runs, or with fewer than three servers.
  */
 function rolesOf(world: World, pick: number): Roles | undefined {
   let rest = pick;

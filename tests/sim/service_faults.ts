@@ -1,9 +1,9 @@
-/** Faults of what the servers use: the witness, the fence, and the cloud's routes. */
+/** Generates random faults of the external services: the witness, the fence, and the cloud's routes. */
 import type { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 import type { Kind } from "./kinds.ts";
 
-/** Draws what happens to the services of one kind of cluster. */
+/** Adds faults of the external services of one kind of cluster to a plan. */
 export class ServiceFaults {
   constructor(
     private readonly kind: Kind,
@@ -14,7 +14,7 @@ export class ServiceFaults {
     private readonly draft: Draft,
   ) {}
 
-  /** Those there are. */
+  /** The faults that apply to this cluster. */
   get all(): (() => void)[] {
     const all: (() => void)[] = [];
     if (this.kind.includes("witness")) {

@@ -1,13 +1,13 @@
 /**
- * Makes a history that breaks an invariant short: takes actions out (delta debugging), then makes what is left simpler.
- * A step is kept when a violation of the same kind still happens. The seed stays, so all that is drawn while it runs is
- * drawn as before.
+ * Shrinks a history that violates an invariant: removes actions (delta debugging), then simplifies what is left. A step
+ * is kept if a violation of the same kind still happens. The seed stays the same, and so do the random choices during
+ * the run.
  */
 import { type Action, type Plan, tenths, type Value } from "./plan.ts";
 import { kindOf, play } from "./history.ts";
 import { isKind, serversOf } from "./kinds.ts";
 
-/** Histories that shrinking runs at most. */
+/** The maximum number of histories that shrinking runs. */
 const MAX_RUNS = 3_000;
 
 /** Waits that are tried, in milliseconds. */
@@ -38,7 +38,7 @@ class Shrinker {
     this.#plan = plan;
     this.#violation = violation;
     this.#kind = kindOf(violation);
-    // With names in place of roles the servers in them need not be the same any more.
+    // Replace roles with names, so that the actions no longer depend on which servers get the roles.
     this.#try({ ...plan, actions: spoken.filter(({ what }) => what !== "roles") });
   }
 
@@ -122,7 +122,7 @@ class Shrinker {
     this.#try({ ...this.#plan, kind, actions });
   }
 
-  /** One action with plainer parameters, and at a rounder time. */
+  /** Simplifies the parameters of one action, and rounds its time. */
   #simpler(index: number): void {
     const action = () => this.#plan.actions[index];
     const put = (change: (action: Action) => Action): boolean => {
@@ -130,7 +130,7 @@ class Shrinker {
       if (!old) return false;
       const changed = change(old);
       if (JSON.stringify(changed) === JSON.stringify(old)) return false;
-      // Stays where it is among the others: what is cut first stays cut first.
+      // The action keeps its position among the others: what is cut first stays cut first.
       const before = this.#plan.actions[index - 1]?.atMs ?? 0;
       const after = this.#plan.actions[index + 1]?.atMs ?? Infinity;
       if (changed.atMs < before || changed.atMs > after) return false;
@@ -178,7 +178,7 @@ const OPTIONAL = new Set([
 /** The value of a parameter that does not matter. */
 const PLAIN: Readonly<Record<string, Value>> = { rate: 1, offset: 0 };
 
-/** A shorter pause. */
+/** Halves the duration of a stall. */
 function half(key: string, value: Value | undefined): Record<string, Value> {
   return key === "for" && typeof value === "number" ? { [key]: Math.ceil(value / 2) } : {};
 }
@@ -187,7 +187,7 @@ function omit(params: Action["params"], key: string): Action["params"] {
   return Object.fromEntries(Object.entries(params).filter(([name]) => name !== key));
 }
 
-/** Lists of servers, and of ways between them, without those that are no more. */
+/** Removes the given servers from lists of servers and of links. */
 function without(params: Action["params"], servers: readonly string[]): Action["params"] {
   const known = (word: string) => word.split(">").every((name) => servers.includes(name));
   return Object.fromEntries(

@@ -1,4 +1,4 @@
-/** Plans are made short, and what is drawn does not depend on what is not there. */
+/** Tests that plans are shrunk, and that removing an action does not change the other random choices. */
 import { strict as assert } from "node:assert";
 import type { Plan } from "./plan.ts";
 import { type Line, textOf } from "../../core/simulation/trace.ts";
@@ -41,11 +41,11 @@ Deno.test("shrink: a long history becomes the few lines that matter, and still b
   }
 });
 
-Deno.test("shrink: a history that breaks nothing can't be made short", () => {
+Deno.test("shrink: a history without a violation can't be shrunk", () => {
   assert.throws(() => shrink(planOf(1, { kind: "three" })), /breaks no invariant/);
 });
 
-Deno.test("simulator: what is taken out of a plan changes nothing before it, and no draw of the network after it", () => {
+Deno.test("simulator: removing an action changes nothing before it, and none of the network's random numbers after it", () => {
   const told = (trace: readonly Line[], untilMs: number) =>
     trace.filter(({ ms }) => ms < untilMs).map((line) => `${line.ms} ${line.server} ${textOf(line)}`);
   for (let seed = 1; seed <= 10; seed++) {
@@ -58,7 +58,7 @@ Deno.test("simulator: what is taken out of a plan changes nothing before it, and
   }
 });
 
-Deno.test("simulator: two workers come to the same figures as none", async () => {
+Deno.test("simulator: two workers produce the same statistics as a single thread", async () => {
   const alone = await search({ first: 1, seeds: 120, jobs: 1, enough: 1, kind: "two" });
   const together = await search({ first: 1, seeds: 120, jobs: 2, enough: 1, kind: "two" });
   assert.ok(alone.simulatedMs > 0 && alone.heartbeats > 0);

@@ -1,7 +1,4 @@
-/**
- * The simulator in the ordinary test run: a few hundred histories, the one of the weak vote, and a fault that must
- * show.
- */
+/** The simulator in the ordinary test run: a few hundred histories, the split brain of a weak vote, and one mutant. */
 import { strict as assert } from "node:assert";
 import { createHash } from "node:crypto";
 import { textOf } from "../../core/simulation/trace.ts";
@@ -43,13 +40,13 @@ function fingerprint(seed: number): string {
   return createHash("sha256").update(JSON.stringify([told, violation, heartbeats, simulatedMs])).digest("hex");
 }
 
-Deno.test("simulator: the same seed is the same history, to the letter", () => {
+Deno.test("simulator: the same seed reproduces exactly the same history", () => {
   const first = [11, 12, 13, 14, 15].map(fingerprint);
   assert.deepEqual([11, 12, 13, 14, 15].map(fingerprint), first);
   assert.equal(new Set(first).size, first.length, "and another seed is another one");
 });
 
-Deno.test("simulator: two carriers that a weak vote allows are found, stopped, and wait for an operator", () => {
+Deno.test("simulator: the split brain that a weak vote allows is detected, and both servers stop and wait for an operator", () => {
   const { bothActiveMs, detectedAfterMs, lines } = weakVote();
   assert.ok(bothActiveMs > 0);
   assert.ok(detectedAfterMs > 0 && detectedAfterMs < 3_000, `${detectedAfterMs} ms`);

@@ -1,6 +1,6 @@
 /**
- * Disks, processors and links that are slow for a while, laid over whatever else a history has. They are drawn by
- * themselves, so that all else stays as it is without them.
+ * Adds temporarily slow disks, processors and links to a history. Uses its own random stream, so the rest of the
+ * history is unaffected.
  */
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import type { Random } from "../../core/simulation/random.ts";
@@ -8,24 +8,24 @@ import type { Draft } from "./draft.ts";
 
 /** Share of the histories that have any. */
 const WITH_SLOW = 0.5;
-/** Share of the histories of three servers that end with a yes that was not on the disk when the power failed. */
+/** Share of the histories of three servers that end with a vote that was not on the disk when the power failed. */
 const WITH_UNWRITTEN_YES = 0.2;
-/** The longest write of a disk that is slow, in milliseconds; some hang for longer than anything waits. */
+/** The longest write on a slow disk, in milliseconds; some writes outlast every timeout. */
 export const LONGEST_SYNC_MS = 4_000;
 export const HANGING_MS = 60_000;
 /** The longest span, in milliseconds. */
 const LONGEST_SPAN_MS = 12_000;
 /**
  * How late a slow link is at most, in milliseconds. One that lets nothing through for the detection time is cut, and a
- * tie-breaker promises nothing if both ends of a cut reach it.
+ * tie-breaker guarantees nothing if both ends of a cut reach it.
  */
 export const LATEST_MS = 1_500;
 
-/** Draws slow things. */
+/** Adds slowness to a plan. */
 export class SlowFaults {
   constructor(private readonly spec: ClusterSpec, private readonly random: Random, private readonly draft: Draft) {}
 
-  /** Lays some over the history that is drawn so far. With `steady` all processes live on. */
+  /** Adds some to the history so far. A `steady` history restarts no agent. */
   overlay(steady: boolean): void {
     const { random, draft } = this;
     if (!random.chance(WITH_SLOW)) return;
@@ -42,8 +42,9 @@ export class SlowFaults {
   }
 
   /**
-   * The carrier, which only the friend still hears, gets its yes for the next epoch while the friend's disk is slow.
-   * Then the friend loses its power, and hears the carrier no more when it is back.
+   * The active server, which only the friend still hears (see `runner.ts` for the roles), gets the friend's vote for
+   * the next epoch while the friend's disk is slow. Then the friend loses its power, and no longer hears the active
+   * server when it is back.
    */
   #unwrittenYes(): void {
     const { draft } = this;
@@ -96,8 +97,8 @@ export class SlowFaults {
   #link(): void {
     const { random, draft } = this;
     const server = random.pick(this.spec.servers);
-    // Beside a link that is cut in the other direction, a gap of a lease is a partition whose sides both reach the
-    // tie-breaker. Lost heartbeats and pauses add to it.
+    // Together with a link that is cut in the other direction, a gap of a lease is a partition whose sides both reach
+    // the tie-breaker. Lost heartbeats and stalls add to the gap.
     const isWeak = !this.spec.fence && draft.uses("or-all-if-acquainted");
     const most = draft.between(1, isWeak ? this.spec.timing.leaseMs / 2 : LATEST_MS);
     draft.act("link", { server, late: [random.chance(0.5) ? most : 0, most] });

@@ -1,8 +1,8 @@
 import type { Mutant } from "./mutant.ts";
 
-/** Deliberate faults in what keeps slow things from mattering, and in what a disk that lags behind must not change. */
+/** Deliberate faults in the tolerance of slow servers, and in the rules that must hold while a disk lags behind. */
 
-/** All of them. */
+/** All mutants of this file. */
 export const SLOW_MUTANTS: readonly Mutant[] = [
   {
     name: "a yes is said before it is written down",

@@ -1,6 +1,6 @@
 /**
- * Services that answer some time after their start, crash and flap. Drawn from numbers of their own, so that a history that
- * has none of it is what it was before.
+ * Adds services that respond only some time after their start, crash and flap to a history. Uses its own random stream,
+ * so the rest of the history is unaffected.
  */
 import type { ClusterSpec, GroupSpec, MonitorSpec, RecoveryTarget } from "../../core/cluster/spec.ts";
 import type { Plan } from "./plan.ts";
@@ -11,7 +11,7 @@ import type { Draft } from "./draft.ts";
 const SHARE = 0.25;
 /** Share of those that end with a trial (`trials.ts`). */
 const TRIED = 0.35;
-/** The longest time until a service answers, and the grace of its monitor. */
+/** The longest time until a service answers, and the grace period of its monitor. */
 const LONGEST_START_MS = 3_000;
 const GRACE_MS = 8_000;
 /** The longest time for which a service flaps, and until a monitor of a server gives its first verdict. */
@@ -20,10 +20,10 @@ const LONGEST_VERDICT_MS = 15_000;
 
 /** The monitor that moves the first group at its first failure, and does nothing else. */
 export const LEADER_MONITOR = "leads1";
-/** The monitor that has to pass on a server before the first group goes back to it. */
+/** The monitor that has to pass on a server before the first group fails back to it. */
 const SERVER_MONITOR = "fit1";
 
-/** Adds to what has been drawn up. `wished`: for certain. Returns the words for the head of the plan. */
+/** Adds such services to a plan; `requested` forces them. Returns the flags for the plan's header. */
 export function drawSlowServices(
   seed: number,
   { groups }: ClusterSpec,
@@ -47,8 +47,8 @@ export function drawSlowServices(
 }
 
 /**
- * Returns the cluster with a monitor that asks each service. For every other seed and group it is a `check`, and it needs
- * one to three passes. For every fifth seed the first group goes back by itself. With `overlap`, each address is
+ * Returns the cluster with a monitor for each service. For every other seed and group it is a `check`, and it needs one
+ * to three passes. For every fifth seed the first group fails back automatically. With `overlap`, each address is
  * preactivated while its service starts.
  */
 export function withSlowServices(spec: ClusterSpec, seed: number, overlap = false): ClusterSpec {

@@ -1,4 +1,7 @@
-/** Services that take their time to stop, sweeps that are slow or fail, and groups with times of their own. */
+/**
+ * Adds to a history services that are slow to stop, startup cleanups that are slow or fail, and groups with their own
+ * timing.
+ */
 import { SIGHTS } from "../../core/simulation/conditions.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
@@ -7,13 +10,13 @@ import type { Draft } from "./draft.ts";
 const TIMED = 0.2;
 const SLOW = { timed: 0.7, other: 0.1 };
 
-/** Shares of the slow services that Baton sees, and of those whose stop command returns early. */
+/** Shares of the slow services whose processes Baton tracks, and of those whose stop command returns early. */
 const SEEN = 0.5;
 const EARLY = 0.5;
-/** Share of the histories with slow services in which sweeps are slow or fail. */
+/** Share of the histories with slow services in which startup cleanups are slow or fail. */
 const SWEEPS = 0.4;
 
-/** Adds slow services to a plan; `always`: for certain. Returns whether its groups have times of their own. */
+/** Adds slow services to a plan; `always` forces them. Returns whether its groups have times of their own. */
 export function drawSlowStops(seed: number, servers: readonly string[], draft: Draft, always: boolean): boolean {
   const random = new Random(seed ^ 0x1b873593);
   const timed = random.chance(TIMED);

@@ -1,10 +1,10 @@
-/** The trace of a history for people: what was done, what happened to machines, what engines said. */
+/** Formats the trace of a history: the actions, what happened to machines, and what engines reported. */
 import { type Line, textOf } from "../../core/simulation/trace.ts";
 
 /** Lines that engines repeat, and that never explained a violation. */
 const CHATTER: ReadonlySet<string> = new Set(["started", "peer-heard", "swept", "activated", "deactivated", "refused"]);
 
-/** Lines of the trace, times in seconds before or after `zeroMs`. `all`: also what is said again and again. */
+/** Formats the trace, with times in seconds relative to `zeroMs`. `all` includes the repetitive lines. */
 export function tell(trace: readonly Line[], { zeroMs = 0, all = false } = {}): string[] {
   return trace.filter(({ reason }) => all || !CHATTER.has(reason.code)).map((line) => {
     const { ms, server, reason } = line;

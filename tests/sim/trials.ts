@@ -1,6 +1,6 @@
 /**
- * A cluster that has come to rest gets one more fault, of a kind for which Baton promises more than one carrier. So the
- * promise is tried on whatever the history has left in the engines.
+ * A cluster that has settled gets one more fault, of a kind for which Baton guarantees more than safety. This checks
+ * the guarantee against whatever state the history has left in the engines.
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { GroupSpec } from "../../core/cluster/spec.ts";
@@ -13,33 +13,35 @@ import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 import { LEADER_MONITOR } from "./slow_services.ts";
 
-/** Between two looks, in milliseconds. No emergency stop is over sooner. */
+/** The interval between polls. No self-fencing finishes sooner. */
 const LOOK_MS = 10;
 /** The share of a long lease that a blip may last: 6 s of 8 s. */
 const BLIP_SHARE = 0.75;
-/** The time that a slow service needs to stop, in milliseconds. It is more than any emergency gives it. */
+/** The time that a slow service needs to stop, in milliseconds. It is more than self-fencing ever allows. */
 const STOPS_MS = 7_000;
 /** The time for a request to reach all servers, or for the steps of a recovery, in milliseconds. */
 const MOMENT_MS = 1_500;
-/** The time in which a server becomes fit, and gets the group, in milliseconds. A copy may have to catch up first. */
+/**
+ * The time in which a server becomes fit, and gets the group, in milliseconds. A replica may have to catch up first.
+ */
 const FAILOVER_MS = 30_000;
 
 type Trial = (world: World, carrier: Machine, group: GroupSpec) => void;
 
-/** Tries one promise. */
+/** Checks one randomly chosen guarantee. */
 export function tryPromise(world: World): void {
   const random = world.streams("trial");
   if (world.machines.length < 2) return;
   if (world.spec.groups[0]!.healthy) return failback(world, world.spec.groups[0]!);
-  // A group that may go back by itself does not stay where it is.
+  // A group that fails back automatically does not stay where it is.
   const groups = world.spec.groups.filter(({ failback }) => failback === "manual");
-  // A fence ends a server that is cut off, as it is meant to.
+  // A fence powers off a server that is cut off, as it is meant to.
   const trial = random.pick([restart, ...world.spec.fence ? [] : [blip, confirmedStop], failoverAtLast]);
   const group = trial === failoverAtLast ? world.spec.groups[0]! : random.pick(groups);
   trial(world, world.machine(world.online(group.name)[0]!), group);
 }
 
-/** The carrier has no vote for as long as its lease allows. The group stays untouched. */
+/** The active server has no quorum for as long as its lease allows. The group stays untouched. */
 const blip: Trial = (world, carrier, group) => {
   const { leaseMs, killsFirst } = carrier.engine!.timing(group.name);
   const forMs = killsFirst ? BLIP_SHARE * leaseMs : leaseMs - worstConfirmationMs(world.spec.timing);
@@ -54,7 +56,7 @@ const blip: Trial = (world, carrier, group) => {
   runUntil(world, leaseMs, untouched);
 };
 
-/** The carrier is back right after its lease has ended, and its service is slow to stop. The machine stays on. */
+/** The active server is back right after its lease has ended, and its service is slow to stop. The machine stays on. */
 const confirmedStop: Trial = (world, carrier, group) => {
   const timing = carrier.engine!.timing(group.name);
   if (emergencyBudgetMs(timing) < worstConfirmationMs(timing)) return;

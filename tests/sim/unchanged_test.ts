@@ -1,6 +1,6 @@
 /**
- * Plays drawn histories in which the engines put off their decisions after every heartbeat that says nothing new. An
- * agent does that only between two decisions that are close together, which small clusters hardly have.
+ * Runs random histories in which the engines defer their decisions after every unchanged heartbeat. A real agent does
+ * that only between two decisions that are close together, which is rare in small clusters.
  */
 import assert from "node:assert/strict";
 import { Engine } from "../../core/cluster/engine.ts";
@@ -11,7 +11,7 @@ import { writeNews } from "../../core/agent/interconnect/news.ts";
 const SEEDS = Number(Deno.env.get("BATON_SEEDS") ?? 8);
 
 for (const kind of KINDS) {
-  Deno.test(`decisions that are put off after unchanged heartbeats break no invariant: ${kind}`, () => {
+  Deno.test(`deferring decisions after unchanged heartbeats breaks no invariant: ${kind}`, () => {
     const { step } = Engine.prototype;
     const latest = new WeakMap<Engine, Map<string, string>>();
     let putOff = 0;

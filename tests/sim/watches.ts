@@ -1,6 +1,7 @@
 /**
- * The agents' watch of a change, by the rules of `core/cluster/files/undo.ts`, and the facts by which an undo is judged.
- * A resource that a group gains counts as new, and as storage if it is a database.
+ * Simulates how agents watch a configuration change and undo it if a group fails to start, by the rules of
+ * `core/cluster/files/undo.ts`. Also tracks the facts against which an undo is checked. A resource that a group gains
+ * counts as new, and as storage if it is a database.
  */
 import { afterNews, afterStep, allowsUndo, newsOf, undoOf, type Watch } from "../../core/cluster/files/undo.ts";
 import type { Event, Output } from "../../core/cluster/events.ts";
@@ -32,7 +33,7 @@ interface Said {
   watch: WatchNews | undefined;
 }
 
-/** The memory of one agent. */
+/** The state of one agent. */
 interface Agent {
   life: number;
   board: Map<string, Said>;
@@ -63,12 +64,15 @@ export class Watches {
   readonly #said = new Map<string, Said>();
   readonly #changes = new Map<ClusterSpec, WatchedChange>();
 
-  /** Follows the steps of these machines. Until then a history pays nothing for the watch. */
+  /** Observes the steps of these machines. Until this is called, the watch costs a history nothing. */
   follow(machines: readonly Machine[]): void {
     for (const machine of machines) machine.onStep ??= (events, output) => this.#stepped(machine, events, output);
   }
 
-  /** Notes that a machine is about to commit a change. It watches only one that it has prepared, from the latest file. */
+  /**
+   * Notes that a machine is about to commit a change. It watches only one that it has prepared, from the latest
+   * configuration.
+   */
   begin(machine: Machine, change: WatchedChange | undefined): void {
     if (change) this.#changes.set(change.spec, change);
     const isWatching = change && machine.spec === machine.file && !machine.isPrevious;

@@ -1,7 +1,7 @@
 /**
- * The one history that a tie-breaker can't keep to one carrier, told once and for all: two servers, the link between
- * them is cut in both directions, and both still reach the tie-breaker. It says "you are not cut off" to both. What is
- * promised instead: when they hear each other again both stop, and neither starts until an operator has looked.
+ * The one history in which a tie-breaker can't prevent split brain: the link between two servers is cut in both
+ * directions, and both still reach the tie-breaker, which gives each its vote. What Baton guarantees instead: when they
+ * hear each other again, both stop, and neither starts until an operator has intervened.
  */
 import { strict as assert } from "node:assert";
 import { within } from "../../core/cluster/reasons/within.ts";
@@ -9,19 +9,19 @@ import { clusterOf } from "./kinds.ts";
 import type { Line } from "../../core/simulation/trace.ts";
 import { World } from "../../core/simulation/world.ts";
 
-/** The seed of the history that is told everywhere. */
+/** The default seed of this history. */
 export const WEAK_VOTE_SEED = 7;
 
 /** The result. */
 export interface WeakVoteStory {
   /** How long the group was active on both, in milliseconds of true time. */
   bothActiveMs: number;
-  /** From the moment the link was mended until the group was down on both. */
+  /** The time from the repair of the link until the group was down on both. */
   detectedAfterMs: number;
   lines: Line[];
 }
 
-/** Lets the history happen and asserts each of its steps. */
+/** Runs the history and asserts each of its steps. */
 export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteStory {
   const world = new World(clusterOf("two-and-tie-breaker", 1), seed);
   const { timing } = world.spec;

@@ -1,4 +1,4 @@
-/** One of several workers: takes orders, answers each with its figures. */
+/** The entry point of a simulator worker: runs each requested batch, and responds with its statistics. */
 import { type Order, runBatch } from "./batch.ts";
 
 const scope = self as unknown as {

@@ -1,5 +1,5 @@
 /**
- * Histories that were worth keeping: found by the simulator, made short, and played again with every change.
+ * The file format of the saved histories: regression tests that the simulator found and shrank.
  *
  *     # What it is about.
  *     holds one carrier, and all runs in the end
@@ -9,7 +9,7 @@
  *     ----
  *     server1 failover1 is online after 24 ms.
  *
- * After `----` come the lines of the story that matter, without their times.
+ * After `----` come the key lines of the trace, without their times.
  */
 import { parsePlan, type Plan } from "../../sim/plan.ts";
 import { type Line, textOf } from "../../../core/simulation/trace.ts";
@@ -23,9 +23,9 @@ const PROMISES = [
   "two carriers until a stop ends, and all runs in the end",
 ] as const;
 
-/** A history that was kept. */
+/** A saved history. */
 export interface Kept {
-  /** Comments and the promise, as they are. */
+  /** The comments and the expected result, verbatim. */
   head: string[];
   promise: Promise;
   planLines: string[];
@@ -35,7 +35,7 @@ export interface Kept {
 
 const SEPARATOR = "----";
 
-/** Reads one. */
+/** Parses a saved history. */
 export function parseKept(text: string): Kept {
   const lines = text.split("\n").map((line) => line.trimEnd());
   const at = lines.findIndex((line) => line.startsWith("holds "));
@@ -47,12 +47,12 @@ export function parseKept(text: string): Kept {
   return { head: lines.slice(0, at + 1), promise, planLines, plan: parsePlan(planLines.join("\n")), told };
 }
 
-/** Writes one with what was really told. */
+/** Formats a saved history with the trace lines of an actual run. */
 export function formatKept({ head, planLines }: Kept, told: readonly string[]): string {
   return [...head, ...planLines, SEPARATOR, ...told].join("\n") + "\n";
 }
 
-/** The parts that decide which server carries. */
+/** The kinds of reasons that decide which server runs a group. */
 const KEY: ReadonlySet<string> = new Set([
   "won",
   "lease-lost",
@@ -69,7 +69,7 @@ const KEY: ReadonlySet<string> = new Set([
   "copies",
 ]);
 
-/** The lines of a story that matter. */
+/** Returns the key lines of a trace. */
 export function keyLines(trace: readonly Line[]): string[] {
   return trace.filter(({ server, reason }) => server !== "" && KEY.has(reason.code))
     .map((line) => `${line.server} ${textOf(line)}`);

@@ -10,21 +10,21 @@ import { styleFor } from "../../../core/base/style.ts";
 const root = new URL("../../../", import.meta.url);
 const update = Deno.env.get("UPDATE") === "1";
 
-/** Files with such blocks: the page, and what would be too long for it. */
+/** The files with such blocks: the page, and the examples that are too long for it. */
 const FILES = [
   "docs/testing.md",
   ...["vip", "eip", "witness", "faults"].map((name) => `tests/scenarios/simulate/${name}.txt`),
 ];
 const BLOCK = /^(```console\n\$ baton simulate (.*)\n)[^]*?^```$/gm;
 
-/** The files are named as in the text, from the root of the repository: where long lines are broken depends on it. */
+/** Runs from the root of the repository, with the paths as in the text, because line wrapping depends on them. */
 async function run(line: string): Promise<string> {
   const argv = line.split(" ").filter((word) => word !== "").map((word) => word.replace(/^'(.*)'$/, "$1"));
   return (await simulated(argv, simulateOptions(argv), styleFor(false))).text;
 }
 
 for (const file of FILES) {
-  Deno.test(`what ${file} shows of baton simulate is what it prints`, async () => {
+  Deno.test(`the output of baton simulate in ${file} is up to date`, async () => {
     const path = new URL(file, root);
     const written = await Deno.readTextFile(path);
     const blocks = [...written.matchAll(BLOCK)];
