@@ -1,7 +1,7 @@
 import type { Ground } from "./peers/ground.ts";
 import type { Report } from "./report/figure.ts";
 
-/** What each part of the benchmarks gets: the executables, the test environment and the settings. */
+/** The inputs of each part of the benchmarks: the executables, the test environment and the settings. */
 export interface Bench {
   executable: string;
   /** An earlier executable to compare with. */

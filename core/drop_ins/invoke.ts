@@ -24,7 +24,7 @@ import { withLastGoodAddresses } from "../base/resolver.ts";
 type Log = (level: "debug" | "info" | "warn", text: string) => void;
 type PluginFunction = (...args: unknown[]) => unknown;
 
-/** What the plugin thread knows about the machine. `local` is only used to build command lines. */
+/** The machine as the plugin thread sees it. `local` is only used to build command lines. */
 export interface Machine {
   local: Os;
   hostname: string;

@@ -28,7 +28,7 @@ interface Firing {
 /** The switch of a group on a machine. */
 export class DeadMansSwitch {
   /**
-   * What the agent has reported: nothing (`calm`), that it is self-fencing (`hurried`), or that the group is fenced.
+   * The state that the agent has reported: normal (`calm`), self-fencing (`hurried`), or `fenced`.
    */
   state: "calm" | "hurried" | "fenced" = "calm";
   /** True from a confirmed pause until the group resumes. The agent may then stall for one more lease time. */

@@ -11,7 +11,7 @@ import type { Event, Output } from "../cluster/events.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
-/** What is tracked for one run of an agent. */
+/** The tracked state of one agent run. */
 interface Agent {
   life: number;
   leaves: boolean;

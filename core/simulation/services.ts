@@ -186,7 +186,7 @@ function groupOf(monitor: MonitorSpec | undefined): string | undefined {
 // - A monitor is reported normal, and its recovery steps are reset, only after `successes` passes in a row.
 // - A group fails back only to a server on which the monitors that it needs have passed.
 
-/** What is tracked for one run of an agent. */
+/** The tracked state of one agent run. */
 interface Agent {
   life: number;
   /** Monitor -> its passes in a row. */
