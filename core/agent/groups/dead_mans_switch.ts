@@ -1,44 +1,57 @@
 /**
- * The dead man's switch of one group: it is armed before the first resource goes up, and disarmed once the last is
- * down. If the agent dies in between, however it dies, the switch takes the addresses off and runs the stop actions.
+ * Manages the dead man's switch of one group: a separate process that stops the group if the agent dies or hangs. It is
+ * armed before the first resource starts, and disarmed once the last one is down. If the agent dies in between, however
+ * it dies, the switch removes the addresses and runs the stop commands. It may then send a *release*, a message signed
+ * in advance that lets another server take over before the detection time has passed.
+ *
+ * Below, `stall` is the tolerated stall of the agent (`pauseMs`), and `stop` is the stop time.
+ *
+ * ## A hung agent
  *
  * An agent that does not run is as bad as a dead one. A process can be stopped, starved or stuck in a plugin's loop for
- * any time, and its groups stay up while another server takes over. So the agent tells the switch again and again until
- * when it may serve, and the switch fires if it has heard nothing newer:
+ * any time, and its groups stay up while another server takes over. So the agent keeps sending the switch the time
+ * until which it may serve, and the switch fires if no update arrives:
  *
- *     the end of the lease + pause   the switch kills what the agent was running, then does what an emergency stop does, in the
- *                                     same order and the same shares: addresses, stops, kill, once more
- *     ... + switchMs of the stop time that has ended (`core/cluster/stopping/stop_budget.ts`)
- *     ... + the rest of it            the last resort, if the group is not fenced: what `emergencyStop` says
+ * 1. At lease expiry + stall, the switch kills the programs that the agent was running. It then does what self-fencing
+ *    does, in the same order and with the same shares of the time: remove the addresses, stop, kill, stop once more.
+ * 2. Those steps end within `switchMs` of the stop time (`core/cluster/stopping/stop_budget.ts`).
+ * 3. The rest of the stop time is for the *last resort*, if the group is not fenced: the shutdown or reboot that the
+ *    key `emergencyStop` specifies.
  *
- * Together that is lease + pause + stop after a heartbeat that a majority has confirmed, which is the left side of the
- * safety inequality (`core/cluster/timing.ts`): an agent that is paused for ever is not worse than one that runs. The
- * agent tells the switch the end of the lease, not "alive" as such. A lease counts from the *send* time of a confirmed
- * heartbeat, so an agent that runs but is not heard gains nothing by saying so.
+ * In total, that is lease + stall + stop after a heartbeat that a majority has confirmed, which is the left side of the
+ * safety inequality (`core/cluster/timing.ts`). So an agent that stalls forever is no worse than one that runs. The
+ * agent sends the switch the expiry of the lease, not a plain "alive". A lease counts from the *send* time of a
+ * confirmed heartbeat, so an agent that runs but is unreachable gains nothing by its updates.
  *
- * The beginning of the last resort is the *deadline*, a time on the clock of this boot. It follows from the end of a
- * lease and from nothing else, so only votes move it: those for this agent, also when it wakes up beside a switch that
- * has fired, or those for its successor (`group_startup.ts`). An agent that dies early in its lease leaves the switch
+ * ## The deadline
+ *
+ * The *deadline* is the time at which the last resort begins, on the machine's uptime clock. It derives from the expiry
+ * of a lease and from nothing else, so only votes move it: those for this agent, even if it wakes up after its switch
+ * has fired, or those for the next agent (`group_startup.ts`). An agent that dies early in its lease leaves the switch
  * that much more time.
  *
- * An agent that makes an emergency stop runs the same stop actions. It keeps the switch off for `pause` at a time, for
- * as long as the emergency stop lasts, so that the two don't run one stop action beside each other; if it is paused in
- * the middle of that, the switch takes over. It knows that the stop time runs already, and kills before it asks
- * anything to stop. That costs the `pause` until the switch notices; an agent that dies in the middle loses nothing.
+ * ## While the agent self-fences
  *
- * A pause and the clean-up last beyond the deadline. The agent has reported the group as fenced by then, so a switch
- * that fires has no last resort. It kills before it runs a stop command, because that would thaw a frozen service.
- * A confirmed freeze needs no agent, so the switch then tolerates as long a stall as under a full lease.
+ * A self-fencing agent runs the same stop commands as the switch. So that the two don't run a command concurrently, the
+ * agent holds the switch off, for `stall` at a time, for as long as self-fencing lasts. If the agent stalls meanwhile,
+ * the switch takes over. The switch knows that the stop time is already running, so it kills before it runs any stop
+ * command. This costs `stall`, until the switch notices; an agent that dies meanwhile loses no time.
  *
- * When the agent wakes up, its first step sees that the lease has ended and makes an emergency stop. A switch that has
- * ended by itself while the lease lasts was killed by somebody: it is armed again.
+ * Pausing the group, and the cleanup, last beyond the deadline. The agent has reported the group as fenced by then, so
+ * a switch that fires takes no last resort. It kills before it runs a stop command, because that command would resume a
+ * paused service. A confirmed pause needs no agent, so the switch then tolerates as long a stall as under a full lease.
  *
- * A switch may also fire beside an agent that runs, if it was held up itself. It says so first, and the agent makes an
- * emergency stop. So nothing is started under that epoch again.
+ * ## Other cases
  *
- * A pause of the whole machine stops the switch too; it fires when the machine goes on. Until then nothing runs here,
- * but the address is still on the NIC and the service's connections still open: for the moment between the end of the
- * pause and the end of the commands. No program on a machine can do better; see `tests/lab/README.md`.
+ * When a stalled agent wakes up, its first step sees that the lease has expired, and it self-fences. A switch that
+ * exits while the lease lasts was killed from outside, and is armed again.
+ *
+ * A switch may also fire while the agent runs, if the switch itself stalled. It first notifies the agent, which then
+ * self-fences. So nothing is started under that epoch again.
+ *
+ * A stall of the whole machine stops the switch too; it fires when the machine continues. Until then nothing runs here.
+ * But from the end of the stall until the commands have finished, the address is still on the NIC and the service's
+ * connections are still open. No program on the machine can do better; see `tests/lab/README.md`.
  *
  * @module
  */
@@ -79,52 +92,52 @@ import { TICK_MS } from "../../os/switch_lines.ts";
 
 /** The least time that is worth starting a stop command for. */
 const MIN_COMMAND_MS = 40;
-/** The pause before another try, if a switch was killed and could not be started again. */
+/** The delay before the next attempt, if a switch was killed and could not be restarted. */
 const AGAIN_MS = 250;
-/** An emergency stop tells the switch this many times in a pause that it still lasts. */
+/** During self-fencing, the switch gets this many keep-alives per tolerated stall. */
 const HOLDS = 3;
-/** The longest wait for a pipe that is full. Such a switch has missed its time, and releases nothing. */
+/** The longest wait for a full pipe. A switch that does not read its pipe has missed its time, and sends no release. */
 const PIPE_MS = 1_000;
-/** The time between two looks at whether a release is still good. */
+/** The interval between checks of whether the switch's release is still valid. */
 const RESEAL_MS = 1_000;
 
-/** The optional parts of a guard. */
+/** The optional dependencies and settings of a switch. */
 export interface SwitchExtras {
-  /** Remembers the switch for the agent's successor. Absent if there will be none. */
+  /** Records the switch for the next agent. Absent if there will be none. */
   switches?: SwitchPidFiles;
-  /** The mark of the processes of the group, see `marked_processes.ts`. */
+  /** The marker that identifies the group's processes; see `marked_processes.ts`. */
   mark?: string;
-  /** The answer to an emergency stop that left something up; default: `shutdown`. */
+  /** The action to take if self-fencing leaves something up; default: `shutdown`. */
   emergencyStop?: EmergencyStopAction;
-  /** True if the switch may give that answer too. */
+  /** True if the switch may take that action too. */
   mayEndMachine?: boolean;
-  /** Returns the stop time of a group without a long lease. */
+  /** Returns the stop time of a group without a long lease (which a group gets if it can be killed at once). */
   usualStopMs?(): number;
   /** Reports something that an operator should know. */
   report?(happening: Happening): void;
-  /** Is called when the switch has fired although this agent runs. */
+  /** Called when the switch has fired although this agent is running. */
   fired?(): void;
-  /** Absent: the switch releases nothing. */
+  /** If absent, the switch sends no release. */
   releases?: ReleaseParts;
 }
 
-/** The guard of one group. */
+/** Arms, updates and disarms the dead man's switch of one group. */
 export class GroupSwitch {
   #armed: DeadMansSwitch | null = null;
-  /** The edition of the armed switch's release, and when it was last compared; null if it has no release. */
+  /** The fingerprint of the armed switch's release, and when it was last compared; null if it has no release. */
   #sealed: { edition: string | undefined; lookedMs: number } | null = null;
-  /** The edition of the release in the latest plan. */
+  /** The fingerprint of the release in the latest plan. */
   #planned: string | undefined;
-  /** True while it may send it. */
+  /** True while the switch may send its release. */
   #settled = false;
   #told: Promise<unknown> = Promise.resolve();
   /** Aborts when the group needs no switch any more. */
   #needed = new AbortController();
-  /** True once an operator was told that the switch ends with the agent's service. */
+  /** True once the journal has reported that the switch would be killed together with the agent's service. */
   #toldTied = false;
-  /** The times of the lease under which the switch was armed. Its deadline follows the present ones. */
+  /** The timing of the lease under which the switch was armed. Its deadline uses the current timing instead. */
   #timing: StopTiming;
-  /** The deadline that the switch was told last, on the clock of `performance.now()`. */
+  /** The deadline that was last sent to the switch, on the clock of `performance.now()`. */
   #deadlineMs = -Infinity;
   /** The armed switch, once it has fired. */
   #fired: DeadMansSwitch | null = null;
@@ -132,22 +145,27 @@ export class GroupSwitch {
   #resources: readonly string[] = [];
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
-  /** The state of self-fencing, which a switch has to learn if it is armed meanwhile. */
+  /**
+   * The state of self-fencing (this field and the next two), which is passed on to a switch that is armed meanwhile.
+   */
   readonly #holds = new Set<ReturnType<typeof every>>();
   #isHurried = false;
   #isFenced = false;
-  /** The resources for which the switch can't vouch, whatever their starts leave, and after what these have left. */
+  /**
+   * The resources whose stop the switch can't verify: because of their type (this map), or because of the processes
+   * that their latest start left (the next one).
+   */
   #unseen = new Map<string, Blindness>();
   readonly #unseenNow = new Map<string, Blindness>();
-  /** True if the others would believe a release, and the last thing that an operator was told about it. */
+  /** True if the other servers would accept a release. The next field holds what the journal last reported about it. */
   #releases = false;
   #toldSight: string | undefined;
-  /** The time at which the switch fires unless it hears more, on the clock of `performance.now()`. */
+  /** The time at which the switch fires unless it gets an update, on the clock of `performance.now()`. */
   #firesMs = -Infinity;
-  /** The stall that a hold tolerates beyond `pauseMs`. */
+  /** The stall that is tolerated beyond `pauseMs` while the switch is held off. */
   #patienceMs = 0;
   /**
-   * The action that is in flight. The next one waits for it, so that no switch is ever started beside another and
+   * The operation in flight. The next one waits for it, so that no switch is ever started alongside another and then
    * forgotten.
    */
   #doing: Promise<void> = Promise.resolve();
@@ -170,7 +188,7 @@ export class GroupSwitch {
     return this.#fired !== null && this.#fired === (this.#armed ?? this.#fired);
   }
 
-  /** The end of the latest switch, if that has fired. */
+  /** Resolves when the latest switch exits; undefined unless it has fired. */
   get firing(): Promise<void> | undefined {
     return this.hasFired ? this.#fired!.ended : undefined;
   }
@@ -189,7 +207,7 @@ export class GroupSwitch {
     });
   }
 
-  /** Lets the switch go by the lease again after an emergency stop. Replaces one that has fired. */
+  /** Makes the switch follow the lease again after self-fencing. Replaces one that has fired. */
   confirm(signal: AbortSignal): Promise<void> {
     this.#calm();
     return this.#next(async () => {
@@ -197,14 +215,14 @@ export class GroupSwitch {
     });
   }
 
-  /** Replaces an armed switch by one with the present times and servers. The group is never without one. */
+  /** Replaces an armed switch by one with the current timing and servers. The group is never without one. */
   renew(signal: AbortSignal): Promise<void> {
     return this.#next(async () => {
       if (this.#armed !== null && this.#armed !== this.#fired) await this.#replace(signal);
     });
   }
 
-  /** Leaves the switch to the next agent. Returns undefined if it does not wait for that. */
+  /** Hands the switch over to the next agent. Returns undefined if the switch can't wait for that agent. */
   async bequeath(): Promise<WaitingSwitch | undefined> {
     await this.#doing;
     const armed = this.#armed;
@@ -214,12 +232,12 @@ export class GroupSwitch {
     const [nowMs, leftMs, timing] = [uptimeMs(), this.contexts.leaseLeftMs(this.group.name), this.timing()];
     const firesMs = nowMs + switchWaitsMs(leftMs, timing);
     armed.deadline?.(this.#deadlineOf(armed, leftMs));
-    // The switch rounds down, and must not fire before the time in the note.
+    // The switch rounds down, and must not fire before the time that is recorded for the next agent.
     if (!await armed.detach(firesMs + TICK_MS)) return undefined;
     return { pid: armed.pid, firesMs, fencedMs: nowMs + leftMs + timing.pauseMs + timing.stopMs };
   }
 
-  /** Goes on with the switch of the previous agent, until {@linkcode renew} replaces it. */
+  /** Takes over the previous agent's switch, until {@linkcode renew} replaces it. */
   inherit(armed: InheritedSwitch): void {
     this.#armed = armed;
     this.#noticeFiring(armed).catch(() => {});
@@ -245,15 +263,15 @@ export class GroupSwitch {
   }
 
   /**
-   * Returns whether the switch has fired and found the whole group down. It writes that into its file, which the arming
-   * of the next one replaces. Never rejects, but waits for the disk.
+   * Returns whether the switch has fired and found the whole group down. The switch records that in its PID file, which
+   * is overwritten when the next one is armed. Never rejects, but waits for the disk.
    */
   async hasStopped(signal: AbortSignal): Promise<boolean> {
     const { group: { name, mirrored }, extras: { switches } } = this;
     return switches !== undefined && this.#unseen.size === 0 && !mirrored && await switches.outlived(name, 0, signal);
   }
 
-  /** Tells the switch how long the lease lasts now. */
+  /** Sends the switch the remaining time of the lease. */
   live(): void {
     const { pauseMs } = this.#timing;
     const [armed, leftMs, newsMs] = [this.#armed, this.contexts.leaseLeftMs(this.group.name), pauseMs * SWITCH_NEWS];
@@ -264,7 +282,7 @@ export class GroupSwitch {
       if (armed === this.#fired) void this.extras.switches?.postpone(this.group.name, armed.pid, ms);
       else armed.deadline?.(ms);
     }
-    // A deadline goes with the word about its lease.
+    // A new deadline is always accompanied by the lease from which it derives.
     this.#sendLease(leftMs + pauseMs, isNews ? 0 : newsMs);
   }
 
@@ -274,7 +292,10 @@ export class GroupSwitch {
       : deadlineMs(leaseLeftMs, this.timing());
   }
 
-  /** Notes that the agent ends the machine. The last resort must not turn a reboot into a shutdown, or the reverse. */
+  /**
+   * Notes that the agent is shutting down or rebooting the machine. The last resort must not turn a reboot into a
+   * shutdown, or the reverse.
+   */
   async machineEnds(action: "shutdown" | "reboot"): Promise<void> {
     if (action !== (this.extras.emergencyStop ?? "shutdown")) await this.#armed?.yieldWays?.();
   }
@@ -292,19 +313,22 @@ export class GroupSwitch {
     if (index >= 0 && this.#armed?.excuse) await atMost(PIPE_MS, this.#armed.excuse(index, this.#down.has(resource)));
   }
 
-  /** True if it matters what the start of a resource leaves, because the switch might release the group. */
+  /**
+   * Returns whether the processes that a resource's start leaves must be inspected, because the switch might send a
+   * release.
+   */
   wantsMembers(resource: ResourceConfig): boolean {
     const { programs, probed } = traitsOf(resource, this.contexts.server);
     return this.#releases && this.#unseen.size === 0 && programs === true && !probed;
   }
 
-  /** Notes why Baton does not see what the start of a resource has left, or that it does. */
+  /** Notes why Baton can't track the processes that a resource's start has left, or (undefined) that it can. */
   started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
     if (blindness) this.#unseenNow.set(name, blindness);
     else this.#unseenNow.delete(name);
   }
 
-  /** Tells an operator whether the switch would release the group that is up now, unless that is known. */
+  /** Logs whether the switch would send a release for the running group, unless that was already logged. */
   tellSight(): void {
     const [resource, why] = [...this.#unseen, ...this.#unseenNow][0] ?? [];
     const sight = `${resource} ${why?.kind}`;
@@ -316,7 +340,10 @@ export class GroupSwitch {
     );
   }
 
-  /** Says whether the group is up with nothing in flight. Resolves when the switch will know that. */
+  /**
+   * Informs the switch whether the group is up with nothing in flight, which a release requires. Resolves when the
+   * switch will know that.
+   */
   settle(isQuiet: boolean): Promise<unknown> {
     const settled = isQuiet && this.#unseenNow.size === 0;
     if (!this.#armed || !this.#sealed || settled === this.#settled) return this.#told;
@@ -324,7 +351,7 @@ export class GroupSwitch {
     return this.#told = atMost(PIPE_MS, this.#armed.settle(settled));
   }
 
-  /** Gives the switch a new release if the others would not believe the old one any more. */
+  /** Gives the switch a new release if the other servers would no longer accept the old one. */
   reseal(): void {
     const [sealed, { releases, mark }] = [this.#sealed, this.extras];
     if (!sealed || !releases || !mark || performance.now() - sealed.lookedMs < RESEAL_MS) return;
@@ -336,7 +363,7 @@ export class GroupSwitch {
   }
 
   /**
-   * Keeps the switch off for as long as the agent runs and stops everything itself. Returns a function that ends this.
+   * Holds the switch off while the agent is running and self-fences the group. Returns a function that ends the hold.
    */
   hold(): () => void {
     const { pauseMs } = this.#timing;
@@ -363,19 +390,22 @@ export class GroupSwitch {
     this.#armed?.fenced?.();
   }
 
-  /** Reports that the freeze is confirmed, so that a short stall of the agent does not kill the service. */
+  /**
+   * Reports that the processes are confirmed to be paused, so that a short stall of the agent does not kill the
+   * service.
+   */
   paused(): void {
     this.#patienceMs = this.#timing.leaseMs ?? 0;
     this.#sendLease(this.#timing.pauseMs + this.#patienceMs, 0);
   }
 
   /**
-   * Takes back the hurry of {@linkcode hold} and {@linkcode fenced}, and lets the switch go by the lease again. Returns
-   * false if it has fired or is due: the group must not be thawed then.
+   * Undoes the effects of {@linkcode hold} and {@linkcode fenced}, so that the switch follows the lease again. Returns
+   * false if it has fired or is due to: the group must not be resumed then.
    */
   resume(): boolean {
     if (this.hasFired || (Number.isFinite(this.#firesMs) && performance.now() >= this.#firesMs)) return false;
-    // The lease may end before the patience of the pause would.
+    // The lease may expire earlier than the extended hold of the pause would.
     this.#firesMs = -Infinity;
     this.#calm();
     return true;
@@ -388,7 +418,7 @@ export class GroupSwitch {
     this.#armed?.calm?.();
   }
 
-  /** Disarms the switch if it is armed, also by an order that is still in flight. */
+  /** Disarms the switch, including one that an operation in flight is still arming. */
   disarm(): Promise<void> {
     return this.#next(async () => {
       this.#needed.abort();
@@ -416,14 +446,14 @@ export class GroupSwitch {
     this.live();
     if (before instanceof InheritedSwitch && !before.dismiss()) this.extras.fired?.();
     this.#watch(armed, plan, this.#needed.signal).catch(() => {});
-    // This may fail, and the switch stays armed all the same.
+    // If this fails, the switch still stays armed.
     await Promise.all([
       ...[...this.#down].map((name) => this.#excuse(name)),
       this.extras.switches?.add(this.group.name, armed.pid),
     ]);
   }
 
-  /** Reports a switch that fires. Resolves with false if it has ended without that. */
+  /** Reports when the switch fires. Resolves with false if it has exited without firing. */
   async #noticeFiring(armed: DeadMansSwitch): Promise<boolean> {
     const fired = await armed.fired;
     if (fired && this.#armed === armed) {
@@ -436,7 +466,7 @@ export class GroupSwitch {
     return fired;
   }
 
-  /** Arms a new switch when somebody has killed this one, and reports one that has fired. */
+  /** Arms a new switch if this one is killed, and reports if it fires. */
   async #watch(armed: DeadMansSwitch, plan: SwitchPlan, needed: AbortSignal): Promise<void> {
     const fired = await this.#noticeFiring(armed);
     await armed.ended;
@@ -477,7 +507,8 @@ export class GroupSwitch {
   }
 
   /**
-   * Returns the plan of the switch: the commands of the resources from the last to the first, and the times for them.
+   * Returns the plan that the switch executes when it fires: the resources' stop commands in reverse order, and their
+   * time budgets.
    */
   async #plan(signal: AbortSignal): Promise<SwitchPlan> {
     const { name, resources } = this.group;
@@ -499,7 +530,8 @@ export class GroupSwitch {
     const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, probes) : undefined;
     this.#releases = sealed !== undefined;
     this.#planned = releases?.edition(name);
-    // A drop-in without `guard` is not counted: earlier releases have started its group with these times.
+    // The stop command of a drop-in without `guard` (the one with `input`) is not counted, because earlier releases
+    // started its group with this timing.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
     const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, emergencyStop);
@@ -543,7 +575,7 @@ export class GroupSwitch {
     };
   }
 
-  /** Returns the last resort of the switch. A group that no other server can have needs none. */
+  /** Returns the last resort of the switch. A group that no other server can run needs none. */
   #lastResort(): SwitchPlan["lastResort"] {
     const { emergencyStop: action = "shutdown", mayEndMachine, switches } = this.extras;
     const { name, servers } = this.group;
@@ -557,20 +589,22 @@ export class GroupSwitch {
   }
 }
 
-// Gives a dead man's switch the release that it sends when the agent has died and the group is down.
-// `core/cluster/votes/switch_release.ts` explains why the others may believe it.
+// The release is the message that the switch sends when the agent has died and the group is down.
+// `core/cluster/votes/switch_release.ts` explains why the other servers may trust it.
 
 type Release = NonNullable<SwitchPlan["release"]>;
 
-/** The agent's side of releases. */
+/** The agent's functions for signing releases. */
 export interface ReleaseParts {
-  /** Returns the release of a group under its present epoch; none if the others would ignore it. */
+  /**
+   * Returns the signed release packets of a group for its current epoch; none if the other servers would ignore them.
+   */
   seal(group: string): ReleasePacket[];
-  /** Returns a text that changes when a release has to be sealed anew: with the epoch, or with a key. */
+  /** Returns a text that changes whenever the release must be signed again: with the epoch, or with a key. */
   edition(group: string): string;
 }
 
-/** Returns the release of a group; undefined if the others would ignore it. */
+/** Returns the release of a group; undefined if the other servers would ignore it. */
 function releaseOf(
   { name, resources }: GroupConfig,
   { server, mark }: { server: string; mark: string },
@@ -586,7 +620,9 @@ function releaseOf(
   };
 }
 
-/** Returns a release that is sent only if these commands succeed. They are no part of what is sealed anew. */
+/**
+ * Returns a release that is sent only if the `checks` commands succeed. They are not replaced when it is signed again.
+ */
 function withChecks(release: Release, checks: readonly (readonly string[])[]): Release {
   return checks.length === 0 ? release : { ...release, command: [...release.command, JSON.stringify(checks)] };
 }

@@ -1,13 +1,14 @@
 /**
- * Remembers as what the frozen groups of this server were started, for as long as they go on without an agent. An agent
- * that starts with another `cluster.yaml` would look for other resources, and could never stop the ones that run.
+ * Records the resource definitions of the groups that are frozen on this server (`baton freeze`), because such a group
+ * keeps running without an agent. An agent that started with a different `cluster.yaml` would look for other resources,
+ * and could never stop the ones that are running. It therefore refuses to start.
  *
- * Only what the user wrote counts: the names and types of the resources, and each option that the file had at the
- * freeze or has now. So a type may gain options and defaults meanwhile.
+ * Only what the user wrote is compared: the names and types of the resources, and each option that `cluster.yaml` set
+ * at the time of the freeze or sets now. So a resource type may gain options and defaults meanwhile.
  *
- * A group has two files. `frozen.NAME.digest` is the one that 0.1.0 reads and writes, and `frozen.NAME.json` has the
- * options one by one. 0.1.0 leaves the second one behind when it thaws the group, so that counts only beside the digest
- * that it names.
+ * Each group has two files. Release 0.1.0 reads and writes only `frozen.NAME.digest`; `frozen.NAME.json` lists the
+ * options one by one. 0.1.0 leaves the JSON file behind when it thaws the group, so that file is valid only together
+ * with the digest that it names.
  *
  * @module
  */
@@ -30,9 +31,9 @@ const definitionSchema = z.object({
   resources: z.array(z.object({
     name: z.string(),
     type: z.string(),
-    /** A digest of each value, because it may be a secret. Null on a server that does not carry the group. */
+    /** A digest of each value, because it may be a secret. Null on a server that can't run the group. */
     options: z.nullable(z.record(z.string(), z.string())),
-    /** The options that are no defaults. */
+    /** The options that the user set explicitly. */
     written: z.array(z.string()),
   })),
 });
@@ -40,14 +41,14 @@ const definitionSchema = z.object({
 /** The resources that a server has active while a group is online there. */
 type Definition = z.infer<typeof definitionSchema>;
 
-/** The frozen groups of one server, with their files in the state folder. */
+/** The frozen groups of one server, with their files in the state directory. */
 export class FrozenDefinitions {
-  /** The latest change. The next one waits for it, so that a slow one undoes nothing later. */
+  /** The latest file operation. The next one waits for it, so that a slow one can't undo a later one. */
   #changed: Promise<unknown> = Promise.resolve();
 
   constructor(private readonly dir: string, private readonly server: string) {}
 
-  /** Notes what runs. Rejects if the disk does not take it in time. */
+  /** Records the group's definition. Rejects if the write does not finish in time. */
   async save(group: GroupConfig): Promise<void> {
     const written = this.#next(async () => {
       const definition = await definitionOf(group, this.server);
@@ -61,13 +62,16 @@ export class FrozenDefinitions {
     await written;
   }
 
-  /** Removes the note of a group that is not frozen here any more. Never rejects. */
+  /** Removes the record of a group that is no longer frozen here. Never rejects. */
   async forget(group: Pick<GroupConfig, "name">): Promise<void> {
     const paths = [this.#path(group, "digest"), this.#path(group, "json")];
     await atMost(DISK_MS, this.#next(() => Promise.allSettled(paths.map((path) => Deno.remove(path)))));
   }
 
-  /** Throws a {@linkcode StateError} if a group that may still run was started as something else than `config` says. */
+  /**
+   * Throws a {@linkcode StateError} if a group that may still be running was started with a definition that differs
+   * from `config`.
+   */
   async check({ groups }: Pick<ClusterConfig, "groups">, adopts: (group: string) => boolean): Promise<void> {
     for (const group of groups.filter(({ name }) => adopts(name))) {
       const digest = await Deno.readTextFile(this.#path(group, "digest")).catch(() => undefined);
@@ -117,7 +121,7 @@ async function digestsOf(options: Readonly<Record<string, unknown>>): Promise<Re
   return Object.fromEntries(await Promise.all(digests));
 }
 
-/** Returns whether both have the same resources, and the same value of each option that one of the files has. */
+/** Returns whether both have the same resources, and the same value for each option that either sets explicitly. */
 function isWrittenAlike(before: Definition, after: Definition): boolean {
   return before.resources.length === after.resources.length && before.resources.every((was, index) => {
     const is = after.resources[index]!;

@@ -1,24 +1,25 @@
 /**
- * Lets the sweeps of many groups look for their processes at the same moment, so that they share one scan of the
- * machine (`core/base/shared_read.ts`).
+ * A barrier for startup cleanups, in which a new agent stops what the previous one left running. It makes the cleanups
+ * of many groups search for their processes at the same moment, so that they share one scan of the machine
+ * (`core/base/shared_read.ts`).
  *
- * Without it the scans follow each other until the last stop command has ended. They have the agent's priority, so on a
- * busy machine they take the processor from these very commands.
+ * Without it, scans would run back to back until the last stop command has ended. They run at the agent's raised
+ * priority, so on a busy machine they would take the CPU from those very commands.
  *
  * @module
  */
 import { later } from "../../base/callbacks.ts";
 
-/** The longest wait for each other sweep, in milliseconds. A slow stop command holds up other groups only this long. */
+/** The longest wait for each other cleanup. A slow stop command delays other groups only this long. */
 const PER_SWEEP_MS = 30;
 
-/** The sweeps of one agent. */
+/** The barrier that all startup cleanups of one agent share. */
 export class Gathering {
   #running = 0;
   readonly #waiting: (() => void)[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
 
-  /** Runs a sweep for which the others wait. */
+  /** Runs a cleanup as a participant of the barrier. */
   async during<T>(sweep: () => Promise<T>): Promise<T> {
     this.#running += 1;
     try {
@@ -29,7 +30,7 @@ export class Gathering {
     }
   }
 
-  /** Resolves when all sweeps that run have come here, or the first has waited long enough. */
+  /** Resolves when all running cleanups have arrived, or the first one has waited long enough. */
   arrive(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     if (this.#waiting.push(resolve) >= this.#running) this.#release();

@@ -1,8 +1,10 @@
 /**
- * Fences the services and addresses of one group at once, holds them paused, and resumes them.
+ * Fences one group on this server instantly, that is, makes it unable to act: removes its addresses, and pauses (with
+ * the cgroup freezer) or kills its services. Also resumes a paused group. A `ServiceFence` is the operating system's
+ * handle for pausing or killing one service.
  *
- * Fencing and resuming are synchronous. They only change kernel memory, and nothing can come between the check of the
- * lease and the thaw. A thread pool would be no help: disks that hang can fill it.
+ * Fencing and resuming are synchronous. They only change kernel memory, and nothing can come between checking the lease
+ * and resuming the processes. A thread pool would not help, because hung disks can fill it.
  *
  * @module
  */
@@ -16,15 +18,18 @@ import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { messageOf } from "../fault_text.ts";
 
-/** A restored address is announced this often, and this far apart: a neighbor may miss one announcement. */
+/** A restored address is announced this many times, at this interval: a neighbor may miss one announcement. */
 const [ANNOUNCEMENTS, ANNOUNCE_MS] = [3, 200];
 
-/** An obstacle that lasts this long has been seen twice, because a healthy unit is examined every 30 s. */
+/** A reason not to pause a unit that lasts this long has been observed twice: a healthy unit is examined every 30 s. */
 const LASTING_MS = 40_000;
 
 const UNTRACKED = "Baton can't track all of the resource's processes";
 
-/** Returns the fence of a resource that its processes fence; undefined for others, and on a system without fences. */
+/**
+ * Returns the fence of a resource that is fenced by pausing or killing its processes; undefined for other resources,
+ * and on a system without such fences.
+ */
 export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?: string): ServiceFence | undefined {
   const { fencedBy, occupies } = traitsOf(resource, server);
   if (fencedBy !== "processes" || mark === undefined) return undefined;
@@ -33,8 +38,8 @@ export function fenceOf(resource: ResourceConfig, os: Os, server: string, mark?:
 }
 
 /**
- * Returns whether the clean-up commands of a killed service may run without a lease. They must not reach storage that
- * another server may use by then. A program before the service may have mounted some.
+ * Returns whether the cleanup commands of a killed service may run without a lease. They must not access storage that
+ * another server may be using by then. A program that starts before the service may have mounted such storage.
  */
 export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig, server: string): boolean {
   return resources.every((one, index) => {
@@ -46,9 +51,9 @@ export function mayCleanUp(resource: ResourceConfig, { resources }: GroupConfig,
 export class GroupFences {
   readonly #frozen = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
-  /** For each resource that has started: why Baton can't see all of its processes, if it can't. */
+  /** For each resource that has started: why Baton can't track all of its processes, or undefined if it can. */
   readonly #blindness = new Map<string, Blindness | undefined>();
-  /** The fences that worked after their start, and since when they have had an obstacle. */
+  /** The fences that could pause their service right after its start, and since when they no longer can. */
   readonly #watched = new Map<ResourceConfig, { fence: ServiceFence; sinceMs: number }>();
   #wasKilled = false;
 
@@ -63,7 +68,7 @@ export class GroupFences {
     return fenceOf(resource, this.os, this.server, this.mark);
   }
 
-  /** Notes that a resource is about to start. Whatever an earlier pause has left is void. */
+  /** Notes that a resource is about to start, and discards the state of any earlier pause. */
   starting({ name }: ResourceConfig): void {
     this.#blindness.delete(name);
     for (const one of this.#watched.keys()) if (one.name === name) this.#watched.delete(one);
@@ -79,7 +84,10 @@ export class GroupFences {
     else if (fence && fence.unpausable === undefined) this.#watched.set(resource, { fence, sinceMs: Infinity });
   }
 
-  /** Returns, once, a resource that could be paused after its start and has lastingly ceased to be. */
+  /**
+   * Returns a resource that could be paused after its start, but has been unpausable for some time now. Returns each
+   * only once.
+   */
   lateObstacle(): { resource: ResourceConfig; why: string } | undefined {
     for (const [resource, watch] of this.#watched) {
       const { unpausable: why, isSteady } = watch.fence;
@@ -91,7 +99,7 @@ export class GroupFences {
     return undefined;
   }
 
-  /** Returns whether a resource has started, and has no processes that Baton can't see. */
+  /** Returns whether a resource has started, and Baton tracks all of its processes. */
   sees({ name }: Pick<ResourceConfig, "name">): boolean {
     return this.#blindness.has(name) && this.#blindness.get(name) === undefined;
   }
@@ -107,7 +115,7 @@ export class GroupFences {
     return fence ? fence.unpausable : "pausing a service is not supported on this operating system";
   }
 
-  /** Returns the running services that can't be paused, although the configuration says that their group is. */
+  /** Returns the running services that can't be paused, although their group is configured to pause. */
   troubles(): Trouble[] {
     const { name: group, maxPauseMs, resources, servers } = this.group();
     if (maxPauseMs === undefined || servers.length < 2) return [];
@@ -119,7 +127,10 @@ export class GroupFences {
     });
   }
 
-  /** Returns why the resource is not fenced afterwards; undefined if it is. `isLeased`: no other server has the group. */
+  /**
+   * Fences a resource (`freeze` pauses its processes). Returns why that failed, or undefined on success. `isLeased`:
+   * this server still holds the lease, so no other server runs the group.
+   */
   fence(resource: ResourceConfig, how: "remove" | "freeze" | "kill", isLeased = false): string | undefined {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
@@ -149,13 +160,13 @@ export class GroupFences {
     return undefined;
   }
 
-  /** The services that a pause has frozen. */
+  /** The services that are paused. */
   get frozen(): ServiceFence[] {
     return [...this.#frozen];
   }
 
   /**
-   * Restores the addresses, then thaws the services. Throws if that fails. Returns a function that announces the
+   * Restores the addresses, then resumes the services. Throws if that fails. Returns a function that announces the
    * addresses: during the pause, the neighbors' requests for them went unanswered.
    */
   resume(): (signal: AbortSignal) => Promise<void> {

@@ -1,6 +1,10 @@
 /**
- * Carries out the engine's orders for one group, one at a time. A new order aborts the one before it and waits for its
- * end. Only the latest order is answered.
+ * Executes the engine's orders for one group on this server: start a resource, stop a resource, self-fence, or resume
+ * after a pause. Orders run one at a time. A new order aborts the previous one and waits for it to end. Only the result
+ * of the latest order is reported to the engine.
+ *
+ * This file also keeps the group's dead man's switch ("the switch") up to date. That is a separate process that stops
+ * the group if the agent dies or hangs, and may then *release* the group to the other servers (`dead_mans_switch.ts`).
  *
  * @module
  */
@@ -44,37 +48,37 @@ export type GroupOrder = Extract<Command, { do: "activate" | "deactivate" | "eme
 type Activation = Extract<GroupOrder, { do: "activate" }>;
 type Deactivation = Extract<GroupOrder, { do: "deactivate" }>;
 
-/** The time for a look at the members of a resource that has started, in milliseconds. */
+/** The timeout for listing the processes of a resource that has started. */
 const LOOK_MS = 15_000;
-/** The time for preparing the fence of a service, which may include a reload of systemd, in milliseconds. */
+/** The timeout for preparing to pause or kill a service, which may include a reload of systemd. */
 const REFRESH_MS = 30_000;
 
-/** The time for arming the dead man's switch of a group that is up, and for taking it back, in milliseconds. */
+/** The timeout for arming or disarming the dead man's switch of a group that is up. */
 const GUARD_TIMEOUT_MS = 10_000;
 
-/** The pause before another try to replace the switch of the previous agent, in milliseconds. */
+/** The delay before the next attempt to replace the previous agent's switch. */
 const REPLACE_AGAIN_MS = 1_000;
 
-/** The optional parts of a group's orders. */
+/** The optional dependencies of {@linkcode GroupOrders}. */
 export interface GroupOrdersExtras extends SwitchExtras {
-  /** Remembers what runs while the group is frozen, for the agent's successor. */
+  /** Records the definition of a frozen group, for the next agent. */
   frozen?: Pick<FrozenDefinitions, "save" | "forget">;
-  /** Resets the machine if nobody watches the lease any more. */
+  /** Resets the machine if the agent stops checking the lease. */
   watchdog?: Watchdog;
-  /** Returns whether a monitor has scripts, which may leave processes that no pause reaches. */
+  /** Returns whether a monitor has scripts, which may leave processes that can't be paused. */
   hasRecoveryScripts?(): boolean;
   /** Returns whether another server could take the group over now. */
   hasStandby?(): boolean;
-  /** Returns how many resources stay up during the present restart. */
+  /** Returns how many resources stay up during the current restart. */
   staysUp?(): number;
   /** Returns the port of a resource's check, if that check may pass before the start has ended. */
   readyPort?(resource: ResourceConfig): number | undefined;
-  /** The sweeps of all groups. */
+  /** Lets the startup cleanups of all groups share one process scan. */
   sweeps?: Gathering;
   sweepQueue?: SweepQueue;
 }
 
-/** Carries out the orders of one group. */
+/** Executes the orders of one group. */
 export class GroupOrders {
   readonly #guard: GroupSwitch;
   readonly #inFlight = new InFlight();
@@ -86,9 +90,9 @@ export class GroupOrders {
   readonly #stops: GroupStops;
   /** The resources that are known to be down. */
   readonly #down = new Set<string>();
-  /** Ends the hold on the switch, which lasts for as long as the group is being fenced or is fenced. */
+  /** Stops holding the switch off. The hold lasts while the group is being fenced or is fenced. */
   #letGo = (): void => {};
-  /** The resources whose stop fails while nothing runs, once an operator was told. */
+  /** The resources whose stop command fails when nothing is running, once that has been logged. */
   readonly #excused = new Set<string>();
   /** The resources whose starts this agent has watched. */
   readonly #started = new Set<string>();
@@ -97,7 +101,7 @@ export class GroupOrders {
   #up = false;
   /** The same, but a start may be unfinished. */
   #isRaised = false;
-  /** Aborts at the next order that is no start. */
+  /** Aborts at the next order that is not a start. */
   #rising = new AbortController();
   /** True if the group came up while its lease lasted, and so before its switch could fire; until the next start. */
   #upInTime = false;
@@ -105,15 +109,15 @@ export class GroupOrders {
   /** Each aborts a repair that is in flight. */
   readonly #repairs = new Set<AbortController>();
   #idle: Promise<unknown> = Promise.resolve();
-  /** The work after self-fencing or a resume for which the answer does not wait. */
+  /** The work after self-fencing or a resume that continues after the result is reported. */
   #afterwards: Promise<void> = Promise.resolve();
-  /** The search for processes of a group that is down, for which no answer waits. */
+  /** The background search for leftover processes of a group that is down. */
   #looking: Promise<void> = Promise.resolve();
 
   constructor(
     private group: GroupConfig,
     private readonly contexts: Contexts,
-    /** Returns the times of the group under its present lease. */
+    /** Returns the group's timing under its current lease. */
     private readonly timing: () => StopTiming,
     private readonly answer: (event: Event) => void,
     private readonly extras: GroupOrdersExtras = {},
@@ -142,10 +146,7 @@ export class GroupOrders {
     });
   }
 
-  /**
-   * Tells the dead man's switch that the agent runs, and how long the lease lasts. This is cheap, and called at every
-   * step.
-   */
+  /** Sends the dead man's switch the remaining time of the lease. This is cheap, and called after every step. */
   live(): void {
     if (!this.#guard.isArmed) return;
     this.#guard.live();
@@ -159,7 +160,9 @@ export class GroupOrders {
     if (late) soon("a shorter lease", () => this.#keepStopTime(late.resource, { kind: "unpausable", why: late.why }));
   }
 
-  /** Probes for the addresses, which the old server has just removed. Routes have to wait for the lease. */
+  /**
+   * Probes early whether the addresses that the old server has just removed are free. Routes must wait for the lease.
+   */
   probeEarly(): void {
     for (const address of firstPreactivated(this.group)) {
       if (this.#stops.planned(address).fencedBy !== "address") continue;
@@ -167,25 +170,27 @@ export class GroupOrders {
     }
   }
 
-  /** Tells the dead man's switch how the agent is about to end the machine. */
+  /** Informs the dead man's switch that the agent is about to shut down or reboot the machine. */
   machineEnds(action: "shutdown" | "reboot"): Promise<void> {
     return this.#guard.machineEnds(action);
   }
 
-  /** Goes on with other options of the same resources. Only for a group that is down. */
+  /** Applies new options to the same resources. Only for a group that is down. */
   change(group: GroupConfig): void {
     this.group = group;
     if (group.resources.every(({ name }) => this.#down.has(name))) this.#policies.renew();
     this.#guard.change(group);
   }
 
-  /** Takes the right to be the latest order. Called when the order is given, before anything is awaited. */
+  /**
+   * Returns a ticket that marks a new order as the latest. Called when the order is issued, before anything is awaited.
+   */
   ticket(): number {
     this.#up = this.#isRaised = false;
     return ++this.#ticket;
   }
 
-  /** Carries the order out unless a later one has been given meanwhile. */
+  /** Executes the order, unless a later one has been issued meanwhile. */
   async carryOut(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const later = new DOMException("superseded by a newer operation on the group", "AbortError");
@@ -209,9 +214,9 @@ export class GroupOrders {
     let done = () => {};
     this.#idle = Promise.all([before, new Promise<void>((resolve) => done = resolve)]);
     try {
-      // The switch must not release the group while an order may have a change in the cloud on its way.
+      // The switch must not release the group while an order may have a cloud change in flight.
       const unsettled = this.#guard.settle(false);
-      // Self-fencing waits neither for the aborted order nor for the switch: in the cloud it only gives things back.
+      // Self-fencing waits neither for the aborted order nor for the switch: in the cloud, it only releases resources.
       if (order.do !== "emergency-stop") await Promise.all([before, unsettled]);
       if (ticket !== this.#ticket) return;
       const rising = this.#rising.signal;
@@ -239,8 +244,8 @@ export class GroupOrders {
   }
 
   /**
-   * Removes what a predecessor of this process may have left. `mayBeUp`: nothing says that the group has been down here
-   * since it was last up.
+   * Runs the startup cleanup, which stops what a previous agent may have left running. `mayBeUp`: there is no evidence
+   * that the group has been down here since it was last up.
    */
   async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayCarry) return undefined;
@@ -279,7 +284,7 @@ export class GroupOrders {
       within.throwIfAborted();
       await resource.plugin.repair!.run(this.#context(resource, within));
     }).finally(() => this.#repairs.delete(repair));
-    // Self-fencing gives such an address back, and has to do so again after a late call.
+    // Self-fencing releases such an address, and must release it again if this call completes late.
     if (resource.plugin.cloudOnly) this.#inFlight.track(name, work);
     this.#idle = Promise.allSettled([this.#idle, work]).then(() => {});
     await work;
@@ -319,7 +324,7 @@ export class GroupOrders {
     }
   }
 
-  /** Ends the work that is in flight, and the dead man's switch. Only for a group that is down. */
+  /** Aborts the work in flight, and waits for it to end. It does not disarm the dead man's switch. */
   async close(): Promise<void> {
     this.#ticket += 1;
     this.#policies.forget();
@@ -337,8 +342,8 @@ export class GroupOrders {
   }
 
   /**
-   * Arms or disarms the dead man's switch, and the watchdog, of a group that is up. Only arming is answered. The group
-   * has no other order meanwhile; one that comes ends the arming.
+   * Arms or disarms the dead man's switch and the watchdog of a group that is up, for a thaw or a freeze. Only the
+   * result of arming is reported. The group has no other order meanwhile; a new one aborts the arming.
    */
   async guard(armed: boolean): Promise<void> {
     const { name } = this.group;
@@ -392,7 +397,7 @@ export class GroupOrders {
     return this.#guard.isArmed;
   }
 
-  /** Leaves the running group to the next agent. */
+  /** Hands the running group over to the next agent. */
   bequeath(): Promise<WaitingSwitch | undefined> {
     return this.#guard.bequeath();
   }
@@ -416,7 +421,7 @@ export class GroupOrders {
     this.#cameUp();
   }
 
-  /** Replaces the dead man's switch by one with the present times and servers. Returns why that has failed. */
+  /** Replaces the dead man's switch by one with the current timing and servers. Returns the failure, if any. */
   async renew(signal = this.#current.signal): Promise<Failure | undefined> {
     try {
       await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.renew(within));
@@ -426,7 +431,7 @@ export class GroupOrders {
     }
   }
 
-  /** Gives the switch the present times of the group, and answers. */
+  /** Gives the switch the group's current timing, and reports the result to the engine. */
   async retime(request: number): Promise<void> {
     const failure = await this.renew();
     this.answer({ type: "retimed", group: this.group.name, request, ...(failure ? { failure } : {}) });
@@ -474,7 +479,10 @@ export class GroupOrders {
       : { event: { type: "activated", group, resource, epoch, ...defined({ failure: outcome }) } };
   }
 
-  /** Lets the switch go by the lease again. The stop goes on without one: it only takes things down. */
+  /**
+   * Makes the switch follow the lease again. If that fails, the stop continues without a switch, because it only takes
+   * things down.
+   */
   async #confirm(signal: AbortSignal): Promise<void> {
     try {
       await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.confirm(within));
@@ -486,8 +494,8 @@ export class GroupOrders {
   }
 
   /**
-   * Returns a function that tells the switch, and the engine, whether Baton sees what the start of a resource has left.
-   * Neither ever rejects.
+   * Prepares process tracking before a resource starts. Returns a function to call after the start, which reports to
+   * the switch and the engine whether Baton can track all processes that the start has left. Neither ever rejects.
    */
   async #watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<void>> {
     const { fencedBy, programs } = this.#stops.planned(resource);
@@ -495,7 +503,7 @@ export class GroupOrders {
     this.#policies.allow();
     if (fencedBy !== "processes" && !programs) return () => Promise.resolve();
     const fence = this.#fences.of(resource);
-    // A fence that could not be refreshed says so when it is needed.
+    // A failed refresh is reported when the fence is used.
     const refresh = (stage: "starting" | "running") =>
       fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
     const isUnit = this.#members.isUnit(resource);
@@ -520,10 +528,14 @@ export class GroupOrders {
     };
   }
 
-  /** Gives up the long lease if a service has turned out to need the stop time. */
+  /**
+   * A group that can be killed or paused at once gets a longer lease in place of stop time. Gives that lease up if a
+   * service turns out to need the stop time after all.
+   */
   #keepStopTime(resource: ResourceConfig, unseen: Blindness | undefined): void {
     const { killsFirst, stopTimeMs } = this.timing();
-    // Only addresses and services have commands that kill them at once. Other groups need the pause for the long lease.
+    // Only addresses and services have commands that kill them at once. Other groups must be pausable to keep the long
+    // lease.
     const why = this.#plan().every((one) => isKilledAtOnce(one) && !one.programs)
       ? undefined
       : this.#fences.unpausable(resource);
@@ -591,10 +603,11 @@ export class GroupOrders {
       if (failure) return failureOf(failure.cause);
       await this.#note(resource.name, true);
       if (resource !== this.group.resources[0]) return undefined;
-      // The release follows, and the next active server must not be overtaken by a change from this one.
+      // The group is released next, and a late cloud change from this server must not override one from the next active
+      // server.
       await until(this.#overlaps.ended(), signal);
       this.#running.clear(new DOMException("the group is down", "AbortError"));
-      // The start of a restart follows at once, and need not wait for a new switch.
+      // In a restart, the start follows at once, and should not have to wait for a new switch.
       if (cause !== "recover") await this.disarm();
       this.#lookForLeftovers(signal);
       return undefined;
@@ -612,7 +625,7 @@ export class GroupOrders {
   }
 
   /**
-   * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it has.
+   * Kills a failed service whose last stop has timed out, in place of the default power action. Returns whether it did.
    * An operator's stop or move is not cut off, nor any stop on the last server, where no power action would follow.
    */
   #killHung(resource: ResourceConfig, { cause, attempt }: Deactivation): boolean {
@@ -625,8 +638,8 @@ export class GroupOrders {
   }
 
   /**
-   * Tidies up after a group that is down, and looks for processes that no resource has ended as its members. The search
-   * ends with `signal`, because the processes of a later order are no leftover processes.
+   * Removes the cgroups of a group that is down, and searches for processes that no resource's stop has terminated. The
+   * search ends with `signal`, because the processes of a later order are not leftovers.
    */
   #lookForLeftovers(signal: AbortSignal): void {
     const { mark, report } = this.extras;
@@ -641,10 +654,11 @@ export class GroupOrders {
   }
 
   /**
-   * Fences the group, and then holds it paused or cleans up.
+   * Fences the group, and then keeps it paused or cleans up.
    *
-   * An agent that has hung may find its group stopped by the switch. It says so at once, because a machine on which
-   * agents hang may be too slow to repeat the stop in time. The stop still runs, so that each type cleans up.
+   * An agent that has hung may find that the switch has already stopped its group. It reports that at once, because a
+   * machine on which agents hang may be too slow to repeat the stop in time. The stop still runs, so that each resource
+   * type cleans up.
    */
   async #selfFence(
     order: Extract<GroupOrder, { do: "emergency-stop" }>,
@@ -669,7 +683,7 @@ export class GroupOrders {
     const timing = this.timing();
     const stopped: string[] = [];
     const stopping = this.#stops.run({
-      // A graceful stop would thaw a paused service.
+      // A graceful stop would resume a paused service.
       mode: order.pause ? "pause" : this.#fences.frozen.length > 0 ? "kill" : selfFencingMode(timing),
       reason: "emergency-stop",
       resources: this.#plan(),
@@ -684,7 +698,7 @@ export class GroupOrders {
     await answered;
     if (signal.aborted) return failureOf(signal.reason);
     if (left.length > 0 && !isDown) {
-      // The next attempt must not fail because a stop that has succeeded finds nothing to stop.
+      // The next attempt must not fail merely because a resource that has already stopped has nothing left to stop.
       for (const resource of stopped) this.#down.add(resource);
       if (!isFenced) letGo();
       const messages = left.map(({ resource, message = "the stop did not complete within the time limit" }) =>
@@ -701,7 +715,7 @@ export class GroupOrders {
   /** Ends a pause. The switch and the watchdog guard the group again before anything of it runs. */
   async #resume(signal: AbortSignal): Promise<void> {
     const { name } = this.group;
-    // Somebody may have killed the switch during the pause.
+    // The switch may have been killed during the pause.
     if (!this.#guard.hasFired) await bounded(signal, GUARD_TIMEOUT_MS, (within) => this.#guard.arm(within));
     signal.throwIfAborted();
     if (!(this.contexts.leaseLeftMs(name) > 0)) {
@@ -719,8 +733,8 @@ export class GroupOrders {
   }
 
   /**
-   * True if this server may carry the group. On other servers the resources have no options, so nothing can be done for
-   * them, or could have been.
+   * True if the group is configured for this server. On other servers its resources have no options, so they can't be
+   * started or stopped there, and never were.
    */
   get #mayCarry(): boolean {
     return this.group.servers.includes(this.contexts.server);
@@ -736,7 +750,9 @@ export class GroupOrders {
     );
   }
 
-  /** Returns the context of a call. Every process that it starts carries the mark of the group and the resource. */
+  /**
+   * Returns the context of a plugin call. Every process that the call starts is marked with the group and the resource.
+   */
   #context(resource: ResourceConfig, signal: AbortSignal): PluginContext {
     const subject = {
       name: resource.name,

@@ -1,6 +1,10 @@
 /**
- * Prepares a group when an agent starts: removes what a predecessor may have left, or goes on with a frozen group that
- * runs; then warms up.
+ * Prepares a group when an agent starts:
+ *
+ * 1. Waits for the previous agent's dead man's switch, the separate process that stops the group when its agent dies.
+ * 2. Adopts a frozen group (`baton freeze`) that is still running. Otherwise runs the startup cleanup, which stops
+ *    whatever the previous agent may have left running.
+ * 3. Preloads what the resources need for a fast start.
  *
  * @module
  */
@@ -20,35 +24,38 @@ import type { Contexts } from "../contexts.ts";
 import type { GroupOrders } from "./group_orders.ts";
 import type { SwitchPidFiles } from "./switch_pid_files.ts";
 
-/** The time that a predecessor's dead man's switch gets in addition to what the timing gives it. */
+/** The time that the previous agent's switch gets in addition to what the timing allows. */
 const SWITCH_MARGIN_MS = 1_000;
-/** The time between two looks at whether the votes give that switch a later deadline. */
+/** The interval between checks of whether new votes allow that switch a later deadline. */
 const POSTPONE_MS = 50;
-/** The pause before another try, if the leftovers of a group could not be removed. */
+/** The delay before a failed startup cleanup is retried. */
 const SWEEP_AGAIN_MS = 5_000;
 
-/** The agent's side of a group start-up. */
+/** The parts of the agent that a group's startup uses. */
 export interface GroupStartupParts {
   switches: SwitchPidFiles;
   timing(): StopTiming;
-  /** Returns how long the votes for what this agent has sent still keep the group from others, in milliseconds. */
+  /**
+   * Returns how long the acknowledgements of this agent's heartbeats still keep other servers from taking the group, in
+   * milliseconds.
+   */
   leaseLeftMs(): number;
-  /** Returns whether the vote record names this server as the holder that has not released the group. */
+  /** Returns whether the persisted vote names this server as the group's holder, and the group is not released. */
   holds(): boolean;
-  /** Returns whether an operator has ended the sweeps. */
+  /** Returns whether an operator has called off the startup cleanup. */
   excused?(): boolean;
   /** Resolves with whether the machine has booted since the agent before this one. */
   booted: Promise<boolean>;
-  /** The stop time of a group without a long lease. */
+  /** The stop time of a group without a long lease (which a group gets if it can be killed at once). */
   usualStopMs?: number;
-  /** The `stopTime` of the file. */
+  /** The group's configured `stopTime`. */
   stopTimeMs?: number | undefined;
   resources: readonly Pick<ResourceConfig, "deactivateTimeoutMs">[];
   signal: AbortSignal;
   handle(event: Event): void;
   /** Absent: the group was not frozen here. */
   frozen?: {
-    /** Looks whether the group still runs. */
+    /** Checks whether the group is still running. */
     inspect(): Promise<Failure | undefined>;
     /** Returns whether the engine still waits for the result. */
     awaited(): boolean;
@@ -73,14 +80,14 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
 }
 
 /**
- * Waits for the switch of a predecessor, which would stop what this agent starts. Returns whether it has taken the
- * group down. Meanwhile it moves the deadline of that switch, as far as the votes allow: no other server begins before
- * the pause and the stop time have followed the end of the lease (`core/cluster/timing.ts`).
+ * Waits for the previous agent's switch, which would stop what this agent starts. Returns whether it has taken the
+ * group down. Meanwhile, postpones that switch's deadline as far as the votes allow: no other server starts the group
+ * until the tolerated stall and the stop time have passed after the lease expires (`core/cluster/timing.ts`).
  */
 async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<boolean> {
   const { switches, signal, resources } = parts;
   const startedMs = performance.now();
-  // The predecessor may have had the `stopTime` that this agent has no votes for, and all of its lease left.
+  // The previous agent may have had its whole lease left, and a `stopTime` for which this agent has no votes.
   const { leaseMs = 0, stopMs, stopTimeMs = 0, ...rest } = parts.timing();
   const timing = { ...rest, stopMs: stopMs - stopTimeMs + (parts.stopTimeMs ?? 0) };
   const ownMs = deadlineMs(leaseMs, timing) + overtimeMs(timing) * (2 + resources.length) + SWITCH_MARGIN_MS;
@@ -93,7 +100,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
       deadlineAtMs = nowMs + ms;
       await switches.postpone(group, pid, ms);
     }
-    // A switch that outlives its deadline and the timeouts of its clean-up hangs.
+    // A switch that outlives its deadline and the timeouts of its cleanup is hung.
     if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
       failsAtMs = nowMs + SWEEP_AGAIN_MS;
@@ -103,12 +110,12 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
     await switches.outlived(group, POSTPONE_MS, signal);
   }
   const isDown = await switches.outlived(group, 0, signal);
-  // The word of the switch stays for the next agent, in case that this one does not come to release the group.
+  // Keep the switch's record that the group is down for the next agent, in case this one never releases the group.
   if (!isDown && !signal.aborted) await switches.forget(group);
   return isDown;
 }
 
-/** Returns whether the group runs, so that the agent goes on with it, or is stopped by the engine already. */
+/** Returns true if no cleanup is needed: the group is running and adopted, or the engine is already stopping it. */
 async function adopt(
   group: string,
   { inspect, awaited }: NonNullable<GroupStartupParts["frozen"]>,
@@ -122,28 +129,29 @@ async function adopt(
   return !failure;
 }
 
-// Finds out whether a frozen group still runs that an earlier agent has left (`core/cluster/freeze/pins.ts`).
+// The following code finds out whether a frozen group that an earlier agent left is still running
+// (`core/cluster/freeze/pins.ts`).
 //
-// Nothing is assumed: each resource is looked at, by its type or by the monitors that have it as their target. If a
-// look can't find anything out, it is repeated for as long as the group is to be frozen, because the group runs on
-// without an agent, and a silent cloud is no reason to stop it. Once somebody has thawed the group, nobody may wait for
-// ever: then the resource counts as missing, and the group is removed and started again.
+// Nothing is assumed: each resource is checked, by its plugin or by the monitors that target it. An inconclusive check
+// is repeated for as long as the group is to stay frozen, because the group keeps running without an agent, and an
+// unresponsive cloud API is no reason to stop it. Once an operator has thawed the group, the wait must end: the
+// resource then counts as missing, and the group is stopped and started again.
 
-/** Looks that found nothing out before an operator hears of it, and before a thawed group counts as missing. */
+/** The number of inconclusive checks before a warning is logged, and before a thawed group counts as missing. */
 const UNKNOWNS = 10;
-/** Looks in a row that must find a resource missing before it counts as missing. */
+/** The number of consecutive failed checks after which a resource counts as missing. */
 const LOOKS = 3;
-/** The pause between two looks at one resource, in milliseconds. */
+/** The delay between two checks of one resource. */
 const AGAIN_MS = 500;
 
-/** The agent's side of an inspection. */
+/** The parts of the agent that an inspection uses. */
 interface InspectionParts {
   config: Pick<ClusterConfig, "monitors">;
   contexts: Contexts;
   signal: AbortSignal;
-  /** Returns whether the group is not to be frozen any more. */
+  /** Returns whether an operator has thawed the group. */
   thawed(): boolean;
-  /** Reports that nobody can see whether a resource runs. */
+  /** Reports that it can't be determined whether a resource is running. */
   reportUnseen(resource: string, failure: Failure): void;
 }
 
@@ -211,7 +219,7 @@ function failureOf({ code = FAULT_CODES.internal, symptom, message }: Verdict, p
   return { code, ...defined({ symptom }), message: prefix + message };
 }
 
-// Remembers the boot of the machine in which an agent last had its groups in hand. No process outlives a boot.
+// The file `boot` holds the boot ID under which an agent last managed the groups. No process survives a reboot.
 
 /** The longest wait for a disk that hangs. */
 const DISK_MS = 2_000;
@@ -223,7 +231,7 @@ export async function hasBooted(stateDir: string, boot: string | undefined): Pro
   let booted = false;
   const noted = async () => {
     const last = await Deno.readTextFile(path).catch(() => "");
-    // An old note would tell the next agent of a boot that has not happened.
+    // A stale file would make the next agent assume a reboot that has not happened.
     if (last !== boot) await replaceSynced(path, boot).catch(() => Deno.remove(path));
     booted = last !== "" && last !== boot;
   };

@@ -1,6 +1,8 @@
 /**
- * Connects the executor of stop plans (`core/cluster/stopping/executor.ts`) with the plugins and the operating system.
- * The executor decides what happens and when; this file carries out single steps.
+ * Performs the individual steps of stopping a group, such as running a stop command, killing processes or pausing a
+ * service, through the plugins and the operating system. The executor of stop plans
+ * (`core/cluster/stopping/executor.ts`) decides which step runs when. In the names of steps, `members` are a resource's
+ * processes, and `freeze` is the cgroup freezer.
  *
  * @module
  */
@@ -31,11 +33,11 @@ import { named } from "./leftover_processes.ts";
 import type { GroupMembers } from "./members.ts";
 import type { StartPolicies } from "./start_policies.ts";
 
-/** The time between two checks of whether a pause may go on, and the timeout of one check. */
+/** The interval between checks of whether the group may stay paused, and the timeout of one check. */
 const [CHECK_EVERY_MS, CHECK_MS] = [500, 3_000];
-/** The timeout of a search for members that waits for nothing. */
+/** The timeout of a process search that does not wait for exits. */
 const SEARCH_MS = 5_000;
-/** The pause between two attempts to kill members that have not exited. */
+/** The delay between two attempts to kill processes that have not exited. */
 const REAP_AGAIN_MS = 250;
 const EXIT_POLL_MS = 5;
 
@@ -49,12 +51,12 @@ export interface GroupStopsParts {
   policies: StartPolicies;
   starts: InFlight;
   running: RunningStops;
-  /** Returns the end of the dead man's switch, if that has fired. */
+  /** If the dead man's switch has fired, returns a promise that resolves when it exits. */
   switchFiring(): Promise<void> | undefined;
   hasRecoveryScripts(): boolean;
 }
 
-/** One run of a plan. */
+/** A request to run a stop plan. */
 export interface StopOrder extends StopRequest {
   reason: DeactivationReason;
   /** True if an address closes its clients' connections first. */
@@ -64,7 +66,7 @@ export interface StopOrder extends StopRequest {
   report?(progress: StopProgress): void;
   /** Is called when the stop of a resource has succeeded. */
   stopped?(resource: string): void;
-  /** Waits for other groups before each search for members. */
+  /** Waits for other groups before each process search, so that they can share one scan. */
   together?(): Promise<void>;
 }
 
@@ -81,7 +83,7 @@ export class GroupStops {
     };
   }
 
-  /** Runs a plan, and resolves with what is left once none of its steps runs any more. */
+  /** Runs a plan. Once all of its steps have ended, resolves with what could not be stopped. */
   async run(order: StopOrder, signal: AbortSignal): Promise<StopFailure[]> {
     const aborted = () => [{ message: messageOf(signal.reason), cause: signal.reason }];
     if (signal.aborted) return aborted();
@@ -157,12 +159,15 @@ export class GroupStops {
     if (mode === "planned" || mode === "sweep") {
       if (!await running.succeeds(resource.name, signal)) await stop(signal);
     } else if (this.planned(resource).storage) {
-      // It may use force, so it must not outlive its emergency.
+      // It may use force, so it must not outlive the self-fencing that started it.
       await stop(signal);
     } else await this.#besideSwitch(resource, signal, () => running.run(resource.name, signal, stop));
   }
 
-  /** A switch that has fired kills all programs of the group, also the agent's stop command. That is no failure. */
+  /**
+   * Runs a stop. A dead man's switch that has fired kills all of the group's programs, including the agent's stop
+   * command. That is not a failure, so the stop is repeated.
+   */
   async #besideSwitch(resource: ResourceConfig, signal: AbortSignal, stop: () => Promise<void>): Promise<void> {
     try {
       await stop();
@@ -211,7 +216,7 @@ export class GroupStops {
     }
   }
 
-  /** Kills the cgroups of the group's programs. Returns whether they are known to hold all of its members. */
+  /** Kills the cgroups of the group's programs. Returns whether they are known to hold all of its processes. */
   #killCgroups(): boolean {
     const { contexts: { os }, mark, fences, hasRecoveryScripts } = this.parts;
     return mark !== undefined && os.cgroups?.kill(mark) === true && !fences.mayHaveEscaped && !hasRecoveryScripts();
@@ -235,7 +240,7 @@ export class GroupStops {
     }
   }
 
-  /** Resolves with the reason why the pause has to end. */
+  /** Keeps the group paused. Resolves with the reason why the pause has to end. */
   async #hold(signal: AbortSignal): Promise<string> {
     const over = new AbortController();
     const own = AbortSignal.any([signal, over.signal]);

@@ -1,5 +1,8 @@
 /**
- * The groups of one agent: those of its file at the start, and those of later files.
+ * Manages all groups of one agent, and follows configuration changes. For each group it creates the executor of the
+ * engine's orders (`group_orders.ts`), and runs the startup: it either inherits the running group from the previous
+ * agent, or cleans up what that agent left (`group_startup.ts`). A "switch" is a group's dead man's switch, the
+ * separate process that stops the group if the agent dies.
  *
  * @module
  */
@@ -25,14 +28,14 @@ import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
 import { InheritedSwitch, noteWaitingSwitch, type RestartIdentity } from "./inherited_switch.ts";
 
-/** The agent's side of its groups. */
+/** The parts of the agent that the groups use. */
 export interface GroupsParts extends ReleaseParts {
   config: Pick<
     ClusterConfig,
     "cluster" | "digest" | "servers" | "groups" | "monitors" | "stateDir" | "timing" | "emergencyStop"
   >;
   server: string;
-  /** The agent may end no machine, and neither may its switches. */
+  /** Neither the agent nor its switches may shut down or reboot a machine. */
   noPower: boolean;
   contexts: Contexts;
   watchdog: Watchdog | undefined;
@@ -40,38 +43,38 @@ export interface GroupsParts extends ReleaseParts {
   handle(event: Event): void;
   /** Returns the time on the clock of the engine, in milliseconds. */
   nowMs(): number;
-  /** Returns the times of a group under its present lease. */
+  /** Returns a group's timing under its current lease. */
   timing(group: string): GroupTiming;
-  /** Returns whether the vote record of this server names it as the holder that has not released the group. */
+  /** Returns whether this server's persisted vote names it as the group's holder, and the group is not released. */
   holds(group: string): boolean;
   /** Returns whether another server could take the group over now. */
   hasStandby(group: string): boolean;
-  /** Returns whether the engine waits for a sweep of the group. */
+  /** Returns whether the engine is waiting for a startup cleanup of the group. */
   sweeps(group: string): boolean;
-  /** Returns whether a group may still run here that is frozen. */
+  /** Returns whether the group is frozen and may still be running here. */
   adopts(group: string): boolean;
-  /** The groups of which something may run since before the installation. */
+  /** The groups with services that may have been running since before Baton was installed. */
   preexisting?: readonly string[];
-  /** Returns how many resources of a group stay up during its present restart. */
+  /** Returns how many resources of a group stay up during its current restart. */
   staysUp(group: string): number;
-  /** Returns whether a group is not to be frozen any more. */
+  /** Returns whether an operator has thawed the group. */
   thawed(group: string): boolean;
-  /** Returns whether the agent is short of processor time. If absent, it never is. */
+  /** Returns whether the agent is short of CPU time. Default: never. */
   isOverloaded?(): boolean;
   record(reasons: readonly Reason[]): void;
   /** Aborts when the agent stops. */
   signal: AbortSignal;
 }
 
-/** An order that concerns the copy of a group on this server. */
+/** An order that concerns this server's replica of a group's mirror disk. */
 export type CopyOrder = Extract<Command, { do: "resume-writes" | "outdate" }>;
 
-/** The keeper of this server's copies. It is told of every group, with or without mirrored data. */
+/** Manages this server's replicas. It is notified of every group, with or without mirrored data. */
 export interface Copies {
   add(group: GroupConfig): void;
   run(group: string): void;
   change(group: GroupConfig): void;
-  /** Is called when an emergency stop of the group has ended. */
+  /** Called when self-fencing of the group has ended. */
   selfFenced(group: string): void;
   carryOut(order: CopyOrder): Promise<void>;
 }
@@ -83,13 +86,16 @@ export class Groups {
 
   #copies: Copies | undefined;
   readonly #switches: SwitchPidFiles;
-  /** Group -> what ends its start-up. */
+  /** For each group, the controller that aborts its startup. */
   readonly #startUps = new Map<string, AbortController>();
-  /** The groups that were blocked under this agent. An earlier boot does not prove them down. */
+  /**
+   * The groups that were blocked after a failed stop under this agent. An earlier reboot does not prove that they are
+   * down.
+   */
   readonly #blocked = new Set<string>();
-  /** The switches under which the previous agent has left groups running, until their start-up. */
+  /** The switches that guard the groups which the previous agent left running, until each group's startup. */
   readonly #waiting = new Map<string, InheritedSwitch>();
-  /** The groups that are swept only when the engine orders it, until their start-up. */
+  /** The groups whose startup cleanup waits for an order from the engine. Each is removed at its startup. */
   readonly #deferred: Set<string>;
   readonly #sweeps = new Gathering();
   readonly #sweepQueue = new SweepQueue(() => this.parts.isOverloaded?.() ?? false);
@@ -102,18 +108,18 @@ export class Groups {
     for (const group of parts.config.groups) this.add(group);
   }
 
-  /** Lets `copies` keep the data of mirrored groups. Call it before the first start-up. */
+  /** Sets the manager of the mirrored groups' replicas. Call it before the first startup. */
   mirrorWith(copies: Copies): void {
     this.#copies = copies;
     for (const group of this.parts.config.groups) copies.add(group);
   }
 
-  /** Carries out an order about the copy of a group. */
+  /** Executes an order about a group's replica. */
   async orderCopy(order: CopyOrder): Promise<void> {
     await this.#copies?.carryOut(order);
   }
 
-  /** Adds a group, whose orders can be carried out from now on. */
+  /** Adds a group, whose orders can be executed from now on. */
   add(group: GroupConfig): void {
     const { config, server, contexts, watchdog, handle, record } = this.parts;
     const answer = (event: Event): void => {
@@ -144,14 +150,14 @@ export class Groups {
     this.#copies?.add(group);
   }
 
-  /** Follows a step of the engine. `expected`: the groups that another server is handing over to this one. */
+  /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
   stepped(expected: readonly string[]): void {
     this.orders.forEach((orders) => orders.live());
     for (const name of expected) if (!this.#expected.includes(name)) this.orders.get(name)?.probeEarly();
     this.#expected = expected;
   }
 
-  /** Returns the time that each group that is not `down` leaves for a final action, in milliseconds. */
+  /** Returns, for each group that is not `down`, the time that remains for a shutdown or reboot, in milliseconds. */
   powerWithinMs(down: readonly string[]): number[] {
     return [...this.orders.keys()].filter((group) => !down.includes(group)).map((group) => {
       const { stopMs, stopTimeMs } = this.parts.timing(group);
@@ -159,14 +165,14 @@ export class Groups {
     });
   }
 
-  /** Removes what a predecessor may have left of a group, and warms up. */
+  /** Inherits or cleans up what the previous agent left of a group, and preloads what its resources need. */
   startUp(name: string): void {
     this.#copies?.run(name);
     if (this.#deferred.delete(name)) this.#prepareOnly(name);
     else if (!this.#inherit(name)) this.#sweep(name);
   }
 
-  /** Leaves a running group to the next agent. */
+  /** Hands a running group over to the next agent. */
   async bequeath(name: string): Promise<void> {
     const waiting = await this.orders.get(name)!.bequeath();
     if (waiting) await noteWaitingSwitch(this.#switches, name, { ...waiting, ...this.#identity });
@@ -185,7 +191,7 @@ export class Groups {
     return { boot: this.parts.contexts.os.boot?.(), digest: this.parts.config.digest };
   }
 
-  /** Returns whether the engine goes on with a group that has kept running. */
+  /** Inherits a group that has kept running. Returns false if there is none, or if the engine declines it. */
   #inherit(group: string): boolean {
     const { handle, record, background, signal } = this.parts;
     const waiting = this.#waiting.get(group);
@@ -209,7 +215,7 @@ export class Groups {
     background.spawn(this.orders.get(group)!.prepare(signal, reportUnprepared));
   }
 
-  /** Disarms the switch of a group, and sweeps the group until the engine releases it. */
+  /** Disarms the switch of a group, and repeats its startup cleanup until the engine releases the group. */
   async sweepAgain(name: string): Promise<void> {
     this.#blocked.add(name);
     await this.orders.get(name)!.disarm();
@@ -261,7 +267,10 @@ export class Groups {
     if (orders) this.parts.background.spawn(orders.close());
   }
 
-  /** Goes on with a group that may be up here, and whose resources stay. `renews`: its switch has other peers now. */
+  /**
+   * Updates a group that may be up here, and whose resources stay the same. `renews`: its switch must be replaced,
+   * because the peers have changed.
+   */
   keep(group: GroupConfig, renews: boolean): void {
     const orders = this.orders.get(group.name)!;
     orders.change(group);
@@ -273,7 +282,7 @@ export class Groups {
     );
   }
 
-  /** Goes on with other options of a group that is down here. */
+  /** Applies new options to a group that is down here. */
   change(group: GroupConfig): void {
     const orders = this.orders.get(group.name)!;
     orders.change(group);

@@ -6,22 +6,22 @@
 import { onAbort } from "../../base/callbacks.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 
-// Keeps track of the stops that an emergency stop has begun. When a majority confirms this server, an ordinary stop
-// takes its place. That neither cuts off a stop that runs nor repeats one that has succeeded: many fail if nothing
-// runs.
-
 interface Stop {
   ended: Promise<void>;
   end: AbortController;
-  /** True once the signal of the emergency stop ends it no more. */
+  /** True once aborting the self-fencing no longer aborts this stop. */
   spared: boolean;
 }
 
-/** The stops of one group that run or have succeeded. */
+/**
+ * Tracks the stops that self-fencing has begun for one group, both running and successful ones. When a majority
+ * confirms this server again, a graceful stop takes over. It neither interrupts a running stop nor repeats a successful
+ * one, because many stop commands fail if nothing is running.
+ */
 export class RunningStops {
   readonly #stops = new Map<string, Stop>();
 
-  /** Runs the stop of a resource. It ends with `signal`, unless it is spared by then. */
+  /** Runs the stop of a resource. `signal` aborts it, unless {@linkcode spare} was called before. */
   async run(resource: string, signal: AbortSignal, work: (signal: AbortSignal) => Promise<void>): Promise<void> {
     signal.throwIfAborted();
     const end = new AbortController();
@@ -43,12 +43,12 @@ export class RunningStops {
     }
   }
 
-  /** Lets the stops that run outlive their emergency stop. */
+  /** Lets the running stops outlive the self-fencing that began them. */
   spare(): void {
     for (const stop of this.#stops.values()) stop.spared = true;
   }
 
-  /** Waits for the spared stop of a resource, which ends with `signal` now. Returns whether it has succeeded. */
+  /** Waits for the spared stop of a resource, which `signal` can now abort. Returns whether it has succeeded. */
   async succeeds(resource: string, signal: AbortSignal): Promise<boolean> {
     const stop = this.#stops.get(resource);
     if (!stop?.spared) return false;
@@ -60,23 +60,23 @@ export class RunningStops {
     return succeeded;
   }
 
-  /** Ends and forgets all stops. */
+  /** Aborts and forgets all stops. */
   clear(reason: unknown): void {
     for (const { end } of this.#stops.values()) end.abort(reason);
     this.#stops.clear();
   }
 }
 
-// Keeps track of the activations that run, including those that nobody waits for any more.
-//
-// A plugin that does not honour its signal is left behind, but its work may still take effect: it could put up what has
-// just been taken down. So a resource does not count as down before its activation has really ended.
-
-/** The activations of one group. */
+/**
+ * Tracks the running starts of one group's resources, including those that no caller waits for any more.
+ *
+ * A plugin that ignores its abort signal is abandoned, but its work may still take effect: it could bring up what has
+ * just been stopped. So a resource does not count as down before its start has really ended.
+ */
 export class InFlight {
   readonly #running = new Map<string, Promise<void>>();
 
-  /** Notes an activation for as long as it runs. */
+  /** Tracks a start for as long as it runs. */
   track(resource: string, work: Promise<unknown>): void {
     const noted: Promise<void> = work.then(() => {}, () => {}).finally(() => {
       if (this.#running.get(resource) === noted) this.#running.delete(resource);
@@ -92,7 +92,7 @@ export class InFlight {
     return this.#running.has(resource);
   }
 
-  /** Resolves when no activation of the resource runs. Throws a {@linkcode Fault} if `signal` aborts before that. */
+  /** Resolves when no start of the resource runs. Throws a {@linkcode Fault} if `signal` aborts before that. */
   async ended(resource: string, signal: AbortSignal): Promise<void> {
     const work = this.#running.get(resource);
     if (!work) return;

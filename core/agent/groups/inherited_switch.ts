@@ -1,10 +1,12 @@
 /**
- * The dead man's switch between two agents (`core/cluster/freeze/restarts.ts`). It fires at a fixed time, unless the
- * next agent has taken it over. A note in the state folder tells that agent about it.
+ * Hands a group's dead man's switch (the separate process that stops the group if the agent dies) from one agent to the
+ * next, so that the group keeps running during a restart of the agent (`core/cluster/freeze/restarts.ts`). The switch
+ * fires at a fixed time, unless the next agent has taken it over. A note in the state directory informs that agent
+ * about it.
  *
- * Arming a new switch can take seconds on a busy machine. So the next agent first tells the old one its lease, which
- * needs no new process. The old one then guards the group like any other, but notices the agent's death only when the
- * lease ends.
+ * Arming a new switch can take seconds on a busy machine. So the next agent first sends its lease to the old switch,
+ * which needs no new process. The old switch then guards the group like any other, but notices the agent's death only
+ * when the lease expires.
  *
  * @module
  */
@@ -59,9 +61,9 @@ export class InheritedSwitch implements DeadMansSwitch {
   readonly ended: Promise<void> = this.#ended.promise;
   #timer: ReturnType<typeof later> | undefined;
 
-  /** It has not fired before this time, in milliseconds since the boot. */
+  /** The earliest time at which the switch can fire, in milliseconds since the boot. */
   #firesMs: number;
-  /** The lines that wait, and the latest time to fire at. */
+  /** The protocol lines that are not sent yet, and the newest firing time to send. */
   #unsent: { lines: string; firesMs?: number } = { lines: "" };
   #sending: Promise<void> | undefined;
   #isOver = false;
@@ -71,8 +73,8 @@ export class InheritedSwitch implements DeadMansSwitch {
   }
 
   /**
-   * Returns the waiting switch of a group; undefined if there is none. Its note serves one agent only. `succeeds` is the
-   * digest of another configuration with the same groups. Never rejects.
+   * Returns the waiting switch of a group; undefined if there is none. Its note is consumed, so only one agent can use
+   * it. `succeeds` is the digest of an earlier configuration with the same groups. Never rejects.
    */
   static async find(
     switches: SwitchPidFiles,
@@ -150,7 +152,7 @@ export class InheritedSwitch implements DeadMansSwitch {
     this.#sending ??= this.#send();
   }
 
-  /** Later on it may have ended, and its process id may be another program's. */
+  /** False from the firing time on: the switch may then have exited, and its PID may belong to another program. */
   get #mayListen(): boolean {
     return !this.#isOver && uptimeMs() < this.#firesMs;
   }
@@ -168,18 +170,18 @@ export class InheritedSwitch implements DeadMansSwitch {
         }
       }
     } catch {
-      // It keeps the time that it has.
+      // The switch keeps its current firing time.
     }
     this.#sending = undefined;
   }
 
-  /** Ends a switch that still waits. Returns false if it may have fired. */
+  /** Kills a switch that is still waiting. Returns false if it may have fired. */
   dismiss(): boolean {
     clearTimeout(this.#timer);
     try {
       if (this.#mayListen) Deno.kill(this.pid, "SIGKILL");
     } catch {
-      // Somebody has killed it already.
+      // It is already gone.
     }
     this.#isOver = true;
     return uptimeMs() < this.#firesMs;
@@ -193,7 +195,7 @@ export class InheritedSwitch implements DeadMansSwitch {
     this.#ended.resolve();
   }
 
-  // It has no release.
+  // An inherited switch sends no early release to the other servers, so these two methods do nothing.
   settle(): Promise<void> {
     return Promise.resolve();
   }

@@ -1,6 +1,8 @@
 /**
- * Finds processes that still run although no resource has them as members (`members.ts`): what the checks of a monitor
- * or a recovery script have left. Baton kills nothing for it, but an operator should know.
+ * Finds leftover processes that belong to no resource (`members.ts`), such as those that a monitor's checks or a
+ * recovery script have left. Baton does not kill them, but reports them to the operator.
+ *
+ * Processes are recognized by their *mark*, an ID of the group or monitor that is set in their environment.
  *
  * @module
  */
@@ -11,7 +13,7 @@ import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 
-/** The time that a process may need to end after it was told to. */
+/** The time that a process may need to exit after it was asked to. */
 const ENDING_MS = 1_000;
 /** The number of processes that are named. The others are only counted. */
 const MAX_NAMED = 5;
@@ -26,8 +28,8 @@ export interface Released {
 }
 
 /**
- * Returns the processes that carry a mark now and still do after `endingMs`, by name and number. Returns none if the
- * system can't tell, or if `signal` has aborted.
+ * Returns the name and PID of each process that has the mark now and is still running after `exitGraceMs`. Returns none
+ * if the system can't list processes, or if `signal` has aborted.
  */
 export async function lasting(
   mark: string,
@@ -41,20 +43,20 @@ export async function lasting(
     const late = await os.marked(mark, signal);
     return signal.aborted ? [] : early.filter((process) => late.includes(process));
   } catch {
-    // This machine shows no processes. So nothing is known, and nothing depends on it.
+    // This machine can't list processes. That is harmless, because nothing depends on the result.
     return [];
   }
 }
 
-/** Describes processes, the first of them by name. */
+/** Formats a list of processes: the first few by name, and the number of the rest. */
 export function named(processes: readonly string[]): string {
   const more = processes.length > MAX_NAMED ? ` and ${processes.length - MAX_NAMED} more` : "";
   return `${processes.slice(0, MAX_NAMED).join(", ")}${more}`;
 }
 
 /**
- * Looks twice. Resolves with what an operator should know. Resolves with null if nothing runs, if the system can't
- * tell, or if `signal` has aborted because the group is being started again.
+ * Resolves with a journal event that lists the group's leftover processes. Resolves with null if there are none, if the
+ * system can't list processes, or if `signal` has aborted because the group is starting again.
  */
 export async function leftoversOf(
   { group, server, mark }: Released,
@@ -68,15 +70,15 @@ export async function leftoversOf(
 }
 
 /**
- * Returns the mark of everything that this server runs for a group. The state folder belongs to one agent only, so two
- * agents on one machine never take each other's processes for their own. The mark begins and ends with a colon, so that
- * no mark is the beginning of another.
+ * Returns the mark of everything that this server runs for a group. A state directory belongs to only one agent, so two
+ * agents on one machine never mistake each other's processes for their own. The mark begins and ends with a colon, so
+ * that no mark is a prefix of another.
  */
 export function markOf(stateDir: string, server: string, group: string): string {
   return `:${createHash("sha256").update([stateDir, server, group].join("\0")).digest("hex").slice(0, 32)}:`;
 }
 
-/** Returns a context in which every process carries the mark, and is a member of `resource` if there is one. */
+/** Returns a context that sets the mark on every process it starts, and assigns the process to `resource` if given. */
 export function withMark(context: PluginContext, mark: string, resource?: string): PluginContext {
   const environment = { [MARK_VARIABLE]: mark, ...(resource === undefined ? {} : { [RESOURCE_VARIABLE]: resource }) };
   return {

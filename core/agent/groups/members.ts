@@ -1,6 +1,7 @@
 /**
- * The members of a group's resources: the processes that were started for them. A resource is down when its stop has
- * succeeded and none of them is left. `core/os/marked_processes.ts` says how they are found.
+ * Finds and terminates the processes that were started for a group's resources. A resource is down when its stop has
+ * succeeded and none of its processes is left. Processes are identified by a *mark*, an ID that names their cgroup and
+ * is set in their environment (`core/os/marked_processes.ts`).
  *
  * @module
  */
@@ -16,25 +17,25 @@ import type { Os } from "../../os/os.ts";
 import { traitsOf } from "../../plugin/stop_plan.ts";
 import { named } from "./leftover_processes.ts";
 
-/** The agent's side of the members. */
+/** The dependencies of process tracking. */
 export interface MembersParts {
   os: Pick<Os, "marked" | "killMarked" | "cgroups" | "serviceMembers">;
   server: string;
-  /** The mark of the group. Absent: it has no members. */
+  /** The mark of the group. If absent, no processes are tracked. */
   mark?: string | undefined;
   report(happening: Happening): void;
 }
 
-/** The members of one group. */
+/** The processes of one group. */
 export class GroupMembers {
   constructor(private readonly group: () => GroupConfig, private readonly parts: MembersParts) {}
 
-  /** Returns whether a resource is made of programs, so that it can have members. */
+  /** Returns whether a resource runs programs, so that it can have processes. */
   canHave(resource: ResourceConfig): boolean {
     return this.parts.mark !== undefined && traitsOf(resource, this.parts.server).programs === true;
   }
 
-  /** Returns the members that have to end with a resource, by name and number. */
+  /** Returns the name and PID of each process that must exit when a resource stops. */
   async of(resource: ResourceConfig, signal: AbortSignal): Promise<string[]> {
     const mark = this.#markToEnd(resource);
     return mark === undefined ? [] : await until(this.parts.os.marked(mark, signal), signal);
@@ -47,8 +48,8 @@ export class GroupMembers {
   }
 
   /**
-   * Takes a look before a resource starts. Returns a function that finds what the start has left. With `isUp`, an
-   * earlier agent has started it.
+   * Call before a resource starts. Returns a function that lists the processes that the start has left. With `isUp`, an
+   * earlier agent has started the resource.
    */
   async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Members>> {
     const { os, server, mark = "" } = this.parts;
@@ -74,20 +75,20 @@ export class GroupMembers {
     };
   }
 
-  /** Continues members that got SIGSTOP, so that they can react to the stop command. */
+  /** Continues processes that got SIGSTOP, so that they can react to the stop command. */
   wake(resource: ResourceConfig): void {
     const { os, mark } = this.parts;
     if (mark !== undefined && this.canHave(resource)) os.cgroups?.wake(resourceMark(mark, resource.name));
   }
 
-  /** Waits until the members of a resource have ended by themselves, for at most `ms`. Returns those that are left. */
+  /** Waits at most `ms` for a resource's processes to exit by themselves. Returns those that are left. */
   async awaited(resource: ResourceConfig, ms: number, signal: AbortSignal): Promise<string[]> {
     return await awaitExit(() => this.of(resource, signal), ms, signal);
   }
 
   /**
-   * Waits for the members of a resource that was told to stop, then sends SIGTERM, then SIGKILL. Throws if one is left
-   * at `untilMs` (of `performance.now()`).
+   * Waits for the processes of a resource after its stop command, then sends SIGTERM, then SIGKILL. Throws if one is
+   * left at `untilMs` (of `performance.now()`).
    */
   async end(resource: ResourceConfig, untilMs: number, signal: AbortSignal): Promise<void> {
     const mark = this.#markToEnd(resource);
@@ -123,9 +124,9 @@ export class GroupMembers {
   }
 
   /**
-   * Returns the mark of the processes that end with a resource. The last one that can have members takes the rest of
-   * the group with it: what a recovery script or an earlier release has started may name no resource, and a job object
-   * tells none apart.
+   * Returns the mark of the processes that must exit with a resource. Of the resources that can have processes, the
+   * last one to stop takes all remaining processes of the group with it: those that a recovery script or an earlier
+   * release has started may name no resource, and a Windows job object does not distinguish resources.
    */
   #markToEnd(resource: ResourceConfig): string | undefined {
     const { os, mark } = this.parts;

@@ -1,10 +1,10 @@
 /**
- * Remembers which resources have never been online, on this server or another. A failed stop of such a resource blocks
- * its group and spares the machine (`core/cluster/groups/blocks.ts`). Both outcomes keep the group from running twice,
- * so a lost write or a wrong guess costs only availability.
+ * Tracks which resources are *new*, that is, have never been online on any server. If such a resource fails to stop,
+ * Baton blocks its group instead of shutting down or rebooting the machine (`core/cluster/groups/blocks.ts`). Both
+ * outcomes keep the group from running twice, so a lost write or a wrong guess costs only availability.
  *
  * The list has its own file, which earlier releases ignore. Without that file, as after an upgrade, the resources of
- * every group that some server has won count as having been online.
+ * every group that some server has ever acquired count as having been online.
  *
  * @module
  */
@@ -51,12 +51,12 @@ export class NewResources {
     return list;
   }
 
-  /** The names of the new resources that have the default final action. */
+  /** The names of the new resources whose failed stop causes no power action: those with the default final action. */
   get spared(): string[] {
     return this.#new.filter(({ explicitFinalAction }) => !explicitFinalAction).map(({ name }) => name);
   }
 
-  /** Goes on with another configuration, and forgets the resources that it lacks. */
+  /** Applies a new configuration, and forgets the resources that it lacks. */
   change(config: Config): void {
     this.config = config;
     const all = config.groups.flatMap(({ resources }) => resources);
@@ -80,7 +80,7 @@ export class NewResources {
     return online.length > 0;
   }
 
-  /** Resolves when the list is written, or the disk has had its time. */
+  /** Resolves when the list is written, or after a timeout. */
   async saved(): Promise<void> {
     await atMost(DISK_MS, this.#saving);
   }
@@ -96,7 +96,7 @@ export class NewResources {
       return here.awaited === null && index < here.raised && !here.failures.starts.has(name);
     }
     const isDoubtful = this.#doubtful.has(keyOf(resource));
-    // What runs here of a resource that was just added is not Baton's, whatever another server has started since.
+    // If a resource that was just added runs here, Baton did not start it, whatever another server has started since.
     if (here?.phase === "sweeping" && !isDoubtful) return false;
     return heartbeats.some((heartbeat) =>
       heartbeat.groups[group]?.status === "online" &&

@@ -1,6 +1,7 @@
 /**
- * Knows since when each group has been online on this server, also across a restart of the agent under the group.
- * Heartbeats share these times. They are on the wall clock, and decide nothing about ownership.
+ * Tracks since when each group has been online on this server, even across a restart of the agent during which the
+ * group keeps running. Heartbeats share these times. They use the wall clock, and play no part in deciding where a
+ * group runs.
  *
  * @module
  */
@@ -16,7 +17,7 @@ export class OnlineTimes {
   /** The times of the previous agent, for the groups that this one may still adopt. */
   #inherited = new Map<string, number>();
 
-  /** Takes the times of the previous agent. They are removed, because a crash would leave them out of date. */
+  /** Loads the times of the previous agent. They are removed from storage, because a crash would leave them stale. */
   inherit(remembered: RememberedLists): void {
     const entries = remembered.get(KEY).map((entry) => entry.split(" "));
     this.#inherited = new Map(entries.map(([group = "", ms]) => [group, Number(ms)]));
@@ -41,7 +42,7 @@ export class OnlineTimes {
     return ms !== undefined && ms < this.#createdMs ? performance.now() - (Date.now() - ms) : undefined;
   }
 
-  /** Returns undefined if no group is online here. */
+  /** The times for the heartbeat; undefined if no group is online here. */
   get news(): Record<string, number> | undefined {
     return this.#since.size === 0 ? undefined : Object.fromEntries(this.#since);
   }

@@ -1,5 +1,10 @@
 /**
- * The work of a group that runs beside its orders: preactivations, unfinished starts, and what follows a start.
+ * Runs the work that overlaps a group's sequential starts, to shorten an outage:
+ *
+ * - *Preactivation*: the part of an address's start that clients can't see, such as a probe or a route.
+ * - *Unfinished starts*: a service already listens, but its start job is still running.
+ * - Follow-up work that no start waits for.
+ *
  * `core/cluster/groups/overlap.ts` has the rules and their proof.
  *
  * @module
@@ -9,8 +14,8 @@ import { bounded, until } from "../../base/deadline.ts";
 import type { Failure } from "../../cluster/events.ts";
 
 /**
- * The timeout of this work unless it is a start, and how long a preactivation stays valid. A slower start gains little
- * from it, and another machine may have taken the address meanwhile.
+ * The timeout of overlapping work other than starts, and how long a preactivation stays valid. A start that takes
+ * longer gains little from the preactivation, and another machine may have taken the address meanwhile.
  */
 const OVERLAP_MS = 15_000;
 /** How long a start may rely on an early probe. The handover may have been called off since. */
@@ -18,7 +23,7 @@ const EARLY_PROBE_MS = 2_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 
-/** A start that has become usable before its end. */
+/** A start whose service is usable before the start has finished. */
 export interface UnfinishedStart {
   finished: Promise<Failure | undefined>;
 }
@@ -51,7 +56,7 @@ export class Overlaps {
     this.#preactivations.set(resource, this.#validity(OVERLAP_MS, probe ? unlessProbed : work));
   }
 
-  /** Preactivates an address before this server has the group. */
+  /** Preactivates an address before this server has acquired the group. */
   probeEarly(resource: string, work: Work<boolean>): void {
     this.#probes.set(resource, this.#validity(EARLY_PROBE_MS, work));
   }
@@ -60,7 +65,10 @@ export class Overlaps {
     return await this.#run(this.#endsPreactivations.signal, work) ? performance.now() + forMs : -Infinity;
   }
 
-  /** Resolves with whether a resource is preactivated, or with false when `signal` aborts. The result serves once. */
+  /**
+   * Resolves with whether a resource is preactivated, or with false when `signal` aborts. The result can be taken only
+   * once.
+   */
   async take(resource: string, signal: AbortSignal): Promise<boolean> {
     const validUntil = this.#preactivations.get(resource) ?? Promise.resolve(-Infinity);
     this.#preactivations.delete(resource);
@@ -90,7 +98,7 @@ export class Overlaps {
 
   /**
    * Begins a graceful stop. It waits for unfinished starts, because systemd would cancel their jobs without running the
-   * stop commands. A change in the cloud that is on its way is not aborted, so that {@linkcode ended} can wait for it.
+   * stop commands. A cloud change in flight is not aborted, so that {@linkcode ended} can wait for it.
    */
   async stop(signal: AbortSignal): Promise<void> {
     this.#preactivations.clear();
@@ -101,7 +109,7 @@ export class Overlaps {
     await until(Promise.all(this.#starts), signal);
   }
 
-  /** Ends all work at once. */
+  /** Aborts all work at once. */
   abort(reason: unknown): void {
     this.#preactivations.clear();
     this.#probes.clear();
@@ -122,7 +130,7 @@ export class Overlaps {
   }
 }
 
-/** Aborts a controller, and returns its successor. */
+/** Aborts a controller, and returns a new one. */
 function renewed(controller: AbortController, reason: unknown): AbortController {
   controller.abort(reason);
   return new AbortController();

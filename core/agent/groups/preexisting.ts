@@ -1,8 +1,9 @@
 /**
- * Finds what was running before Baton was installed (`core/cluster/groups/adoption.ts`).
+ * Finds the services that were running before Baton was installed, so that Baton can adopt them
+ * (`core/cluster/groups/adoption.ts`).
  *
- * `baton install` leaves a note in a state folder that has no state. Without that note, an agent that lacks its state may
- * have been active before, and sweeps at once.
+ * `baton install` leaves a note in a state directory that has no state yet. Without that note, an agent that has no
+ * state may have run a group before, so it runs the startup cleanup at once, which stops the services.
  *
  * @module
  */
@@ -55,7 +56,7 @@ export function runningServices(groups: readonly GroupConfig[], server: string, 
   );
 }
 
-/** Returns the groups whose first sweep waits until the cluster has formed. Never rejects. */
+/** Returns the groups whose first startup cleanup waits until the cluster has formed. Never rejects. */
 export async function findPreexisting(
   config: Config,
   server: string,

@@ -1,3 +1,9 @@
+/**
+ * Measures how long each resource's latest start and stop took on this server, for the status.
+ *
+ * @module
+ */
+
 /** How long the latest start and stop of a resource that succeeded here took, in milliseconds; null before the first. */
 export interface Took {
   /** How long the latest start of this resource took on this server, in milliseconds. */

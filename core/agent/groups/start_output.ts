@@ -1,6 +1,6 @@
 /**
- * Keeps the last output of the programs of the latest activations. If a service came up and does not work, the reason
- * stands there.
+ * Keeps the last lines of output from each resource's latest start, for the status. If a service starts but does not
+ * work, they often show why.
  *
  * @module
  */
@@ -38,7 +38,7 @@ export class StartOutputs {
     return Object.fromEntries(this.#latest);
   }
 
-  /** Returns the context of an activation, which remembers the output of its programs. */
+  /** Wraps the plugin context of a start, so that the output of its programs is recorded. */
   watching<Context extends PluginContext>(resource: string, context: Context): Context {
     this.#latest.delete(resource);
     return {

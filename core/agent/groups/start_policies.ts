@@ -1,8 +1,9 @@
 /**
- * Tells the service manager whether it may start the services of a group on this server.
+ * Sets whether the service manager may start a group's services on this server.
  *
- * A service is barred from the moment that Baton stops or sweeps it. So one that an agent adopts or inherits, as in a
- * frozen group, never is. All services are allowed as soon as the group starts, because one may pull in a later one.
+ * A service is barred (policy `skip`) from the moment that Baton stops it, including in the startup cleanup. So a
+ * running service that an agent adopts or inherits, as in a frozen group, is never barred. All services are allowed as
+ * soon as the group starts, because one may pull in a later one as a dependency.
  *
  * @module
  */
@@ -28,7 +29,7 @@ export class StartPolicies {
     for (const service of this.#servicesOf(this.group().resources)) this.#set(service, "allow");
   }
 
-  /** Follows a new configuration of a group that is down here. */
+  /** Applies a new configuration of a group that is down here. */
   renew(): void {
     const barred = this.#barrable(this.group().resources);
     for (const service of this.#services) if (!barred.includes(service)) this.#set(service, undefined);
@@ -39,7 +40,7 @@ export class StartPolicies {
     for (const service of this.#services) this.#set(service, undefined);
   }
 
-  /** Without another server, the copy here is the only one. */
+  /** Returns the services to bar. A group with only one server has none, because it can't be running elsewhere. */
   #barrable(resources: readonly ResourceConfig[]): string[] {
     if (this.group().servers.length < 2) return [];
     return this.#servicesOf(resources.filter((one) => !traitsOf(one, this.server).startsOnStandby));

@@ -1,8 +1,10 @@
 /**
- * Judges the failures of a sweep, which removes what an earlier agent may have left of a group.
+ * Decides which failures of a startup cleanup count. That cleanup runs each resource's stop, to remove what an earlier
+ * agent may have left of a group.
  *
- * Many stop commands fail if nothing runs, and some lie on a disk that only the carrier has. So a program's failure
- * does not count if this server can't have been left with the group, and nothing of the resource is seen running.
+ * Many stop commands fail if nothing is running, and some are stored on a disk that only the active server has. So a
+ * program's failure is ignored if the group can't have been left running on this server, and nothing of the resource is
+ * seen running.
  *
  * @module
  */
@@ -16,12 +18,12 @@ import { isDropIn, traitsOf } from "../../plugin/stop_plan.ts";
 import { messageOf, saidOf } from "../fault_text.ts";
 import type { GroupMembers } from "./members.ts";
 
-/** The time in which one resource has to remove the leftovers of a predecessor. */
+/** The timeout for the startup cleanup of one resource. */
 export const SWEEP_TIMEOUT_MS = 30_000;
-/** The time for a look at whether a resource runs. */
+/** The timeout for checking whether a resource is running. */
 const LOOK_MS = 5_000;
 
-/** The group's side of a sweep. */
+/** The facts about the group that the decision needs. */
 export interface SweepWork {
   server: string;
   resources: readonly ResourceConfig[];
@@ -33,7 +35,7 @@ export interface SweepWork {
   excuse(resource: ResourceConfig, message: string): void;
 }
 
-/** A sweep that has failed. `seen`: something of the group is seen running. */
+/** A failed startup cleanup. `seen`: something of the group is seen running. */
 export interface Unswept {
   failure: Failure;
   seen?: true;
@@ -58,7 +60,7 @@ export async function judgeSweep(
     const { message: _message, ...cause } = saidOf(error);
     const runs = await isSeen(resource, work, signal);
     const isProgram = traitsOf(resource, work.server).programs && !isDropIn(resource.plugin);
-    // A stop that does not end has something to wait for.
+    // A timeout is never ignored: a stop that hangs must be waiting for something.
     const isOfProgram = cause.symptom === "program-missing" || (isProgram && !isTimeout(error));
     if (isOfProgram && runs === false && !work.mayBeUp && !signal.aborted) {
       work.excuse(resource, message);
@@ -76,8 +78,8 @@ export async function judgeSweep(
 }
 
 /**
- * Returns whether something of a resource is seen running; undefined if the look has failed. Monitors are not asked:
- * they may reach the carrier.
+ * Returns whether something of a resource is seen running; undefined if the check has failed. Monitors are not used,
+ * because they may reach the service on the active server.
  */
 function isSeen(resource: ResourceConfig, work: SweepWork, signal: AbortSignal): Promise<boolean | undefined> {
   return bounded(signal, LOOK_MS, async (within) => {

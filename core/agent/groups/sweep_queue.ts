@@ -1,17 +1,20 @@
 /**
- * Limits how many sweeps run at once. On an overloaded machine, a hundred at once would all exceed their timeouts and be
- * repeated. A sweep's timeouts begin only with its turn.
+ * Limits how many startup cleanups (which stop what an earlier agent left of a group) run at once. On an overloaded
+ * machine, a hundred at once would all exceed their timeouts and be repeated. A cleanup's timeouts begin only when it
+ * leaves the queue.
  *
  * @module
  */
 import { later } from "../../base/callbacks.ts";
 
-/** The number of sweeps that begin together, and so can share a scan of the machine (`gathering.ts`). */
+/** The number of cleanups that begin together, and so can share a scan of the machine (`gathering.ts`). */
 const ROUND = 8;
-/** The next round begins after this time even beside slow stop commands, unless the agent is overloaded. */
+/**
+ * The next round begins after this time even if slow stop commands are still running, unless the agent is overloaded.
+ */
 const ROUND_MS = 500;
 
-/** The sweeps of one agent that wait for their turn. */
+/** The startup cleanups of one agent that wait for their turn. */
 export class SweepQueue {
   #running = 0;
   readonly #queued: (() => void)[] = [];
@@ -19,7 +22,7 @@ export class SweepQueue {
 
   constructor(private readonly isOverloaded = (): boolean => false) {}
 
-  /** Runs a sweep in its turn. An urgent one is not queued. */
+  /** Runs a cleanup in its turn. An urgent one is not queued. */
   async run<T>(sweep: () => Promise<T>, isUrgent: boolean): Promise<T> {
     if (isUrgent || (this.#running < ROUND && this.#queued.length === 0)) this.#running += 1;
     else await this.#turn();

@@ -1,6 +1,7 @@
 /**
- * Gives a drop-in resource without `guard` a stop command for the dead man's switch: a hidden command of this program
- * that calls the drop-in's `deactivate` (`core/cli/deactivate_drop_in.ts`).
+ * Builds the command with which the dead man's switch (the process that stops a group if the agent dies) stops a
+ * drop-in resource, that is, a user's plugin. A drop-in can supply its own command with `guard`. Otherwise the switch
+ * runs a hidden Baton command that calls the drop-in's `deactivate` (`core/cli/deactivate_drop_in.ts`).
  *
  * @module
  */
@@ -44,7 +45,7 @@ function workingFolder(): { cwd?: string } {
   try {
     return { cwd: Deno.cwd() };
   } catch {
-    // It has been removed.
+    // The working directory has been removed.
     return {};
   }
 }

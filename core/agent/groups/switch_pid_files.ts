@@ -1,8 +1,9 @@
 /**
- * Remembers which dead man's switches of this server may still be at work. Otherwise an agent that is killed and
- * started again at once would sweep and start a group while the switch of its predecessor is still stopping it.
+ * Keeps PID files for this server's dead man's switches, the separate processes that stop a group when the agent dies.
+ * Without them, an agent that is killed and restarted at once would clean up and start a group while the previous
+ * agent's switch is still stopping it.
  *
- * A switch that has fired reads no pipe any more. A second file tells it of a later deadline.
+ * A switch that has fired no longer reads its pipe, so a later deadline is passed to it in a second file.
  *
  * @module
  */
@@ -15,16 +16,18 @@ import { atMost, elapsed } from "../../base/deadline.ts";
 import { uptimeMs } from "../../os/machine_facts.ts";
 import { programOf } from "../../os/windows/processes.ts";
 
-/** The interval between two looks. */
+/** The interval between checks of whether a switch has exited. */
 const LOOK_MS = 20;
 /** The longest wait for a disk that hangs. */
 const DISK_MS = 2_000;
 
-/** The switches of one server, with one file for each group in the state folder. */
+/** The switches of one server, with one file for each group in the state directory. */
 export class SwitchPidFiles {
   constructor(private readonly dir: string) {}
 
-  /** Returns the files of a group's switch: with its process id, a later deadline, and the note of a restart. */
+  /**
+   * Returns the files of a group's switch: its PID, a postponed deadline, and the handover note for an agent restart.
+   */
   filesOf(group: string): { pidFile: string; later: string; restart: string } {
     return { pidFile: this.#path(group), later: this.#path(group, "deadline"), restart: this.#path(group, "restart") };
   }
@@ -40,7 +43,7 @@ export class SwitchPidFiles {
     await atMost(DISK_MS, Deno.writeTextFile(this.filesOf(group).later, text, { mode: 0o600 }));
   }
 
-  /** Notes the process of a group's switch. Throws if the disk does not take it in time. */
+  /** Records the PID of a group's switch. Throws if the write does not finish in time. */
   async add(group: string, pid: number): Promise<void> {
     // A deadline from an earlier boot may name the same process id.
     const written = Deno.remove(this.filesOf(group).later).catch(() => {})
@@ -58,18 +61,18 @@ export class SwitchPidFiles {
     await atMost(DISK_MS, Promise.allSettled(Object.values(this.filesOf(group)).map((file) => Deno.remove(file))));
   }
 
-  /** Returns the process id of the switch that a predecessor left for the group, if that is still at work. */
+  /** Returns the PID of the switch that the previous agent left for the group, if it is still running. */
   async working(group: string): Promise<number | undefined> {
     const pid = await this.#read(group);
     let works = true;
-    // If a process hangs in the kernel, the system may never answer about it.
+    // If a process hangs in the kernel, a query about it may never return.
     if (pid !== undefined) await atMost(DISK_MS, isSwitch(pid).then((is) => works = is));
     return works ? pid : undefined;
   }
 
   /**
-   * Waits until the switch that a predecessor left for the group has ended, for at most `ms`. Returns whether it has
-   * taken the group down.
+   * Waits at most `ms` for the switch that the previous agent left for the group to exit. Returns whether it has taken
+   * the group down.
    */
   async outlived(group: string, ms: number, signal: AbortSignal): Promise<boolean> {
     const pid = await this.#read(group);
@@ -95,7 +98,7 @@ export class SwitchPidFiles {
   }
 }
 
-/** Returns true if the process is a switch, and not another one that has its number now. */
+/** Returns true if the process is a switch, and not another process that has reused its PID. */
 async function isSwitch(pid: number): Promise<boolean> {
   if (Deno.build.os === "windows") return programOf(pid)?.startsWith(SWITCH_NAME) ?? false;
   if (Deno.build.os === "linux") {
@@ -106,7 +109,7 @@ async function isSwitch(pid: number): Promise<boolean> {
       return false;
     }
   }
-  // On other systems only another program could tell its name.
+  // On other systems, reading the process's name would need an external program.
   try {
     return process.kill(pid, 0);
   } catch {
