@@ -1,8 +1,12 @@
 /**
- * Answers the requests of the channel, in two steps. `GET /` carries a sealed hello, and is answered with a sealed
- * ticket. `POST /` carries the ticket and a sealed question, and is answered with the outcome, sealed and bound to the
- * question. The app reads a body only for a good ticket. A message that can't be opened was not sealed with a key of
- * this cluster; it gets a status and no text.
+ * The server side of the RPC channel between agents. An RPC takes two HTTP requests, and each message is sealed
+ * (encrypted and authenticated, `sealer.ts`):
+ *
+ * 1. `GET /` sends a hello, and gets a single-use ticket.
+ * 2. `POST /` sends the ticket and the request, and gets the result, cryptographically bound to that request.
+ *
+ * The body is read only if the ticket is valid. A message that can't be decrypted was not sealed with a key of this
+ * cluster; it gets a status code and no body.
  *
  * @module
  */
@@ -18,16 +22,16 @@ import type { Sealer } from "./sealer.ts";
 export const STATUS = {
   /** The message is not sealed with a key that is accepted here. */
   key: 401,
-  /** The sender is no server of the file here. */
+  /** The sender is not in this server's configuration. */
   stranger: 403,
-  /** The ticket was used or is too old. The question may have been handled. */
+  /** The ticket was already used or has expired. The request may have been executed. */
   ticket: 409,
 } as const;
 
-/** The outcome of a question. */
+/** The result of an RPC. */
 export type Reply = { ok: true; answer: unknown } | { ok: false; error: string };
 
-/** The parts of the app. */
+/** The dependencies of the HTTP app. */
 export interface AppParts {
   cluster: string;
   me: string;
@@ -41,13 +45,13 @@ export interface AppParts {
   refused(trouble: Trouble, from: string): void;
 }
 
-/** The connection's side of a request. */
+/** What the HTTP server provides with each request. */
 export interface Bindings {
   /** The address of the sender. */
   from: string;
   /** Reads the body; undefined if it is too long. */
   body(): Promise<Uint8Array<ArrayBuffer> | undefined>;
-  /** Called once the sender is known as a server of the cluster. Throws if the connection is closed by then. */
+  /** Called once the sender is authenticated, before the handler runs. Throws if the connection is closed by then. */
   work(): void;
 }
 
@@ -93,7 +97,7 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     try {
       context.env.work();
     } catch {
-      // Nobody would get the answer.
+      // The connection is closed, so the response could not be delivered.
       return new Response(null, { status: 408 });
     }
     const { name, asked } = question.content as { name: string; asked: unknown };
@@ -111,22 +115,21 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
   return app;
 }
 
-/** Returns the digest to which an answer is bound. */
+/** Returns the digest that binds a response to its request. */
 export function digest(message: Uint8Array): string {
   return createHash("sha256").update(message).digest("base64url");
 }
 
-// Issues and checks tickets. A question needs a ticket of the server that it is for, and a ticket is good for one
-// question and a short time. So a recorded question has no effect when it is sent again, whatever the clocks say, nor
-// has one from an earlier life of either end.
+// Tickets prevent replays. A request needs a ticket from the server that it is sent to, and a ticket is valid for one
+// request and a short time. So a replayed request has no effect, regardless of the clocks, and neither has a request
+// from an earlier run of either agent.
 //
-// The server keeps nothing about a ticket that it has issued: the ticket itself holds everything, sealed with a secret
-// that only this process has. The server remembers used tickets for as long as they would be good; only a holder of the
-// cluster's key can use one.
+// The server stores nothing when it issues a ticket: the ticket holds all data, sealed with a secret that only this
+// process has. The server remembers used tickets until they expire; only a holder of the cluster key can use one.
 
-/** The time from the ticket to the last byte of the question. */
+/** The time allowed from issuing a ticket to receiving the last byte of the request. */
 export const TICKET_MS = 30_000;
-/** The number of used tickets that are remembered. More questions within their time are refused. */
+/** The maximum number of used, unexpired tickets. Further requests are refused. */
 export const MAX_USED = 10_000;
 
 /** The content of a ticket. */
@@ -137,7 +140,7 @@ interface Ticket {
   issuedMs: number;
 }
 
-/** The tickets of one life of a server. */
+/** Issues and validates the tickets of one run of the agent. */
 export class Tickets {
   readonly #secret = randomBytes(32);
   /** The used tickets: id -> when it was issued, the earliest use first. */
@@ -151,7 +154,7 @@ export class Tickets {
     return Buffer.from(await this.sealer.seal(this.#secret, "ticket", [], ticket)).toString("base64url");
   }
 
-  /** Reads a ticket. Returns undefined if it is not of this process, or too old. */
+  /** Decodes a ticket. Returns undefined if this process did not issue it, or if it has expired. */
   async read(text: string): Promise<Ticket | undefined> {
     const ticket = await this.sealer.open(this.#secret, "ticket", [], Uint8Array.from(Buffer.from(text, "base64url")));
     return ticket !== undefined && this.#isGood(ticket as Ticket) ? ticket as Ticket : undefined;

@@ -1,8 +1,8 @@
 /**
- * The channel between agents, for everything that is not a heartbeat: HTTP over TCP, at the addresses and ports of the
- * interconnect, sealed with the cluster's key. No decision about the carrier of a group depends on it.
+ * The RPC channel between agents, for everything that is not a heartbeat: HTTP over TCP, on the addresses and ports of
+ * the interconnect, encrypted with the cluster key. No decision about where a group runs depends on it.
  *
- * A new question is a declaration (`question.ts`), a handler that is given to {@linkcode Channel.open}, and a call of
+ * To add an RPC, declare it (`question.ts`), pass its handler to {@linkcode Channel.open}, and call
  * {@linkcode Channel.ask}.
  *
  * @module
@@ -26,9 +26,9 @@ export interface ChannelSettings {
   /** The addresses at which the other servers listen. */
   peers: ReadonlyMap<string, readonly Endpoint[]>;
   handlers: readonly Handler[];
-  /** Reports a refusal. Anybody may cause one, any number of times; `from` is the address of the request. */
+  /** Reports a refusal. Any sender can cause one, any number of times; `from` is the source address. */
   refused(trouble: Trouble, from: string): void;
-  /** Returns whether a drill isolates this server: it takes no connection. If absent, none does. */
+  /** Returns whether a drill isolates this server, which then accepts no connections. Default: never. */
   isolated?: () => boolean;
   limits?: Partial<HttpLimits>;
 }
@@ -45,7 +45,7 @@ const LIMITS: HttpLimits = {
   sendMs: 10_000,
 };
 
-/** The number of addresses outside of the file that are let in. */
+/** The maximum number of allowed source addresses that are not in the configuration. */
 const MOST_GUESTS = 4;
 
 /** The channel of one agent. */
@@ -57,12 +57,12 @@ export class Channel {
     private readonly guests: string[],
   ) {}
 
-  /** Takes connections from an address that the file does not have. Its questions need the key like any other. */
+  /** Accepts connections from an address that is not in the configuration. Its requests still need the cluster key. */
   invite(host: string): void {
     if (!this.guests.includes(host) && this.guests.push(host) > MOST_GUESTS) this.guests.shift();
   }
 
-  /** Listens at all own addresses. Throws a `BindError` for the first one that can't be bound. */
+  /** Listens on all local addresses. Throws a `BindError` for the first one that can't be bound. */
   static async open(settings: ChannelSettings): Promise<Channel> {
     const stop = new AbortController();
     const sealer = new Sealer();
@@ -73,8 +73,8 @@ export class Channel {
       at: settings.own,
       limits: { ...LIMITS, ...settings.limits },
       keepAlive: false,
-      // Anybody may be on the machines of the others, so an address proves nothing. But a sender without one of these
-      // addresses is a stranger.
+      // A known address proves nothing, because any program may run on a peer's machine. But a sender with an unknown
+      // address can be rejected at once.
       admits: (from) => {
         if (settings.isolated?.()) return false;
         if (isPeer(from) || guests.includes(from)) return true;
@@ -96,8 +96,8 @@ export class Channel {
   }
 
   /**
-   * Asks another server, until `signal` aborts. Rejects with the refusal, or with the reason why the server can't be
-   * reached. The other server handles a question at most once.
+   * Sends an RPC to another server, and retries until `signal` aborts. Rejects with the server's refusal, or with the
+   * reason why it can't be reached. The other server executes the request at most once.
    */
   ask<Asked, Answered>(
     server: string,
@@ -108,12 +108,12 @@ export class Channel {
     return this.client.ask(server, question, asked, AbortSignal.any([signal, this.stop.signal]));
   }
 
-  /** Keeps a connection to another server; see {@linkcode Client.hold}. */
+  /** Holds a connection to another server open; see {@linkcode Client.hold}. */
   hold(server: string, question: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     return this.client.hold(server, question, AbortSignal.any([signal, this.stop.signal]));
   }
 
-  /** Closes the channel and rejects open questions. */
+  /** Closes the channel and rejects pending RPCs. */
   async close(): Promise<void> {
     this.stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await this.server.close();

@@ -1,8 +1,11 @@
 /**
- * Asks another agent. The client tries its addresses in order, again and again until the caller's time is over, because
- * an agent that starts again is back in a moment. It seals a question once, with one ticket. So it may send the
- * question again when a connection breaks, and the other agent handles it at most once. An address that falls
- * silent right after its greeting keeps the question until the caller's time is over: that looks like a slow answer.
+ * The client side of the RPC channel between agents. An RPC first gets a single-use ticket from the other agent, and
+ * then posts the encrypted request with that ticket (`app.ts`).
+ *
+ * The client tries the agent's addresses one after the other, in rounds, until the caller's deadline, because a
+ * restarting agent is back in a moment. It seals a request only once, with one ticket. So it can resend the request
+ * when a connection breaks, and the other agent still executes it at most once. If an address stops responding right
+ * after it has issued the ticket, the client waits there until the deadline, because that looks like a slow response.
  *
  * @module
  */
@@ -15,7 +18,7 @@ import { digest, type Reply, STATUS } from "./app.ts";
 import { Declined, type Question } from "./question.ts";
 import type { Sealer } from "./sealer.ts";
 
-/** The parts of a client. */
+/** The dependencies of a client. */
 export interface ClientParts {
   cluster: string;
   me: string;
@@ -26,30 +29,30 @@ export interface ClientParts {
   sealer: Sealer;
 }
 
-/** The time that an address has to give a ticket, before the client tries the next one. It grows with each round. */
+/** How long the client waits for a ticket before it tries the next address. The timeout grows with each round. */
 const PATIENCE_MS = 500;
-/** The same for a held connection. Nobody waits for it, and a new attempt only adds to the load of a slow server. */
+/** The same for a held connection. No caller waits for it, and a new attempt only adds load to a slow server. */
 const HOLD_PATIENCE_MS = 10_000;
-/** The pause between two rounds. */
+/** The delay between two rounds. */
 const AGAIN_MS = 200;
-/** The size of the largest sealed question. */
+/** The maximum size of a sealed request. */
 export const MAX_QUESTION_BYTES: number = 2 * 1024 * 1024;
-/** The size of the largest sealed answer. Longer ones are asked for in parts. */
+/** The maximum size of a sealed response. Larger results are requested in parts. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 
-/** The fate of a connection on which an agent waits. `unreached`: there was none, or the time was over. */
+/** The outcome of a held connection. `unreached`: no connection was made, or the time ran out. */
 export type HeldConnection = "answered" | "closed" | "unreached";
 
-/** The other agent has answered, and asking it again would change nothing. */
+/** A failure that a retry would not change. */
 class Answered extends Error {}
 
-/** Sends the questions of one server. */
+/** Sends the RPCs of one server. */
 export class Client {
   constructor(private readonly parts: ClientParts) {}
 
   /**
-   * Asks `server`, which is "it" in the errors. Rejects with its refusal, a {@linkcode Declined}, with the reason why
-   * it can't be reached when the time of `signal` is over, or with the reason of `signal` when that aborts otherwise.
+   * Sends an RPC to `server`; `asked` is its payload. Rejects with a {@linkcode Declined} if the server refuses, with
+   * the reason why it can't be reached if `signal` times out, or with the reason of `signal` if that aborts otherwise.
    */
   async ask<Asked, Answered>(
     server: string,
@@ -70,8 +73,8 @@ export class Client {
   }
 
   /**
-   * Asks a question once, only to keep a connection. Resolves with what became of it: the other end has answered, or
-   * has closed it without an answer. Never rejects.
+   * Sends an RPC once, only to hold a connection open. Resolves with the outcome: the other end has responded, or has
+   * closed the connection without a response. Never rejects.
    */
   async hold(server: string, { name }: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     const key = this.parts.keys.for(server);
@@ -133,8 +136,8 @@ export class Client {
   }
 
   /**
-   * Rejects if the address does not answer in time. A question can't show that, because its answer may take long. A
-   * refusal counts as an answer: only the question itself can find out whether it was handled before.
+   * Rejects if the address does not respond in time. The RPC itself can't test that, because its response may take
+   * long. A refusal counts as a response: only resending the RPC can show whether it was executed before.
    */
   async #reach(to: Destination, key: Uint8Array, signal: AbortSignal): Promise<void> {
     try {
@@ -144,7 +147,7 @@ export class Client {
     }
   }
 
-  /** Gets a ticket, and seals the question with it. */
+  /** Gets a ticket, and seals the request with it. */
   async #write(to: Destination, key: Uint8Array, content: unknown, signal: AbortSignal): Promise<Letter> {
     const { cluster, me, sealer } = this.parts;
     const ticket = await this.#greet(to, key, signal);
@@ -164,8 +167,8 @@ export class Client {
   }
 
   /**
-   * Returns the own address of the same rank, or else the last one of the same kind. The other server admits nobody
-   * from other addresses.
+   * Returns the local address with the same path index, or else the last one of the same IP family. The other server
+   * accepts connections from no other address.
    */
   #ownFor({ host }: Endpoint, path: number): string | undefined {
     const alike = this.parts.own.map((own, rank) => ({ host: own.host, rank }))
@@ -174,7 +177,7 @@ export class Client {
   }
 }
 
-/** A question in the form in which it is sent. */
+/** A request in the form in which it is sent. */
 interface Letter {
   ticket: string;
   sealed: Uint8Array<ArrayBuffer>;

@@ -1,48 +1,48 @@
 /**
- * Declares what agents can ask each other: the name of each question, the shape of what is asked, and the shape of the
- * answer. Both ends share the declaration, so both are typed, and both check what came over the wire.
+ * The types for declaring an RPC between agents: its name, the schema of its request, and the schema of its response.
+ * Both ends share the declaration, so both are typed, and both validate what they receive.
  *
  * @module
  */
 import * as z from "zod/mini";
 
-/** One kind of question. */
+/** The declaration of one RPC. `asked` is the schema of the request, and `answered` that of the response. */
 export interface Question<Asked, Answered> {
-  /** The name on the wire; no two questions have the same. */
+  /** The unique name on the wire. */
   name: string;
   asked: z.ZodMiniType<Asked>;
   answered: z.ZodMiniType<Answered>;
 }
 
-/** Declare a question with `satisfies AnyQuestion`, so that its types follow from its schemas. */
+/** Declare an RPC with `satisfies AnyRpc`, so that its types are inferred from its schemas. */
 export type AnyQuestion = Question<unknown, unknown>;
 
-/** The answer to a question that only asks for an action. */
+/** The response schema of an RPC that returns nothing. */
 export const done: z.ZodMiniType<null> = z.null();
 
-/** The server that asks, and for how long the answer is of use. */
+/** The context of an incoming RPC: the calling server, and an abort signal. */
 export interface Asker {
   server: string;
   /** Aborts when this agent stops. */
   signal: AbortSignal;
 }
 
-/** Answers one kind of question. */
+/** Handles one kind of RPC. */
 export interface Handler {
   name: string;
   /**
-   * Answers a question. Throws if `asked` has another shape. Any other error is the refusal, a sentence that the asker
-   * gets.
+   * Handles a request. Throws if the payload does not match the schema. Any other error is a refusal, whose message is
+   * sent to the caller.
    */
   answer(asked: unknown, by: Asker): Promise<unknown>;
 }
 
-/** The other server has answered, and refuses. The message is its sentence. */
+/** The other server received the request and refused it. The message is its reason. */
 export class Declined extends Error {
   override name = "Declined";
 }
 
-/** Asks another server; see {@linkcode Channel.ask}. */
+/** Sends an RPC to another server; see {@linkcode Channel.ask}. */
 export type Ask = <Asked, Answered>(
   server: string,
   question: Question<Asked, Answered>,
@@ -50,7 +50,7 @@ export type Ask = <Asked, Answered>(
   signal: AbortSignal,
 ) => Promise<Answered>;
 
-/** Answers `question` with `work`. The asker is told what `work` throws. */
+/** Creates a handler that validates the request and calls `work`. Errors that `work` throws are sent to the caller. */
 export function handler<Asked, Answered>(
   question: Question<Asked, Answered>,
   work: (asked: Asked, by: Asker) => Answered | Promise<Answered>,

@@ -1,30 +1,33 @@
 /**
- * Seals what agents send each other with AES-256-GCM. Each purpose has its own key, derived from the cluster's key
- * (HKDF-SHA-256, RFC 5869). So nobody can pass an answer off as a question, or a message of the channel as a heartbeat.
- * A sealed message is also bound to its context (names, the message that it answers), which has to be the same at the
- * other end.
+ * Seals (encrypts and authenticates) the messages of the RPC channel with AES-256-GCM. Each purpose has its own key,
+ * derived from the cluster key (HKDF-SHA-256, RFC 5869). So a response can't be passed off as a request, nor a channel
+ * message as a heartbeat. A sealed message is also bound to associated data (names, and the message that it responds
+ * to), which must be the same at both ends.
  *
- * The runtime computes this beside the agent's thread, however long the message is.
+ * The runtime does the cryptography off the agent's main thread, however long the message is.
  *
  * @module
  */
 
-/** The purpose of a message. */
+/**
+ * The purpose of a message. A `greeting` is the response to a `hello`; `question` and `answer` are an RPC's request and
+ * response.
+ */
 export type Purpose = "hello" | "greeting" | "question" | "answer" | "ticket";
 
 /**
- * The size of the nonce, which is random for each message. With 2^32 messages of one purpose, two nonces are alike with
- * a chance of 2^-33.
+ * The size of the nonce, which is random for each message. With 2^32 messages of one purpose, the probability of a
+ * collision is 2^-33.
  */
 const NONCE_BYTES = 12;
 const TEXT = new TextEncoder();
 
 /** Seals and opens messages with any secret. */
 export class Sealer {
-  /** The derived keys, kept for as long as somebody has the secret. */
+  /** The derived keys, cached for as long as the secret is referenced. */
   readonly #keys = new WeakMap<Uint8Array, Map<Purpose, Promise<CryptoKey>>>();
 
-  /** Seals `content`, any JSON value. `belongsTo` is not sent. */
+  /** Seals `content`, any JSON value. `associatedData` is authenticated but not sent. */
   async seal(
     secret: Uint8Array,
     purpose: Purpose,
@@ -41,10 +44,7 @@ export class Sealer {
     return message;
   }
 
-  /**
-   * Opens a sealed message. Returns undefined if it was not sealed with this secret and for this purpose, or belongs to
-   * something else.
-   */
+  /** Opens a sealed message. Returns undefined unless it was sealed with this secret, purpose and associated data. */
   async open(
     secret: Uint8Array,
     purpose: Purpose,

@@ -1,7 +1,10 @@
 /**
- * The format of a sign of life, which is small enough for any path. It says that its sender is alive although its
- * heartbeats are not understood, and repeats what the sender has last heard of the receiver, so that a recording proves
- * nothing. The release of a dead man's switch has the same format.
+ * The wire format of a beacon, a signed UDP packet that is small enough for any network path. A beacon shows that its
+ * sender is alive although its heartbeats don't get through (`beacons.ts`). It echoes the latest message that the
+ * sender has received from the addressee, so that a replay proves nothing.
+ *
+ * The early release uses the same format. With it, a dead man's switch reports that it has stopped a group after its
+ * agent died.
  *
  * @module
  */
@@ -23,27 +26,27 @@ const schema = z.discriminatedUnion("kind", [
   z.object({ ...head, kind: z.literal("here"), moment, echo: z.nullable(moment), bytes: count }),
   /** "You have a name that I know at another address." */
   z.object({ ...head, kind: z.literal("name"), echo: moment, at: z.string().check(z.maxLength(256)) }),
-  /** "I am a new machine with this name, and have a question." */
+  /** "I am a new machine with this name, and want to send an RPC." */
   z.object({ ...head, kind: z.literal("knock") }),
-  /** "I have died, and the group is down." Its dead man's switch sends it. */
+  /** "My agent has died, and the group is down." Sent by the dead man's switch. */
   z.object({ ...head, kind: z.literal("release"), incarnation: name, group: name, epoch: count }),
 ]);
 
-/** A sign of life. */
+/** The content of a beacon. */
 export type BeaconPacket = z.infer<typeof schema>;
 
-/** Returns true if a packet is a sign, or says so. */
+/** Returns true if a packet has the magic bytes of a beacon. Does not authenticate it. */
 export function isSign(packet: Uint8Array): boolean {
   return packet.length > HEADER_BYTES && MAGIC.every((byte, at) => packet[at] === byte);
 }
 
-/** Packs a sign with its proof. */
+/** Encodes and signs a beacon. */
 export function packSign(key: Uint8Array, packet: BeaconPacket): Buffer {
   const body = Buffer.from(JSON.stringify(packet));
   return Buffer.concat([MAGIC, hash(key, body), body]);
 }
 
-/** Reads a sign for `me`. Returns undefined if it is none. */
+/** Verifies and decodes a beacon for `me`. Returns undefined if it is invalid. */
 export function unpackSign(key: Uint8Array, cluster: string, me: string, bytes: Uint8Array): BeaconPacket | undefined {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   const body = packet.subarray(HEADER_BYTES);
@@ -58,7 +61,7 @@ export function unpackSign(key: Uint8Array, cluster: string, me: string, bytes: 
   }
 }
 
-/** Returns a moment as the engine takes it, without any other fields. */
+/** Returns only the fields that identify a sent message, as the engine expects them. */
 export function momentOf({ incarnation, sentMs }: Moment): Moment {
   return { incarnation, sentMs };
 }

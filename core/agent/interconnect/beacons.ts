@@ -1,7 +1,12 @@
 /**
- * Finds servers that are there but not understood. It looks at packets from their addresses that can't be read, at
- * packets in their name from elsewhere, and at the signs of life that servers send each other where heartbeats don't
- * arrive. The engine (`core/cluster/protocol/presence.ts`) is told of each server and cause at most ten times a second.
+ * Detects servers that are alive although their heartbeats can't be used, so that the engine does not mistake them for
+ * dead (`core/cluster/protocol/presence.ts`). There are three kinds of evidence:
+ *
+ * - unreadable packets from a server's address;
+ * - packets in a server's name from another address;
+ * - beacons, the small packets that servers send each other when their heartbeats are not acknowledged.
+ *
+ * The engine gets at most ten events per second for each server and cause.
  *
  * @module
  */
@@ -13,22 +18,22 @@ import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { type BeaconPacket, momentOf, packSign, unpackSign } from "./beacon_packet.ts";
 
-/** An event for the engine about something that was not understood. */
+/** The event that informs the engine of unusable packets from a server. */
 export type Unclear = Extract<Event, { type: "unclear" }>;
 
 /** The origin of a packet. */
 export interface Origin extends Endpoint {
-  /** The rank of the own address at which it arrived. */
+  /** The index of the local address at which it arrived. */
   path: number;
 }
 
-/** The settings of the signs. */
+/** The settings and callbacks of {@linkcode Beacons}. */
 export interface BeaconSettings {
   cluster: string;
   me: string;
   keys: Pick<KeyRing, "for" | "accepted">;
   peers: ReadonlyMap<string, readonly Endpoint[]>;
-  /** Lets a new machine ask over the channel. */
+  /** Allows a new machine to use the RPC channel. */
   invite?(host: string): void;
   /** Sends a packet to a server over every path. */
   post(server: string, packet: Uint8Array): void;
@@ -37,34 +42,37 @@ export interface BeaconSettings {
   onUnclear(event: Unclear): void;
 }
 
-/** The number of heartbeats in a row that may stay without an acknowledgement before a sign goes with the next. */
+/** After this many consecutive unacknowledged heartbeats, a beacon accompanies each further one. */
 const UNANSWERED = 3;
-/** Heartbeats up to this size pass wherever signs pass. */
+/** Heartbeats up to this size pass wherever beacons pass. */
 const SMALL_BYTES = 500;
-/** The interval between two events of one kind. */
+/** The minimum interval between two events for the same server and cause. */
 const PAUSE_MS = 100;
 
-/** Sends and reads the signs of one server. */
+/** Sends and receives the beacons of one server. */
 export class Beacons {
   /** The number of heartbeats since the last acknowledgement. */
   readonly #unanswered = new Map<string, number>();
-  /** The latest heartbeat of each server that was understood. */
+  /** The latest valid heartbeat of each server. */
   readonly #arrived = new Map<string, Moment>();
-  /** The first sign of each server since then. Its heartbeat may only be a little late. */
+  /** The first beacon of each server since then. Its heartbeat may only be a little late. */
   readonly #first = new Map<string, Moment>();
   /** The latest authentic message of each server. */
   readonly #heard = new Map<string, Moment>();
-  /** Servers that were heard from exactly where the file has them. Only a server at that place may use their name. */
+  /**
+   * The servers that have sent from exactly their configured address and port. From then on, no other source may use
+   * their name.
+   */
   readonly #settled = new Set<string>();
   readonly #toldMs = new Map<string, number>();
-  /** Address of a machine -> the servers of the file that are there. */
+  /** The configured servers at each host address. */
   readonly #byHost = new Map<string, string[]>();
 
   constructor(private readonly settings: BeaconSettings) {
     this.follow();
   }
 
-  /** Follows the addresses of the other servers. */
+  /** Re-reads the addresses of the other servers. */
   follow(): void {
     this.#byHost.clear();
     for (const [server, endpoints] of this.settings.peers) {
@@ -74,7 +82,10 @@ export class Beacons {
     }
   }
 
-  /** Notes a heartbeat of `bytes` bytes to a server. If the server does not acknowledge those, a sign goes with it. */
+  /**
+   * Notes that a heartbeat of `bytes` bytes was sent to a server. Adds a beacon if the server is not acknowledging
+   * heartbeats.
+   */
   sent(server: string, { incarnation, sentMs }: Heartbeat, bytes: number): void {
     const unanswered = (this.#unanswered.get(server) ?? 0) + 1;
     this.#unanswered.set(server, unanswered);
@@ -83,7 +94,7 @@ export class Beacons {
     this.settings.post(server, this.#pack(server, { kind: "here", moment: { incarnation, sentMs }, echo, bytes }));
   }
 
-  /** Notes a heartbeat that was understood. `incarnation` is the one of this server. */
+  /** Notes a valid heartbeat. `own` is this server's incarnation. */
   heard({ from, incarnation, sentMs, acks }: Heartbeat, origin: Endpoint, own: string | undefined): void {
     this.#heard.set(from, { incarnation, sentMs });
     this.#arrived.set(from, { incarnation, sentMs });
@@ -93,7 +104,7 @@ export class Beacons {
     if (ack?.taken && ack.incarnation === own) this.#unanswered.set(from, 0);
   }
 
-  /** Takes a packet that is a sign, or says so. Returns true if it is one of a server of this cluster. */
+  /** Handles a packet that claims to be a beacon. Returns true if it is a valid one from a server of this cluster. */
   takeSign(bytes: Uint8Array, key: Uint8Array, origin: Origin): boolean {
     const { cluster, me, peers } = this.settings;
     const sign = unpackSign(key, cluster, me, bytes);
@@ -124,9 +135,9 @@ export class Beacons {
   }
 
   /**
-   * Returns true if the heartbeats of a server come, but it does not know that yet, as at a start: then they say more.
-   * A sign only counts by itself if the heartbeat of the sign before it has not come by now, because any packet may be
-   * lost.
+   * Returns true if a beacon should be ignored because the sender's heartbeats do arrive, and it only does not know
+   * that yet, as at startup. Any packet may be lost, so a beacon counts only if the heartbeat that went with the
+   * previous beacon has still not arrived.
    */
   #isAccompanied(from: string, { incarnation, sentMs }: Moment): boolean {
     const [arrived, first] = [this.#arrived.get(from), this.#first.get(from)];
@@ -137,11 +148,11 @@ export class Beacons {
   }
 
   /**
-   * Notes a packet that could not be read; `why` gives the reason. If it came from the address of a server of the file,
-   * that server is there.
+   * Notes a packet that could not be read; `why` gives the reason. If it came from the address of a configured server,
+   * that server counts as alive.
    */
   unread(cause: Obscurity, why: string, { host, port }: Endpoint): void {
-    // Strangers are sorted out first, because they may send any number of packets.
+    // Unknown sources are dropped first, because they may send any number of packets.
     const servers = this.#byHost.get(host);
     if (!servers) return;
     for (const server of this.#at(servers, { host, port })) {
@@ -152,10 +163,10 @@ export class Beacons {
     }
   }
 
-  /** Notes a packet with the mark of another version of Baton. */
+  /** Notes a packet with the magic bytes of another version of Baton. */
   otherVersion(packet: Uint8Array, origin: Endpoint): void {
     const { cluster, me, keys, peers } = this.settings;
-    // Once every server was understood, such a packet is not worth a hash.
+    // Once every server has sent a valid heartbeat, such a packet is not worth the cost of a hash.
     const from = this.#arrived.size < peers.size ? previewSender(packet, keys.accepted, cluster, me) : undefined;
     if (from === undefined || !peers.has(from)) {
       return this.unread("content", "the sender runs another version of Baton", origin);
@@ -164,8 +175,8 @@ export class Beacons {
   }
 
   /**
-   * Returns true if an authentic message in the name of `from` comes from another place than that server: a second
-   * server has its name. That one is told so, because nobody else sends anything to it.
+   * Returns true if an authentic message in the name of `from` comes from another address than that server's: a second
+   * machine uses its name. That machine gets a reply that says so, because no other traffic is sent to it.
    */
   elsewhere(from: string, moment: Moment, origin: Origin): boolean {
     const known = this.settings.peers.get(from) ?? [];
@@ -191,8 +202,8 @@ export class Beacons {
   }
 
   /**
-   * Returns the servers that may have sent a packet, by its source: the one at that very place, or else all on that
-   * machine.
+   * Returns the servers that may have sent a packet: the one with exactly that address and port, or else all on that
+   * host.
    */
   #at(servers: readonly string[], origin: Endpoint): readonly string[] {
     const exact = servers.find((server) => this.#isExact(server, origin));
@@ -205,7 +216,8 @@ export class Beacons {
     message: string,
     more: Pick<Unclear, "moment" | "echo" | "blind"> = {},
   ): boolean {
-    // Packets without the key must not take the turn of those that make this server yield.
+    // `blind` events (from an old agent that can't detect this one) make this server give up its groups. They have
+    // their own rate limit, so that unauthenticated packets can't crowd them out.
     const key = `${more.blind ? "blind" : cause} ${server}`;
     const nowMs = performance.now();
     if (nowMs - (this.#toldMs.get(key) ?? -Infinity) < PAUSE_MS) return false;

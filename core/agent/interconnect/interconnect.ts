@@ -1,6 +1,10 @@
 /**
- * The interconnect sends every heartbeat to every other server over every path at once. The first copy that arrives
- * counts; the engine drops the others. All other questions between agents use the channel, TCP at the same addresses.
+ * The UDP transport for heartbeats. It sends every heartbeat to every other server over all network paths at once. The
+ * first copy that arrives counts; the engine drops the others. RPCs between agents use the channel, which is TCP on the
+ * same addresses.
+ *
+ * Besides heartbeats, it carries beacons (small packets that show that a server is alive, `beacons.ts`) and releases
+ * (with which a dead man's switch reports that it has stopped a group after its agent died).
  *
  * @module
  */
@@ -32,19 +36,19 @@ export interface InterconnectSettings {
   keys: KeyRing;
   /** The addresses at which this server listens, the preferred path first. */
   own: readonly Endpoint[];
-  /** The addresses at which the others listen. Paths of the same rank belong together. */
+  /** The addresses at which the other servers listen. Addresses with the same index form one path. */
   peers: ReadonlyMap<string, readonly Endpoint[]>;
   /** `readMs`: the time that its packet took to read. */
   onHeartbeat(heartbeat: Heartbeat, readMs: number): void;
-  /** Gets everything that came from the address of a server, or in its name, and was not understood. */
+  /** Called for unusable packets that came from a server's address or in its name. */
   onUnclear(event: Unclear): void;
   /** Gets the releases of dead man's switches. If absent, they are dropped. */
   onRelease?(release: SwitchRelease): void;
-  /** Returns what the heartbeats say about this server's file. If absent, they say nothing. */
+  /** Returns this server's configuration version, for the heartbeats. If absent, they omit it. */
   file?: () => FileNews;
   /** Returns the EC2 instance that the heartbeats name. If absent, they name none. */
   instance?: () => string | undefined;
-  /** Answer the questions that other servers ask over the channel. If absent, no question is answered. */
+  /** The handlers for RPCs from other servers. If absent, no RPC is served. */
   handlers?: readonly Handler[];
   /**
    * The interval between two heartbeats, in milliseconds. A heartbeat that is not acknowledged is sent again within it;
@@ -53,9 +57,9 @@ export interface InterconnectSettings {
   intervalMs?: number;
   /** Reports something that an operator should know. The same trouble is not reported again for a minute. */
   onTrouble(happening: Happening): void;
-  /** Returns whether a drill isolates this server: nothing is sent or taken in. If absent, none does. */
+  /** Returns whether a drill isolates this server, which then sends and receives nothing. Default: never. */
   isolated?: () => boolean;
-  /** Returns whether the agent is short of processor time. If absent, it never is. */
+  /** Returns whether the agent is short of CPU time. Default: never. */
   isOverloaded?: () => boolean;
 }
 
@@ -76,7 +80,7 @@ export interface PathState {
   downMs: number;
 }
 
-/** A path is down after the silence of this many heartbeats, and not before this time. */
+/** A path is down after this many heartbeat intervals of silence, but not before `MIN_DOWN_MS`. */
 const DOWN_HEARTBEATS = 10;
 const MIN_DOWN_MS = 3_000;
 
@@ -115,9 +119,9 @@ export class Interconnect {
   readonly #signs: Beacons;
   #repeats: Repeats | undefined;
   #editions: Editions;
-  /** The reader of each server, and the packet whose news it has kept. */
+  /** For each server, the parser of its heartbeat state, and the packet whose state the parser has cached. */
   readonly #readers = new Map<string, { reader: NewsReader; kept?: Pick<Guest, "life" | "number"> }>();
-  /** The counted refusals. What strangers send is counted, not reported one by one. */
+  /** Rate-limits the log messages about rejected traffic. */
   readonly #refusals = new Refusals((happening) => this.settings.onTrouble(happening));
   #repeating: ReturnType<typeof setTimeout> | undefined;
   #channel: Channel | undefined;
@@ -127,8 +131,8 @@ export class Interconnect {
   /** The latest heartbeat that went out. Nothing later can have been acknowledged. */
   #sent: Pick<Heartbeat, "incarnation" | "sentMs"> | null = null;
   /**
-   * Server -> the latest heartbeat that had been sent when something of its present life last came. Only a living
-   * server acknowledges a later one.
+   * For each server, the send time of our latest heartbeat when the last packet of its current incarnation arrived.
+   * Only a live server can acknowledge a later heartbeat; a replay can't.
    */
   readonly #sentBefore = new Map<string, number>();
 
@@ -159,7 +163,7 @@ export class Interconnect {
     });
   }
 
-  /** Binds all own addresses. Throws an {@linkcode InterconnectError} that names the one that can't be bound. */
+  /** Binds all local addresses. Throws an {@linkcode InterconnectError} that names the one that can't be bound. */
   static async open(first: InterconnectSettings): Promise<Interconnect> {
     const settings = { ...first, peers: new Map(first.peers) };
     const interconnect = new Interconnect(settings);
@@ -190,7 +194,7 @@ export class Interconnect {
     return interconnect;
   }
 
-  /** From now on these are the other servers. Those that stay keep what is known of them. */
+  /** Replaces the set of peers. Those that remain keep their state. */
   setPeers(peers: InterconnectSettings["peers"]): void {
     const known = this.settings.peers;
     for (const server of known.keys()) if (!peers.has(server)) known.delete(server);
@@ -202,7 +206,7 @@ export class Interconnect {
     this.#signs.follow();
   }
 
-  /** Follows the interval of the heartbeats. */
+  /** Applies a new heartbeat interval. */
   followInterval(intervalMs: number): void {
     if (intervalMs === this.settings.intervalMs) return;
     this.settings.intervalMs = intervalMs;
@@ -210,7 +214,7 @@ export class Interconnect {
     this.#editions = new Editions(intervalMs);
   }
 
-  /** Asks a server to take connections from this one, whose address its file does not have. */
+  /** Asks a server to accept connections from this one, whose address is not in that server's configuration. */
   knock(server: string): void {
     const { cluster, me, keys } = this.settings;
     const body = packSign(keys.for(server), { kind: "knock", cluster, from: me, to: server });
@@ -237,20 +241,23 @@ export class Interconnect {
     this.#repeatLater();
   }
 
-  /** A healthy cluster hardly ever wakes up for this, because the next heartbeat comes first. */
+  /**
+   * Schedules retransmissions. In a healthy cluster the timer hardly ever fires, because the next heartbeat comes
+   * first.
+   */
   #repeatLater(): void {
     clearTimeout(this.#repeating);
     const inMs = this.#repeats?.nextInMs(performance.now()) ?? Infinity;
     if (inMs === Infinity || this.#closed.signal.aborted) return;
     this.#repeating = later("the repeating of heartbeats", inMs, () => {
-      // Under overload, acknowledgements are late because of the load, to which copies would only add.
+      // Under overload, acknowledgements are late because of the load, and retransmissions would only add to it.
       if (this.settings.isOverloaded?.()) return;
       for (const { server, packet } of this.#repeats!.due(performance.now())) this.#post(server, packet, "heartbeat");
       this.#repeatLater();
     });
   }
 
-  /** Returns the packets of a release for every other server and every path, for a dead man's switch to send. */
+  /** Returns the signed packets of a release for every other server and every path, for a dead man's switch to send. */
   seal(release: SwitchRelease | null): ReleasePacket[] {
     const { cluster, keys, own, peers } = this.settings;
     if (release === null) return [];
@@ -289,7 +296,10 @@ export class Interconnect {
     }
   }
 
-  /** Returns the same rank among the own addresses, or else the last one of the same kind; -1 if there is none. */
+  /**
+   * Returns the index of the local address for a path: the same index, or else the last address of the same IP family;
+   * -1 if there is none.
+   */
   #rankFor(host: string, path: number): number {
     const fits = (own: Endpoint | undefined) => own?.host.includes(":") === host.includes(":");
     return fits(this.settings.own[path]) ? path : this.settings.own.findLastIndex(fits);
@@ -307,7 +317,7 @@ export class Interconnect {
     );
   }
 
-  /** Asks another server over the channel; see {@linkcode Channel.ask}. */
+  /** Sends an RPC to another server; see {@linkcode Channel.ask}. */
   readonly ask: Ask = (...question) =>
     this.settings.isolated?.()
       ? Promise.reject(
@@ -315,7 +325,7 @@ export class Interconnect {
       )
       : this.#channel?.ask(...question) ?? Promise.reject(new Error("the interconnect is not open"));
 
-  /** Keeps a connection to another server; see {@linkcode Channel.hold}. */
+  /** Holds a connection to another server open; see {@linkcode Channel.hold}. */
   readonly hold: Channel["hold"] = (...question) => this.#channel?.hold(...question) ?? Promise.resolve("unreached");
 
   async close(): Promise<void> {
@@ -371,7 +381,8 @@ export class Interconnect {
     const { reader, kept } = this.#readers.get(guest.from ?? "") ?? {};
     if (kept?.life === guest.life && kept.number > guest.number && this.settings.isOverloaded?.()) return;
     const heartbeat = unpack(guest.key, this.settings.cluster, this.settings.me, guest.body, reader);
-    // Its sender soon misses the acknowledgement, and sends the news.
+    // The packet has only the digest of an unknown state. Its sender soon misses the acknowledgement, and sends the
+    // full state.
     if (heartbeat === undefined) return;
     if (typeof heartbeat === "string") {
       this.#signs.unread("content", heartbeat, origin);
@@ -386,7 +397,8 @@ export class Interconnect {
     if (this.#signs.elsewhere(heartbeat.from, heartbeat, origin)) {
       return this.#refuse({ kind: "second-sender", peer: heartbeat.from }, address);
     }
-    // The engine refuses this heartbeat, and only acknowledges that it came. Here it proves nothing about its sender.
+    // It acknowledges a heartbeat that was never sent. The engine rejects it, and only acknowledges its arrival. Here
+    // it proves nothing about its sender.
     if (this.#fromTheFuture(heartbeat)) return this.settings.onHeartbeat(heartbeat, 0);
     this.#signs.heard(heartbeat, origin, this.#sent?.incarnation);
     this.#accept(heartbeat, guest);
@@ -431,7 +443,9 @@ export class Interconnect {
   }
 }
 
-/** The text about a packet that the door does not let in; null for no text, because repeated packets are no fault. */
+/**
+ * What to log for each reason why the filter rejects a packet; null for nothing, because duplicates are not a fault.
+ */
 const REFUSALS: Readonly<Record<Refused, "other-version" | "no-key" | null>> = {
   shape: "other-version",
   key: "no-key",
@@ -439,21 +453,20 @@ const REFUSALS: Readonly<Record<Refused, "other-version" | "no-key" | null>> = {
   crowded: null,
 };
 
-// Reads one socket of the interconnect. The packets of a flood are all there at once, and a loop that reads as long as
-// there is one would read for ever. So after a bounded number of packets, everything else that is due gets its turn
-// (leases, the dead man's switch, fences), and the kernel drops what does not fit into the socket's buffer meanwhile.
+// During a flood the socket always has another packet, so a plain read loop would never yield. The loop below therefore
+// yields after a bounded number of packets, to let other due work run (leases, the dead man's switch, fencing).
+// Meanwhile the kernel drops what does not fit into the socket's buffer.
 
 /**
- * The number of packets that are read before everything else gets its turn. At some ten microseconds each, they take
- * less than a millisecond.
+ * The number of packets that are read before the loop yields. At about ten microseconds each, they take less than a
+ * millisecond.
  */
 const PER_TURN = 64;
-/** The largest datagram. In bytes. */
 const MAX_DATAGRAM_BYTES = 65_536;
-/** The pause after a failure that is not the end of the socket. */
+/** The delay after a receive error on a socket that is still open. */
 const REST_MS = 10;
 
-/** Reads `socket` until it is closed. `take` gets each packet, whose bytes are good until it returns. */
+/** Reads `socket` until it is closed. `take` gets each packet, whose bytes are valid only until it returns. */
 export async function readAll(
   socket: Deno.DatagramConn,
   take: (packet: Uint8Array, from: Deno.NetAddr) => void,
@@ -465,7 +478,7 @@ export async function readAll(
     try {
       received = await socket.receive(buffer);
     } catch {
-      // If a peer that is down refuses its port, our socket reports an error: it is no news.
+      // The socket reports an error when a peer that is down refuses a packet. That is expected.
       await elapsed(REST_MS, closed);
       continue;
     }
@@ -475,15 +488,11 @@ export async function readAll(
   }
 }
 
-// Sends the latest heartbeat to a server again, within the interval, while that server does not acknowledge what it is
-// sent. A network that loses packets, or a flood that fills the other's socket, then costs copies instead of leases.
-// The door turns away a copy that is not needed for the price of a look at its number.
-
-/** The number of copies of one heartbeat within its interval, itself among them. */
+/** The maximum number of times that one heartbeat is sent, including the first. */
 export const COPIES = 4;
 /** A healthy peer acknowledges a heartbeat within an interval plus the round trip. In intervals. */
 const LATE = 1.5;
-/** A server that was silent for this long gets no copies: it is gone, and not in a flood. In intervals. */
+/** After this much silence a server gets no retransmissions, because it is down rather than flooded. In intervals. */
 const GONE = 20;
 
 interface Sent {
@@ -492,7 +501,11 @@ interface Sent {
   copies: number;
 }
 
-/** The last heartbeat that was sent to each server, and the last one that it has acknowledged. */
+/**
+ * Decides when to resend the latest heartbeat, within its interval, to a server that is not acknowledging heartbeats.
+ * Packet loss, or a flood that fills the peer's socket, then costs retransmissions instead of leases. The receiver's
+ * filter drops an unneeded duplicate for the cost of looking up its sequence number.
+ */
 export class Repeats {
   readonly #sent = new Map<string, Sent>();
   readonly #heard = new Map<string, { acknowledgedMs: number; atMs: number }>();
@@ -504,12 +517,14 @@ export class Repeats {
     this.#sent.set(server, { packet, sentMs, copies: 1 });
   }
 
-  /** Notes a heartbeat of `server` that has come at `nowMs` and acknowledges the one of `acknowledgedMs`. */
+  /**
+   * Notes that a heartbeat from `server` arrived at `nowMs`, and acknowledges ours that was sent at `acknowledgedMs`.
+   */
   heard(server: string, acknowledgedMs: number, nowMs: number): void {
     this.#heard.set(server, { acknowledgedMs, atMs: nowMs });
   }
 
-  /** Returns how long after `nowMs` the next copy may be due, in milliseconds; Infinity if none may. */
+  /** Returns how long after `nowMs` the next retransmission may be due, in milliseconds; Infinity if none may. */
   nextInMs(nowMs: number): number {
     let inMs = Infinity;
     for (const [server, sent] of this.#sent) inMs = Math.min(inMs, this.#dueMs(server, sent, nowMs) - nowMs);
@@ -527,7 +542,7 @@ export class Repeats {
     return due;
   }
 
-  /** Returns the time after which `server` gets a copy unless it is heard before. */
+  /** Returns the time after which `server` gets a retransmission, unless its heartbeat arrives first. */
   #dueMs(server: string, sent: Sent, nowMs: number): number {
     const heard = this.#heard.get(server);
     if (!heard || nowMs - heard.atMs > GONE * this.intervalMs || sent.copies >= COPIES) return Infinity;

@@ -1,6 +1,6 @@
 /**
- * The isolation of this server for a drill: its agent neither sends nor hears anything for a limited time, as if its
- * network were gone. It lasts no longer than that, whatever happens, because nobody could end it from elsewhere.
+ * Isolates this server for a failover drill: for a limited time, its agent neither sends nor receives anything, as if
+ * its network were gone. The isolation always expires by itself, because it could not be ended from another server.
  *
  * @module
  */

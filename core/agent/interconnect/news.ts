@@ -1,7 +1,8 @@
 /**
- * The news of a heartbeat is all of it that stays the same while nothing happens: everything but its times and
- * acknowledgements. On the wire it is lines of JSON, one for the server and one for each group. So a reader parses
- * nothing if it knows the digest, and otherwise only the lines that have changed.
+ * Encodes and decodes the *state* part of a heartbeat: everything but the header with its timestamps and
+ * acknowledgements. The state stays the same while nothing happens. On the wire it is lines of JSON, one for the server
+ * and one for each group. So a receiver parses nothing if it knows the state's digest, and otherwise only the lines
+ * that have changed.
  *
  * @module
  */
@@ -12,29 +13,35 @@ import { without } from "../../base/defined.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../../cluster/protocol/message.ts";
 import { condition, cutToSize, firstProblem, groupLineSchema, name, serverNewsSchema } from "../schemas.ts";
 
-/** The longest news as JSON, in both directions, in bytes. A longer one is not deflated, and so is too large. */
+/**
+ * The maximum size of the state as JSON, for sending and receiving. A larger state is not deflated, so it fits no
+ * packet.
+ */
 export const MAX_NEWS_BYTES = 256 * 1024;
 
-/** News up to this size fits into one frame of 1,500 bytes with all that goes before it. Longer news is deflated. */
+/** A state up to this size fits into one frame of 1,500 bytes together with all headers. A larger state is deflated. */
 export const FRAME_BYTES = 1_000;
 
 /** The first byte of deflated data in the zlib format; JSON never begins with it. */
 const DEFLATED = 0x78;
 
-/** The parts of a group's news that are for people. They may contain times, and then change with every heartbeat. */
+/**
+ * The fields of a group's state that hold reasons for display. They may contain times, and then change with every
+ * heartbeat.
+ */
 const REASONS = ["why", "crowded", "unwell", "slow"] as const;
 
-/** A heartbeat without its pulse. */
+/** A heartbeat without its header. */
 export type News = Omit<Heartbeat, keyof Pulse>;
 
-/** News that is ready to be sent. */
+/** A state that is ready to be sent. */
 export interface WrittenNews {
   text: string;
   digest: string;
   bytes: Uint8Array;
 }
 
-/** Returns the news of a heartbeat; `before` itself if it is the same. */
+/** Encodes the state of a heartbeat. Returns `before` itself if the state is unchanged. */
 export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNews {
   const { from: _f, incarnation: _i, sequence: _n, sentMs: _t, acks: _a, signs: _s, groups, ...server } = heartbeat;
   const lines = [JSON.stringify(server)];
@@ -48,8 +55,8 @@ export function writeNews(heartbeat: Heartbeat, before?: WrittenNews): WrittenNe
 }
 
 /**
- * Cuts the reasons, which are for people and may contain what a plugin said. With one that is too long the heartbeat
- * would fit no packet, and the others would take a server for dead that only has too much to say.
+ * Truncates the reasons, which are only for display and may contain a plugin's output. An oversized one would make the
+ * heartbeat fit no packet, and the other servers would consider a healthy server dead.
  */
 function shortened(news: GroupNews): GroupNews {
   let short = news;
@@ -67,19 +74,25 @@ interface ReadNews {
   lines: Map<string, [string, GroupNews]>;
 }
 
-/** Reads the news of one server. News that has not changed is the same object as before, and so is that of a group. */
+/**
+ * Decodes the state of one server. An unchanged state is the same object as before, and so is that of an unchanged
+ * group.
+ */
 export class NewsReader {
   #kept: ReadNews | undefined;
   #latest: ReadNews | undefined;
 
-  /** Returns the news; a string with the reason if it is none; undefined if it was left out and is not known here. */
+  /** Returns the state; an error message if it is invalid; undefined if only an unknown digest was sent. */
   read(digest: string, bytes: Uint8Array): News | string | undefined {
     const read = this.#kept?.digest === digest ? this.#kept : bytes.length > 0 ? this.#parse(digest, bytes) : undefined;
     if (typeof read !== "object") return read;
     return (this.#latest = read).news;
   }
 
-  /** Remembers the news that was read last. A recorded or overtaken packet must not replace what its sender counts on. */
+  /**
+   * Caches the state that was read last. This is a separate call, because a replayed or reordered packet must not
+   * replace the state that the sender assumes to be cached.
+   */
   keep(): void {
     this.#kept = this.#latest;
   }
@@ -102,8 +115,8 @@ export class NewsReader {
 }
 
 /**
- * Returns the group of a line, or why it is none. Many groups differ only in their names and reasons, so the other
- * facts are checked once, and kept in `known`.
+ * Parses the line of one group, or returns an error message. Many groups differ only in their names and reasons, so the
+ * other fields are validated once, and cached in `known`.
  */
 function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupNews] | string {
   const value = JSON.parse(line);
@@ -118,7 +131,7 @@ function readGroup(line: string, known: Map<string, GroupNews>): [string, GroupN
   return parsed.data;
 }
 
-/** Returns the facts with the reasons in `said`; undefined if one of these is invalid. */
+/** Returns `facts` with the reasons from `raw` added; undefined if one of them is invalid. */
 function withReasons(facts: GroupNews, said: Record<string, unknown>): GroupNews | undefined {
   const news = { ...facts };
   for (const key of REASONS) {
@@ -130,22 +143,22 @@ function withReasons(facts: GroupNews, said: Record<string, unknown>): GroupNews
   return news;
 }
 
-// Decides which servers get only the digest of the news: those that have just acknowledged a heartbeat with
-// the same news. All others get it whole. So a server that has restarted, or can't be heard, has everything again after
-// a few heartbeats, and a digest that it can't read is no worse than a packet that is lost.
-//
-// News that fits one frame is always sent. Longer news is sent again from time to time, until it is acknowledged.
-// Otherwise a path that loses fragments would look well until the next failover.
-
 /** The acknowledgement of a healthy server is at most two intervals and a round trip old. In intervals. */
 const FRESH = 2.5;
-/** The same news is sent whole again after this time. In intervals. */
+/** An unchanged state is sent in full again after this time. In intervals. */
 const RENEWED = 20;
 
-/** The news that one server has sent, and who has it. */
+/**
+ * Decides which servers get only the digest of the state: those that have recently acknowledged a heartbeat with the
+ * same state. All others get it in full. So a server that has restarted, or whose heartbeats don't arrive, has
+ * everything again after a few heartbeats, and a digest that it does not know is no worse than a lost packet.
+ *
+ * A state that fits into one frame is always sent in full. A larger one is periodically sent in full again, until it is
+ * acknowledged. Otherwise a path that loses fragments would look healthy until the next failover.
+ */
 export class Editions {
   #news: WrittenNews | undefined;
-  /** Every heartbeat that was sent after this time has the present edition. On the clock of the heartbeats. */
+  /** Every heartbeat that was sent after this time has the current state. On the clock of the heartbeats. */
   #afterMs = -Infinity;
   #renewMs = -Infinity;
   #sentMs = -Infinity;
@@ -153,7 +166,7 @@ export class Editions {
 
   constructor(private readonly intervalMs: number) {}
 
-  /** Returns the news of the heartbeat that is sent now. */
+  /** Returns the encoded state of the heartbeat that is being sent. */
   next(heartbeat: Heartbeat): WrittenNews {
     const news = writeNews(heartbeat, this.#news);
     if (news !== this.#news || heartbeat.sentMs >= this.#renewMs) {
@@ -164,7 +177,7 @@ export class Editions {
     return this.#news = news;
   }
 
-  /** Notes which heartbeat `server` has taken last; -Infinity if it has taken none of this incarnation. */
+  /** Notes which heartbeat `server` has accepted last; -Infinity if it has accepted none of this incarnation. */
   heard(server: string, acknowledgedMs: number): void {
     this.#acknowledgedMs.set(server, acknowledgedMs);
   }

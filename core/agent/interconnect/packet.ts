@@ -1,11 +1,15 @@
 /**
- * The format of a heartbeat on the wire: four bytes that mark it as one, a keyed hash over the rest, a line of JSON
- * with its cluster, its addressee, its pulse and the digest of its news, and then the news (`news.ts`), unless the
- * addressee has it already (`news.ts`). Of the acknowledgements each server gets only its own.
+ * The wire format of a heartbeat:
  *
- * The hash proves that the heartbeat comes from a holder of the key and that nobody changed it. The engine makes sure
- * that it is not an old one which somebody recorded: a sequence number within one life of a server, and between lives
- * the proof that the sender has heard something recent (`core/cluster/protocol/peers.ts`).
+ * 1. Four magic bytes.
+ * 2. An HMAC over the rest.
+ * 3. A line of JSON with the cluster, the addressee, the heartbeat's header (`pulse`: timestamps and acknowledgements)
+ *    and the digest of the sender's state. Each server gets only the acknowledgement that is meant for it.
+ * 4. The sender's state (`news.ts`), unless the addressee already has it.
+ *
+ * The HMAC proves that the heartbeat comes from a holder of the key and was not modified. The engine detects replays:
+ * by a sequence number within one incarnation (run) of an agent, and across incarnations by requiring proof that the
+ * sender has received something recent (`core/cluster/protocol/peers.ts`).
  *
  * @module
  */
@@ -25,7 +29,7 @@ export const MAX_PACKET_BYTES = 60_000;
 
 const firstLineSchema = z.object({ cluster: z.string(), to: z.string(), pulse: pulseSchema, digest: name });
 
-/** Packs a heartbeat for one server. With news that has no bytes, the packet has only the digest. */
+/** Encodes a heartbeat for one server. If the state has no `bytes`, the packet contains only its digest. */
 export function pack(
   key: Uint8Array,
   cluster: string,
@@ -48,8 +52,8 @@ export function pack(
 }
 
 /**
- * Unpacks a heartbeat for `me`. Returns a string with the reason if it is none, and undefined if it has only the digest
- * of news that `reader` does not know.
+ * Decodes a heartbeat for `me`. Returns an error message if it is invalid, and undefined if it has only the digest of a
+ * state that `reader` does not know.
  */
 export function unpack(
   key: Uint8Array,

@@ -1,16 +1,18 @@
 /**
- * The door of the interconnect. Every packet starts with a head: its sender, the sender's life (a random number of its
- * process), a number that grows by one with each packet, and a seal over them, a keyed hash that also names the
- * receiver. So the door turns most bad packets away before anything is parsed, inflated or hashed whole:
+ * Drops forged and replayed UDP packets cheaply. Every packet starts with a header: its sender, the sender's
+ * incarnation (a random ID of its process), a sequence number, and a MAC over these and the receiver's name. So most
+ * bad packets are rejected before anything is parsed, inflated or hashed in full:
  *
- * - a packet of another program costs a comparison, and one that a stranger made up costs the seal (a microsecond);
- * - a packet that was recorded in the present life of its sender costs a look into a window of numbers;
- * - packets that were recorded in an earlier life get in at the rate of a few healthy servers, and no faster, until
- *   that life has proved to be the present one by acknowledging what was sent to it just now. An earlier one can't;
- * - the release of a dead man's switch was sealed long ago, and has the number 0. It has a rate of its own.
+ * - A packet of another program costs a comparison, and a forged one costs one MAC (a microsecond).
+ * - A replay from the sender's current incarnation costs a lookup in a window of sequence numbers.
+ * - Replays from an earlier incarnation are limited to the rate of a few healthy servers. The limit applies to every
+ *   incarnation until it is *proven* to be the current one, by acknowledging what was just sent to it. An earlier
+ *   incarnation can't do that.
+ * - The packet with which a dead man's switch releases a group was signed long before it is sent, and has the sequence
+ *   number 0. It has its own rate limit.
  *
- * The door keeps nothing of a stranger. Of a server of the file it keeps the life, the numbers that it has seen, and
- * the few other lives that say they are the present one (`unproven_incarnations.ts`).
+ * The filter stores nothing about unknown senders. For a configured server it stores the incarnation, the sequence
+ * numbers seen, and the few other incarnations that claim to be the current one (`unproven_incarnations.ts`).
  *
  * @module
  */
@@ -21,11 +23,10 @@ import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { Trials, UNPROVEN } from "./unproven_incarnations.ts";
 
-// The keyed hash over the head of a packet: HMAC-SHA-256 of one block, cut to 16 bytes. Every packet of a stranger
-// costs one such hash. It is computed here because a call of the runtime's hash takes some ten times as long as the
-// hash itself.
+// The MAC over a packet's header is HMAC-SHA-256 of one block, truncated to 16 bytes. Every forged packet costs one
+// MAC. It is implemented here because a call into the runtime's hash takes about ten times as long as the hash itself.
 
-/** The size of a seal. */
+/** The size of a MAC. */
 export const SEAL_BYTES = 16;
 /** The longest message, in bytes. With its length and the end mark it fills one block. */
 export const MAX_SEALED_BYTES = 55;
@@ -36,7 +37,7 @@ const PRIMES = primes(64);
 const ROUNDS = Int32Array.from(PRIMES, (prime) => fraction(Math.cbrt(prime)));
 const START = Int32Array.from(PRIMES.slice(0, 8), (prime) => fraction(Math.sqrt(prime)));
 
-/** Seals short messages with one key. */
+/** Computes and verifies the MACs of short messages with one key. */
 export class Seal {
   readonly #inner: Int32Array;
   readonly #outer: Int32Array;
@@ -50,7 +51,7 @@ export class Seal {
     this.#outer = this.#begun(padded(0x5c));
   }
 
-  /** Returns the seal of `message`, which has at most {@linkcode MAX_SEALED_BYTES} bytes. */
+  /** Returns the MAC of `message`, which has at most {@linkcode MAX_MAC_INPUT_BYTES} bytes. */
   of(message: Uint8Array): Uint8Array {
     const state = this.#sealed(message);
     const seal = Buffer.alloc(SEAL_BYTES);
@@ -58,7 +59,7 @@ export class Seal {
     return seal;
   }
 
-  /** Returns true if `seal` is that of `message`. Takes the same time whichever byte differs. */
+  /** Returns true if `mac` is that of `message`. Runs in constant time. */
   fits(message: Uint8Array, seal: Uint8Array): boolean {
     if (seal.length !== SEAL_BYTES) return false;
     const state = this.#sealed(message);
@@ -85,7 +86,7 @@ export class Seal {
     return this.#state;
   }
 
-  /** Ends a message of `length` bytes that came after one whole block. */
+  /** Adds the SHA-256 padding to a message of `length` bytes that follows one whole block. */
   #end(length: number): void {
     this.#words[length >> 2]! |= 0x80 << (24 - 8 * (length & 3));
     this.#words[15] = (BLOCK_BYTES + length) * 8;
@@ -140,30 +141,33 @@ const LIFE_BYTES = 8;
 const NUMBER_AT: number = LIFE_AT + LIFE_BYTES;
 const SEALED_BYTES: number = NUMBER_AT + 8;
 
-/** The size of the head of a packet. */
+/** The size of a packet's header. */
 export const HEAD_BYTES: number = SEALED_BYTES + SEAL_BYTES;
 
 /** The number of packets that may arrive out of order. */
 const WINDOW = 1_024;
 
-/** The number of a packet that is sent at an unknown time. */
+/** The sequence number of a packet that is signed in advance and sent at an unknown time. */
 export const UNNUMBERED = 0;
-/** The rate of those from one server: three copies for each of 100 groups on two paths, and then a trickle. */
+/** The rate limit for those from one server: three copies for each of 100 groups on two paths, and then a trickle. */
 const UNNUMBERED_RATE = { perSecond: 10, atOnce: 600 } as const;
 
-/** Returns true if a packet has the mark of Baton, but of another version than this. */
+/** Returns true if a packet has Baton's magic bytes, but those of another version. */
 export function isOfOtherVersion(packet: Uint8Array): boolean {
   return MAGIC.every((byte, at) => (packet[at] === byte) === (at < MAGIC.length - 1));
 }
 
-/** The reason why a packet is not let in. `repeated` and `crowded` are no news: the sender had the key. */
+/**
+ * Why a packet is rejected: it is malformed (`shape`), has a wrong MAC (`key`), is a duplicate (`repeated`), or exceeds
+ * a rate limit (`crowded`). The last two are not faults, because the sender had the key.
+ */
 export type Refused = "shape" | "key" | "repeated" | "crowded";
 
-/** A packet whose head the door has accepted. */
+/** A packet whose header the filter has accepted. */
 export interface Guest {
-  /** The sender; undefined if it has the key but is no server of the file. */
+  /** The sender; undefined if it has the key but is not a configured server. */
   from: string | undefined;
-  /** The key of ours with which the head was sealed, and so the rest. */
+  /** The cluster key with which the header was signed, and therefore the body too. */
   key: Uint8Array;
   body: Uint8Array;
   /** True if the packet has already come over another path. */
@@ -177,7 +181,7 @@ export interface Guest {
 
 interface Known {
   name: string;
-  /** The life that has proved itself; null until one has. */
+  /** The incarnation that is proven to be the current one; null until there is one. */
   life: string | null;
   seen: Window;
   seenOn: Map<number, Window>;
@@ -185,14 +189,14 @@ interface Known {
   unnumbered: TokenBucket;
 }
 
-/** The door of one server. */
+/** Adds headers to one server's outgoing packets, and checks those of incoming packets. */
 export class PacketFilter {
   readonly #seals = new Map<Uint8Array, Seal>();
   readonly #life = randomBytes(LIFE_BYTES);
   readonly #known = new Map<string, Known>();
   readonly #unknown = new TokenBucket(UNPROVEN.perSecond, UNPROVEN.atOnce);
   readonly #me: Buffer;
-  /** The sealed bytes: the head and the name of the receiver. */
+  /** The buffer for the MAC's input: the header and the receiver's name. */
   readonly #sealed = Buffer.alloc(SEALED_BYTES + NAME_BYTES);
   readonly #names = new Map<string, Buffer>();
   #number = 0;
@@ -207,7 +211,7 @@ export class PacketFilter {
     this.expect(peers);
   }
 
-  /** Lets the packets of these servers in too. */
+  /** Adds these servers to the known senders. */
   expect(peers: Iterable<string>): void {
     for (const name of peers) {
       const of = this.#named(name).toString("latin1");
@@ -217,7 +221,7 @@ export class PacketFilter {
     }
   }
 
-  /** Returns the packet with its head, for one server. */
+  /** Returns `body` with a header for the server `to`. */
   wrap(to: string, body: Uint8Array, number = ++this.#number): Buffer {
     const packet = Buffer.alloc(HEAD_BYTES + body.length);
     MAGIC.copy(packet);
@@ -231,7 +235,7 @@ export class PacketFilter {
     return packet;
   }
 
-  /** Checks the head of a packet that came over `path`. `nowMs` never goes back. */
+  /** Checks the header of a packet that came over `path`. `nowMs` never goes back. */
   look(packet: Uint8Array, path: number, nowMs: number): Guest | Refused {
     if (packet.length <= HEAD_BYTES || MAGIC.some((byte, at) => packet[at] !== byte)) return "shape";
     const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
@@ -240,7 +244,7 @@ export class PacketFilter {
     const known = this.#known.get(bytes.toString("latin1", MAGIC.length, LIFE_AT));
     const life = bytes.toString("latin1", LIFE_AT, NUMBER_AT);
     const proven = known !== undefined && known.life === life;
-    // This comes before the seal: a stranger who makes up a number that was seen only has the packet turned away.
+    // This is safe before the MAC check: forging a sequence number that was seen only gets the packet dropped.
     if (number === UNNUMBERED ? !proven : proven && known.seenOn.get(path)?.has(number)) return "repeated";
     bytes.copy(this.#sealed, 0, 0, SEALED_BYTES);
     this.#me.copy(this.#sealed, SEALED_BYTES);
@@ -254,8 +258,8 @@ export class PacketFilter {
   }
 
   /**
-   * Notes that the packet was what its head said, so that it is not let in again. Returns false if the sender has yet
-   * to prove that it is alive, so that nothing is kept of it.
+   * Records a packet whose body was valid, so that it is not accepted again. Returns false, and records nothing, if the
+   * sender's incarnation is not proven yet.
    */
   admit({ from, life, number, path }: Guest): boolean {
     const known = from === undefined ? undefined : this.#of(from);
@@ -267,7 +271,10 @@ export class PacketFilter {
     return true;
   }
 
-  /** Notes that this guest has acknowledged what was sent just now: its life is the present one of its sender. */
+  /**
+   * Notes that this packet acknowledges what was just sent, which proves that its incarnation is the sender's current
+   * one.
+   */
   prove({ from, life }: Guest): void {
     const known = from === undefined ? undefined : this.#of(from);
     if (!known || known.life === life) return;

@@ -1,6 +1,7 @@
 /**
- * Bounds what others can make this server report, whatever entrance they use. A refusal is reported once, then counted,
- * and the count is reported once a minute. However much a stranger sends, the journal grows by a few lines an hour.
+ * Rate-limits the log messages that remote senders can trigger, over UDP or TCP. A refusal is logged once. Repetitions
+ * are counted, and the count is logged once a minute. However much an attacker sends, the journal grows by at most one
+ * line a minute on average.
  *
  * @module
  */
@@ -8,13 +9,12 @@ import { TokenBucket } from "../../base/token_bucket.ts";
 import { defined } from "../../base/defined.ts";
 import type { Happening, Trouble } from "../../cluster/reasons/happening.ts";
 
-/** The same refusal is reported again after this time, with the number of times that it has come meanwhile. */
+/** The same refusal is logged again after this time, with the number of repetitions. */
 const PAUSE_MS = 60_000;
 /** The number of kinds that are told apart. Further ones are counted together. */
 const MAX_KINDS = 20;
 /**
- * The number of lines per second on average, and at once. A stranger who invents ever new kinds is no louder than the
- * clock.
+ * The limit on log lines: the average per second, and the burst. It holds even for a sender that causes ever new kinds.
  */
 const LINES = { perSecond: 1 / 60, atOnce: MAX_KINDS };
 const OTHERS: Trouble = { kind: "more-trouble" };
@@ -36,8 +36,8 @@ export class Refusals {
   constructor(private readonly say: (happening: Happening) => void, private readonly nowMs = () => performance.now()) {}
 
   /**
-   * Counts a refusal, or other trouble. Equal facts are one kind. `from`, the address of the sender, is reported, but
-   * makes no other kind: a stranger who invents addresses must not fill the journal.
+   * Counts a refusal, or other trouble. Entries with equal fields are one kind. `from`, the sender's address, is logged
+   * but does not make a new kind, so that spoofed addresses can't fill the journal.
    */
   count(trouble: Trouble, from?: string): void {
     const nowMs = this.nowMs();

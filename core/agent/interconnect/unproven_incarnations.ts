@@ -1,38 +1,37 @@
 /**
- * Gives turns to the lives that say they are the present one of a server, and have yet to prove it. Only a few may try
- * at once, because what they send reaches the engine. And each must have its turn, because one of them may be a server
- * that has just started while somebody replays packets of its earlier lives. So they take turns, in the order in which
- * they came or had their latest turn. The number of packets that a life sends changes nothing in that.
+ * Rate-limits the packets of *unproven* incarnations. An incarnation is one run of a server's agent. It is unproven
+ * until it acknowledges a packet that was just sent to it, which a replay can't do (`packet_filter.ts`).
  *
- * With at most `MAX_LIVES` lives a new one has its turn within `floor(others / PLACES) * TURN_MS`. With more, a secret
- * number chooses those that are remembered, and it changes every `ROUND_MS`: nobody can keep a certain life out for
- * longer than luck does.
+ * Only a few unproven incarnations of a server are admitted at once, because their packets reach the engine. Yet each
+ * must get a turn, because one of them may be a server that has just started while an attacker replays packets of its
+ * earlier incarnations. So they take turns in a few slots, in the order in which they appeared or last had a turn.
+ * Sending more packets does not change that order.
+ *
+ * With at most `MAX_INCARNATIONS`, a new one gets its turn within `floor(others / SLOTS) * TURN_MS`. With more, a
+ * secret random number selects those that are tracked, and it changes every `ROUND_MS`. So an attacker can keep a
+ * particular incarnation out only by chance.
  *
  * @module
  */
 import { randomInt } from "node:crypto";
 import { TokenBucket } from "../../base/token_bucket.ts";
 
-/** The number of lives of one server that may try at once. */
+/** The number of one server's incarnations that are admitted at once. */
 const PLACES = 4;
-/** The length of a turn. One packet in it is enough for a life that hears what is sent to it. */
+/** The length of a turn. One packet in it is enough for an incarnation that receives what is sent to it. */
 const TURN_MS = 5_000;
-/** The number of lives of one server that are remembered. */
+/** The number of one server's incarnations that are tracked. */
 const MAX_LIVES = 64;
-/** A life that was silent for this long is forgotten. */
+/** An incarnation that was silent for this long is forgotten. */
 const SILENT_MS = 10_000;
-/** The length of a round. Each life that is remembered from its first half on has its turn in it. */
+/** The length of a round. Each incarnation that is tracked from its first half on gets a turn in it. */
 const ROUND_MS: number = 2 * (MAX_LIVES / PLACES) * TURN_MS;
-/**
- * The packets per second that a life may send before it has proved itself: the fastest heartbeat, copies of it, and
- * signs of life.
- */
+/** The rate limit of an unproven incarnation. It allows for the fastest heartbeat, its retransmissions, and beacons. */
 export const UNPROVEN = { perSecond: 25, atOnce: 50 } as const;
 
 interface Place {
   /**
-   * The allowance belongs to the place and not to the life, so that turns that change let in no more packets than turns
-   * that don't.
+   * The rate limit belongs to the slot and not to the incarnation, so that changing turns admit no additional packets.
    */
   allowance: TokenBucket;
   life: string | undefined;
@@ -44,14 +43,14 @@ interface Trial {
   inTurn: boolean;
 }
 
-/** The trials of one server's lives. */
+/** The unproven incarnations of one server. */
 export class Trials {
   readonly #places: Place[] = Array.from({ length: PLACES }, () => ({
     allowance: new TokenBucket(UNPROVEN.perSecond, UNPROVEN.atOnce),
     life: undefined,
     endsMs: 0,
   }));
-  /** The lives in the order of their turns. */
+  /** The incarnations in the order of their turns. */
   readonly #lives = new Map<string, Trial>();
   #secret = 0;
   #roundEndsMs = -Infinity;
@@ -59,12 +58,12 @@ export class Trials {
   /** @param random Returns a whole number from 0 below its argument; for tests. */
   constructor(private readonly random: (below: number) => number = randomInt) {}
 
-  /** The number of lives that are remembered. */
+  /** The number of incarnations that are tracked. */
   get size(): number {
     return this.#lives.size;
   }
 
-  /** Returns true if a packet of `life`, which holds the key, may be let in. `nowMs` never goes back. */
+  /** Returns true if an authenticated packet of `incarnation` may be admitted. `nowMs` never goes back. */
   takeTurn(life: string, nowMs: number): boolean {
     const trial = this.#lives.get(life) ?? this.#enter(life, nowMs);
     if (trial === undefined) return false;
@@ -73,7 +72,7 @@ export class Trials {
     return trial.inTurn && this.#places.find((place) => place.life === life)!.allowance.take(nowMs);
   }
 
-  /** Forgets all lives because one has proved itself. The others begin anew. */
+  /** Forgets all incarnations because one is proven. The others start over. */
   clear(): void {
     this.#lives.clear();
     for (const place of this.#places) place.life = undefined;
@@ -96,8 +95,8 @@ export class Trials {
   }
 
   /**
-   * Makes room for `life` if the secret number prefers it to one that waits. The choice depends on the life alone, so
-   * sending more is of no use.
+   * Evicts a waiting incarnation if the secret number ranks `incarnation` better. The rank depends only on the ID, so
+   * sending more packets does not help.
    */
   #replaces(life: string, nowMs: number): boolean {
     if (nowMs >= this.#roundEndsMs) {
@@ -115,7 +114,7 @@ export class Trials {
     return worst !== undefined && this.#lives.delete(worst);
   }
 
-  /** Returns the rank of a life. Lives are random bytes, one a character. */
+  /** Returns the rank of an incarnation; lower is better. Its ID is random bytes, one per character. */
   #rank(life: string): number {
     let number = 0;
     for (let at = 0; at < 4; at++) number = number << 8 | life.charCodeAt(at);
@@ -123,14 +122,14 @@ export class Trials {
   }
 
   /**
-   * Gives the free places, and those whose turns are over, to the lives that have waited longest. If none waits, the
-   * present ones go on.
+   * Gives the free slots, and those whose turn is over, to the incarnations that have waited longest. If none is
+   * waiting, the current ones continue.
    */
   #turn(nowMs: number): void {
     const ended = this.#places.filter((place) => place.life === undefined || nowMs >= place.endsMs);
     if (ended.length === 0) return;
     this.#forgetSilent(nowMs);
-    // The place whose allowance has had the longest time to recover comes first.
+    // The slot whose allowance has had the longest time to recover comes first.
     ended.sort((a, b) => Number(a.life !== undefined) - Number(b.life !== undefined) || a.endsMs - b.endsMs);
     const waiting = [...this.#lives].filter(([, { inTurn }]) => !inTurn).slice(0, ended.length);
     for (const [at, [life, trial]] of waiting.entries()) {

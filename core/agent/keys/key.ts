@@ -1,5 +1,5 @@
 /**
- * The shared key of the interconnect.
+ * Reads, validates and generates the cluster key, the secret with which the servers authenticate each other.
  *
  * @module
  */
@@ -13,10 +13,10 @@ export class KeyError extends Error {
   override name = "KeyError";
 }
 
-/** The least length of a key, in bytes: that of the hash for which it is used. */
+/** The minimum length of a key: the output size of the hash with which it is used. */
 export const MIN_KEY_BYTES = 32;
 
-/** The number of keys that a file may hold: the new one and, during a change, the former one. */
+/** The number of keys that a file may hold: the new one and, during a rotation, the previous one. */
 export const MAX_KEYS = 2;
 
 /**

@@ -1,11 +1,12 @@
 /**
- * The keys of one server while the key of the cluster is changed. The file may hold two keys, the new one first, and
- * the server accepts messages that are signed with either. Each server names the keys that it accepts in its
- * heartbeats, by names that reveal nothing of the keys. A message to it is signed with the first of our keys that it
- * knows. So the files may be copied in any order, and no server ever falls silent over it.
+ * Holds one server's cluster keys, and supports key rotation. The key file may hold two keys, the new one first, and
+ * the server accepts messages that are signed with either. In its heartbeats, each server lists the keys that it
+ * accepts, by IDs that reveal nothing about them. A message to a server is signed with the first of our keys that it
+ * accepts. So the key file may be copied to the servers in any order, and none becomes unreachable.
  *
- * A key that is taken out of the file stays as long as a living server accepts no other one of ours. After that the
- * server accepts it a little longer but no longer names it, because messages that are in flight were signed with it.
+ * A key that is removed from the file stays in use for as long as a live server accepts no other key of ours. After
+ * that it is *retired*: no longer advertised, but accepted a little longer, because messages in flight were signed with
+ * it.
  *
  * @module
  */
@@ -16,10 +17,10 @@ import type { Heartbeat } from "../../cluster/protocol/message.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import { readKeys } from "./key.ts";
 
-/** A server that was heard within this time lives. A key that goes is accepted for the same time. */
+/** A server counts as live for this time after its last heartbeat. A retired key is accepted for the same time. */
 const LIVING_MS = 60_000;
 
-/** The progress of a change of the key, for people. */
+/** The progress of a key rotation, for the status. */
 export interface KeyView {
   /** The number of accepted cluster keys; two during a key rotation. */
   accepted: number;
@@ -37,11 +38,11 @@ export class KeyRing {
   #keys: readonly Key[];
   /** The keys of the file, in its order. */
   #file: readonly Key[];
-  /** The keys that go, each with the time until which it is accepted. */
+  /** The retired keys, each with the time until which it is accepted. */
   readonly #going = new Map<string, { key: Key; untilMs: number }>();
-  /** The accepted keys, ready because every packet asks for them. */
+  /** The accepted keys, precomputed because every packet needs them. */
   #accepted: readonly Uint8Array[];
-  /** Server -> the ids of the keys that it accepts, and when it said so. */
+  /** For each server, the IDs of the keys that it accepts, and when it last reported them. */
   readonly #others = new Map<string, { ids: readonly string[]; heardMs: number }>();
 
   /** @param path The file of the keys. If absent, they come from no file. */
@@ -55,7 +56,7 @@ export class KeyRing {
     this.#accepted = keys;
   }
 
-  /** All accepted keys, the first one first. */
+  /** All accepted keys, the preferred one first. */
   get accepted(): readonly Uint8Array[] {
     return this.#accepted;
   }
@@ -65,7 +66,7 @@ export class KeyRing {
     return this.#keys.map(({ id }) => id);
   }
 
-  /** Names the keys with which messages are signed now. */
+  /** Identifies the keys with which messages are currently signed. */
   get edition(): string {
     return [...new Set([...this.#others.keys()].map((server) => this.#keyFor(server).id))].sort().join();
   }
@@ -85,15 +86,12 @@ export class KeyRing {
     if (keys) this.#others.set(from, { ids: keys, heardMs: this.nowMs() });
   }
 
-  /**
-   * Takes the keys that the file holds now. Called from time to time. Returns true if that changes which keys this
-   * server has.
-   */
+  /** Applies the keys that the file holds now. Called periodically. Returns true if this server's keys have changed. */
   replace(keys: readonly Uint8Array[]): boolean {
     const before = this.#keys;
     const nowMs = this.nowMs();
-    // The file is read all the time, and other parts keep what they derive from a key for as long as it is the same
-    // object.
+    // Reuse the key objects: this runs often, and other components cache what they derive from a key by object
+    // identity.
     const known = new Map([...before, ...[...this.#going.values()].map(({ key }) => key)].map((key) => [key.id, key]));
     this.#file = keys.map(keyOf).map((key) => known.get(key.id) ?? key);
     const ids = this.#file.map(({ id }) => id);
@@ -125,12 +123,10 @@ function keyOf(bytes: Uint8Array): Key {
   return { bytes, id: createHmac("sha256", bytes).update("the name of a key of Baton").digest("hex").slice(0, 16) };
 }
 
-// Watches the key file, and takes up its changes while the agent runs.
-
-/** The interval between two looks at the file, and the longest time for one. */
+/** The interval between checks of the key file, and the timeout of one check. */
 const LOOK_MS = 2_000;
 
-/** Watches the file of `keys` until `signal` aborts. Leaves key rings without a file as they are. */
+/** Reloads the key file whenever it changes, until `signal` aborts. Does nothing for a key ring without a file. */
 export async function watchKeys(
   keys: KeyRing,
   record: (reasons: Reason[]) => void,
@@ -146,7 +142,7 @@ export async function watchKeys(
     try {
       const look = async () => await hasChanged() || problem !== "" ? await readKeys(path) : read;
       read = await bounded(signal, LOOK_MS, look);
-      // Also without a change: a former key goes when no server needs it.
+      // Call this even if the file is unchanged, because an old key is retired once no server needs it.
       if (keys.replace(read)) {
         const { accepted, waiting } = keys.view;
         record([info({ kind: "key-changed", accepted, waiting })]);

@@ -1,16 +1,18 @@
 /**
- * The text of a state file: a state, its owner and number, and a checksum.
+ * The format of a state file: the agent's persistent state, its owner, a sequence number and a checksum.
  *
  * ## Versions
  *
- * The state has what this server has promised: votes, and the groups that are frozen. A version of Baton that does not
- * know a part of it would forget that part with its first write, and could give a frozen group away. So it must not
- * begin. `format` is the cluster version of the state (`core/cluster/protocol/cluster_version.ts`), so the layout stays
- * that of an earlier release until the cluster rises. A field that this version does not know is refused in any format.
+ * The state holds what this server has promised: its votes, and which groups are frozen. A version of Baton that does
+ * not know some part of it would drop that part with its first write, and could then vote to give a frozen group to
+ * another server. So such a version must not start. `format` is the cluster version of the state
+ * (`core/cluster/protocol/cluster_version.ts`), so the layout stays that of an earlier release until the cluster
+ * version is raised. An unknown field is rejected in any format.
  *
- * A file of the preview is read in translation (`core/compat/preview_layouts.ts`), and never written.
+ * A file from Baton's preview release is converted when it is read (`core/compat/preview_layouts.ts`). That layout is
+ * never written.
  *
- * A file of another version throws a {@linkcode StateError}, and nobody may change or move it.
+ * A file from another version causes a {@linkcode StateError}, and must be neither changed nor moved.
  *
  * @module
  */
@@ -21,7 +23,7 @@ import type { MachineFacts } from "../../os/os.ts";
 import { count, durableSchema, factsSchema, firstProblem, isOfNumbers, withoutBadWishes } from "../schemas.ts";
 import { StateError } from "./state_folder.ts";
 
-/** The server whose memory it is. Another server's memory is not used. */
+/** The server to which a state belongs. Another server's state is never used. */
 export interface Owner {
   cluster: string;
   server: string;
@@ -29,11 +31,11 @@ export interface Owner {
 
 interface Envelope extends Owner {
   format: number;
-  /** The version of Baton that has written the file, for people. Left out: it is unknown. */
+  /** The version of Baton that wrote the file, for messages; absent if unknown. */
   baton?: string;
   /** The machine on which the state was written. */
   machine: MachineFacts;
-  /** The number of the state; it grows by one with each. */
+  /** The sequence number, which increases by one with each write. */
   number: number;
   sha256: string;
   state: DurableState;
@@ -41,14 +43,14 @@ interface Envelope extends Owner {
 
 /** An intact state. */
 export interface Found {
-  /** 0 for a file of the preview, which has no number. */
+  /** The sequence number; 0 for a file from the preview release, which has none. */
   number: number;
-  /** True if the preview has written it. */
+  /** True if the preview release wrote it. */
   preview: boolean;
   state: DurableState;
   /** The machine on which it was written. */
   machine: MachineFacts;
-  /** Groups, servers and monitors about which an operator's wish was impossible, and is left out. */
+  /** The groups, servers and monitors for which an invalid operator request was dropped. */
   forgotten: readonly string[];
   text: string;
 }
@@ -116,7 +118,7 @@ export function stateIn(text: string, path: string, owner: Owner): Found | Unusa
   if (!(preview?.intact ?? envelope.sha256 === digest(number, envelope.state))) {
     return { problem: `${path} is corrupt (its checksum does not match)`, interrupted: true };
   }
-  // From here on it is what some version of Baton wanted to write.
+  // The checksum matches, so some version of Baton wrote exactly this.
   const { state: sound, names: forgotten } = withoutBadWishes((preview ?? envelope).state);
   const state = durableSchema.safeParse(sound);
   if (!state.success && isOfNumbers(state.error)) {

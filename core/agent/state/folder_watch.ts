@@ -1,6 +1,6 @@
 /**
- * Checks all the time that the state folder is still there and can be written to. It would be too late to notice that
- * when a vote has to be remembered, because an agent that can't remember has to end.
+ * Periodically checks that the state directory still exists and is writable. Noticing a problem only when a vote must
+ * be persisted would be too late, because an agent that can't persist its state has to exit.
  *
  * @module
  */
@@ -9,23 +9,23 @@ import { join } from "node:path";
 import { error, info, type Reason } from "../../cluster/reasons.ts";
 import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 
-/** The interval between two looks, and the longest time for one. */
+/** The interval between checks, and the timeout of one check. */
 const INTERVAL_MS = 5_000;
 const LOOK_MS = 5_000;
-/** The size of the file that each look writes. It is more than fits beside the name of a file. */
+/** The size of the test file. It is too large for a file system to store inline, with the file's metadata. */
 const PROBE_BYTES = 8_192;
 
 const GONE = "the directory or its contents were deleted or moved";
 
-/** Watches one folder. */
+/** Watches one state directory. */
 export class FolderWatch {
-  /** The problem with the folder, as a sentence without its full stop; null while there is none. */
+  /** The problem with the directory, as a message without a final period; null while there is none. */
   problem: string | null = null;
   #identity: string | null = null;
 
   constructor(private readonly dir: string, private readonly intervalMs = INTERVAL_MS) {}
 
-  /** Looks until `signal` aborts, and reports changes. */
+  /** Checks until `signal` aborts, and reports changes. */
   async watch(record: (reasons: Reason[]) => void, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       const problem = await this.#look(signal);
@@ -49,7 +49,7 @@ export class FolderWatch {
   }
 
   async #probe(): Promise<string | null> {
-    // The agent holds this file open and locked from its start on, so another file means another folder.
+    // The agent has held this file open and locked since its start, so a different inode means a different directory.
     const lock = await Deno.lstat(join(this.dir, "lock")).catch(missing);
     if (lock === null) return GONE;
     const identity = `${lock.dev} ${lock.ino}`;
@@ -61,7 +61,7 @@ export class FolderWatch {
       await Deno.writeFile(path, new Uint8Array(PROBE_BYTES), { createNew: true, mode: 0o600 });
       return null;
     } catch (thrown) {
-      // The folder has gone since the look at the lock.
+      // The directory has disappeared since the lock file was checked.
       if (thrown instanceof Deno.errors.NotFound) return GONE;
       return `the directory is not writable (${thrown instanceof Error ? thrown.message : thrown})`;
     } finally {

@@ -1,6 +1,6 @@
 /**
- * Keeps lists that the agent and built-in types need after a restart. Nobody waits for the disk, and a lost file
- * costs only a warning that would have been given, or one slower recovery.
+ * A small persistent store of string lists, which the agent and the built-in plugins need after a restart. Writes
+ * happen in the background. A lost file costs only a missed warning, or one slower recovery.
  *
  * @module
  */
@@ -39,7 +39,7 @@ export class Remembered implements RememberedLists {
     this.#saving = this.#saving.then(() => replaceSynced(path, text)).catch(() => {});
   }
 
-  /** Resolves when the lists are written, or the disk has had its time. */
+  /** Resolves when the lists are written, or after a timeout. */
   async saved(): Promise<void> {
     await atMost(DISK_MS, this.#saving);
   }

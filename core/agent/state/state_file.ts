@@ -1,25 +1,27 @@
 /**
- * The durable memory of an agent on disk. A server must not forget a vote that it gave, so each state is synced before
- * anybody hears of it. Each has a sync of its own, because each step of a claim waits for it.
+ * Stores the agent's persistent state. A server must not forget a vote that it has given, so each state is synced
+ * before any other server learns of it. Each state gets its own sync, because each step of acquiring a group waits for
+ * it.
  *
- * There are two files, and each state goes into the one that does not have the latest. An interrupted write tears that
- * one, and the other still has the state that was synced last. When nothing more waits to be written, the older file
- * gets the same content, unsynced and awaited by nobody, so that a file that is damaged later costs nothing. Each file
- * has the number of its state and a checksum over both. The intact file with the highest number is the memory. A torn
- * file is reported and set aside. A file of another version of Baton stays as it is, and no agent starts with it
- * (`envelope.ts`).
+ * There are two files, and each state is written to the one that does not hold the latest. An interrupted write tears
+ * that file, and the other still holds the state that was synced last. When no further write is pending, the older file
+ * gets the same content, in the background and without a sync, so that later damage to one file loses nothing. Each
+ * file holds a state, its sequence number, and a checksum over both. The intact file with the highest number wins. A
+ * torn file is reported and renamed. A file from another version of Baton is left as it is, and the agent refuses to
+ * start (`envelope.ts`).
  *
- * The state that an agent reads at its start need not be on the disk: if the former agent was killed during a sync, or
- * its sync failed, only the kernel has the state. An agent that took it for its memory would promise what a power loss
- * forgets. So the agent writes it once more to the same file, byte for byte, and syncs it, before it counts. Until then
- * it does not touch the other file, which may be the only one on the disk.
+ * The state that an agent reads at startup is not necessarily on the disk: if the previous agent was killed during a
+ * sync, or its sync failed, the state is only in the kernel's cache. An agent that relied on it would make promises
+ * that a power loss erases. So the agent rewrites it to the same file, byte for byte, and syncs it before using it.
+ * Until then it does not touch the other file, which may be the only one on the disk.
  *
- * The preview had the latest state in the first file and the one before it in the second, and a crash could leave both
- * as links to one file. So its second file is no memory, and the first write replaces its first file in one step. The
- * preview can't read that, so it never takes an outdated state for its memory either.
+ * Baton's preview release kept the latest state in the first file and the previous state in the second, and a crash
+ * could leave both as links to one file. So a second file from the preview is not trusted, and the first write replaces
+ * the first file atomically. The preview can't read the new file, so it never mistakes an outdated state for the latest
+ * one either.
  *
  * One case is not covered: a file that is damaged after it was synced, in the moment before the other has the same
- * content. That takes a disk that loses what it has synced.
+ * content. That takes a disk that loses synced data.
  *
  * @module
  */
@@ -35,35 +37,35 @@ import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelo
 import { FolderWatch } from "./folder_watch.ts";
 import { lockFile, StateError, strangersIn } from "./state_folder.ts";
 
-/** The result of reading the memory at the start. */
+/** The result of loading the state at startup. */
 export interface Recalled {
   state: DurableState;
   /**
-   * False if the latest state may be missing: there is no file at all, there is one file where there have been two, or
-   * another machine wrote the state, which may lack the latest vote. The voter then waits out what it may have
-   * forgotten.
+   * False if the latest state may be missing: there is no file at all, only one of two files is left, or another
+   * machine wrote the state, which may lack the latest vote. Before it votes, the server then waits until any promise
+   * that it may have forgotten has expired.
    */
   remembers: boolean;
   /** The problems with the files, for the journal. */
   complaints: Happening[];
 }
 
-/** The longest wait at the end for a write that the disk still holds. */
+/** The longest time that closing waits for a write in flight. */
 const LET_GO_MS = 300;
 /** The other file gets the same content after this time without a write. */
 const EVEN_MS = 50;
 
-/** The two files, in the order in which a folder gets them. */
+/** The two files, in the order in which they are created. */
 const FILES = ["state.json", "state.before.json"] as const;
 
-/** The state of one agent, in one folder that it holds alone. */
+/** The persistent state of one agent, in a directory that it has locked. */
 export class StateFile {
-  /** The watch that checks that the folder is still there and can be written to. */
+  /** Checks that the directory still exists and is writable. */
   readonly folder: FolderWatch;
   readonly #paths: readonly [string, string];
-  /** The number of the latest state, and which of the two files has it; null before the first look. */
+  /** The sequence number of the latest state, and which of the two files holds it; null before the first read. */
   #latest: { number: number; file: 0 | 1; preview?: boolean } | null = null;
-  /** The timer after which the other file gets the same content, and the work on that. */
+  /** The timer for copying the latest state to the other file, and that copy while it is in flight. */
   #evenTimer: ReturnType<typeof setTimeout> | undefined;
   #evening: Promise<void> = Promise.resolve();
   /** The number of writes in flight. */
@@ -83,9 +85,9 @@ export class StateFile {
   }
 
   /**
-   * Opens the folder, and creates it if it is missing. Throws a {@linkcode StateError} if another agent has it.
-   * `machine` tells this machine, and the volume under the folder, from copies. `version` of Baton is noted in what is
-   * written.
+   * Opens and locks the directory, and creates it if it is missing. Throws a {@linkcode StateError} if another agent
+   * has locked it. `machine` returns the identifiers that distinguish this machine, and the directory's volume, from
+   * clones. `version` is the Baton version to record in the files.
    */
   static async open(
     dir: string,
@@ -116,13 +118,13 @@ export class StateFile {
   }
 
   /**
-   * Reads the memory of the former run. Throws a {@linkcode StateError}, and has changed nothing, if another server or
-   * another version of Baton has written it.
+   * Loads the state of the previous run. Throws a {@linkcode StateError}, and has changed nothing, if another server or
+   * another version of Baton wrote it.
    */
   async recall(): Promise<Recalled> {
     const complaints: Happening[] = [];
     const found: (Found | null)[] = [];
-    // A file that is missing, or that something else than an interrupted write has damaged, may have had a later state.
+    // A file that is missing, or damaged by anything other than an interrupted write, may have held a later state.
     let certain = true;
     // Both are read before anything happens to one of them, because either may be of another version.
     const files = [await this.#read(this.#paths[0]), await this.#read(this.#paths[1])];
@@ -166,7 +168,7 @@ export class StateFile {
     }
   }
 
-  /** Writes the memory. Resolves once it would survive a power loss. */
+  /** Writes the state. Resolves once it would survive a power loss. */
   async save(state: DurableState): Promise<void> {
     if (this.#closed) {
       throw new StateError(
@@ -210,7 +212,7 @@ export class StateFile {
     }
   }
 
-  /** Replaces a file in one step. */
+  /** Replaces a file atomically. */
   async #replace(path: string, bytes: Uint8Array): Promise<void> {
     await this.#put(`${path}.next`, bytes, true);
     await rename(`${path}.next`, path);
@@ -227,7 +229,7 @@ export class StateFile {
     return isNew;
   }
 
-  /** Syncs the folder, because the new file's name must survive as well. Windows has no handle of a folder to sync. */
+  /** Syncs the directory, because a new file's name must survive too. Windows has no directory handle to sync. */
   async #syncFolder(): Promise<void> {
     if (Deno.build.os === "windows") return;
     using folder = await Deno.open(this.dir);
@@ -245,8 +247,8 @@ export class StateFile {
   }
 
   /**
-   * Lets another agent have the folder, once a write that is in flight has ended: a slow disk must not put an old state
-   * over what the next agent has written. Resolves when the folder is free, or after a moment.
+   * Unlocks the directory once any write in flight has ended: a slow disk must not overwrite the next agent's state
+   * with an old one. Resolves when the directory is unlocked, or after a short timeout.
    */
   async close(): Promise<void> {
     if (!this.#closed) {
@@ -257,7 +259,9 @@ export class StateFile {
     await atMost(LET_GO_MS, this.#letGo.promise);
   }
 
-  /** Returns why an intact state is still no memory. */
+  /**
+   * Returns a journal event if an intact state can't be trusted, because it may come from another machine or volume.
+   */
   #foreign(path: string, { machine }: Found): Happening | undefined {
     const why = elsewhere(machine, this.machine);
     if (why === undefined) return undefined;
@@ -283,17 +287,17 @@ function latestOf([first, second]: readonly (Found | null)[]): 0 | 1 {
   return first.number > second.number || second.preview ? 0 : 1;
 }
 
-/** The content of a state folder. */
+/** The content of a state directory. */
 export interface Stored {
   /** The latest state; undefined if there is none. */
   state: DurableState | undefined;
-  /** The problems with files that cost an agent its memory, as sentences without their full stop. */
+  /** The file problems that would make an agent lose state, as messages without a final period. */
   damage: string[];
 }
 
 /**
- * Only reads, so an agent may be at work in `dir`. Throws a {@linkcode StateError} if an agent of this version would not
- * start with the files.
+ * Reads the state without changing anything, so an agent may be running in `dir`. Throws a {@linkcode StateError} if an
+ * agent of this version would not start with the files.
  */
 export async function storedState(dir: string, owner: Owner): Promise<Stored> {
   const files: (Found | Unusable | null)[] = [];
@@ -327,13 +331,14 @@ async function exists(path: string): Promise<boolean> {
   }
 }
 
-// Decides whether a state was written on this machine, and on the volume where it is now. A state that came with an
-// image, a snapshot or the volume of another machine may be older than the latest vote, and is no memory.
+// The following code decides whether a state was written on this machine, and on the volume where it is now. A state
+// that came with an image, a snapshot or another machine's volume may be older than the latest vote, and can't be
+// trusted.
 //
-// The strongest identifier that is known of both machines decides: the id of the EC2 instance, the one that the
-// hypervisor gave the machine, or the one that was made when the system was installed. A volume made from a snapshot
-// has another serial number than the original, also on the same machine. If no identifier is known of both, it may be
-// any machine. Nobody can detect a volume that was put back in place, with its number.
+// The strongest identifier that is known for both machines decides: the EC2 instance ID, the hypervisor's UUID, or the
+// ID that was generated when the system was installed. A volume made from a snapshot has a different serial number than
+// the original, even on the same machine. If no identifier is known for both, it may be any machine. A volume that was
+// rolled back in place keeps its serial number, and can't be detected.
 
 const KINDS = [
   ["instance", "the instance ID differs"],

@@ -1,11 +1,16 @@
+/**
+ * Protects the state directory: checks that no other account can write to it, and locks it against a second agent.
+ *
+ * @module
+ */
 import { join } from "node:path";
 import { later } from "../../base/callbacks.ts";
 import { accountName, exposed, exposedAs, exposedOnWindows } from "../../base/ownership.ts";
 
 /**
- * Checks that the folder and everything in it belong to us, before anything is opened. An account that could write into
- * the folder may have put links there, and what Baton writes would follow them to another place. Resolves with the
- * first problem and the command that corrects it, as a sentence without its full stop.
+ * Checks the ownership and permissions of the state directory and everything in it, before anything is opened. An
+ * account that could write to the directory may have put links there, and Baton's writes would follow them to another
+ * place. Resolves with the first problem and the command that corrects it, as a message without a final period.
  */
 export async function strangersIn(dir: string): Promise<string | undefined> {
   const open = await exposed(dir);
@@ -13,7 +18,7 @@ export async function strangersIn(dir: string): Promise<string | undefined> {
   for await (const { name } of Deno.readDir(dir)) {
     const path = join(dir, name);
     const info = await Deno.lstat(path).catch(missing);
-    // The agent that has the folder is at work. The next step finds that out.
+    // A running agent has just removed the file. Taking the lock, which comes next, detects that agent.
     if (info === undefined) continue;
     if (info.isSymlink) {
       return `${path} is a symbolic link owned by ${accountName(info.uid)}, and Baton neither creates nor follows ` +
@@ -32,11 +37,10 @@ function missing(error: unknown): undefined {
 }
 
 /**
- * The time after which a lock that is not granted counts as held by another process. A lock that was given back may
- * last a moment longer: a program that is being started has copies of all open files until it begins.
+ * The time after which a lock that is not granted counts as held by another process. A released lock may last a moment
+ * longer, because a child process has copies of all open files until it executes its program.
  */
 const GRANT_MS = 500;
-/** The pause between two tries. */
 const PAUSE_MS = 20;
 
 /**
@@ -51,11 +55,11 @@ export async function lockFile(file: Deno.FsFile): Promise<boolean> {
   return true;
 }
 
-/** A problem with the state folder that keeps the agent from starting. */
+/** A problem with the state directory that keeps the agent from starting. */
 export class StateError extends Error {
   override name = "StateError";
 
-  /** `what` is wrong, and the `remedy`, if the message does not have it already. */
+  /** `what` describes the problem, and `remedy` the fix, unless `what` already includes it. */
   constructor(readonly what: string, readonly remedy = "") {
     super(remedy === "" ? what : `${what}; ${remedy}`);
   }

@@ -1,9 +1,9 @@
 /**
- * Tells the records of this cluster in the witness from those of another one with the same name and bucket.
+ * Distinguishes this cluster's witness records from those of another cluster with the same name and bucket.
  *
- * A mark is a hash of the key and the addresses of the servers. Every record has the mark of its writer. The cluster
- * keeps its first mark in the state folders, and passes it on in the heartbeats. So it knows its records after a change
- * of the key or the servers, and so does one that was rebuilt with the same key and addresses.
+ * A *mark* is a hash of the cluster key and the servers' addresses. Every record contains the mark of its writer. The
+ * cluster keeps its first mark in the state directories, and shares it in heartbeats. So it still recognizes its
+ * records after the key or the servers change, and so does a cluster that was rebuilt with the same key and addresses.
  *
  * @module
  */
@@ -18,7 +18,7 @@ import { foreignText } from "../../sentences/witness.ts";
 
 /** Matches a mark. */
 export const MARK = /^[0-9a-f]{16}$/;
-/** Servers that did not hear each other may have begun with different marks. No more than so many are kept. */
+/** The maximum number of marks kept. Servers that could not reach each other may have begun with different ones. */
 export const MOST_MARKS = 16;
 
 /** The marks of one server. */
@@ -33,7 +33,8 @@ export class ClusterMark {
   ) {}
 
   /**
-   * Reads the marks. Without `remembers`, the folder may come from the image of another cluster, and is not believed.
+   * Reads the marks. If `remembers` is false, the state directory may come from an image of another cluster, so the
+   * stored marks are ignored.
    */
   static async open(
     config: () => Pick<ClusterConfig, "servers" | "stateDir">,
@@ -62,7 +63,7 @@ export class ClusterMark {
     return this.kept[0]!;
   }
 
-  /** Keeps marks of this cluster: those of another server, or of an own record. */
+  /** Adds marks of this cluster: those from another server, or from one of the cluster's own records. */
   keep(marks: readonly string[] = []): void {
     if (this.kept.length >= MOST_MARKS || marks.every((mark) => this.kept.includes(mark))) return;
     const kept = this.kept = [...new Set([...this.kept, ...marks])].slice(0, MOST_MARKS);

@@ -1,7 +1,8 @@
 /**
- * Asks the tie-breakers all the time, not only when they are needed, so that a dead one is noticed in advance. Their
- * answers are combined into one, because together they have one vote (the engine has the rule). The answer of each is in
- * the status, and in the journal when it changes.
+ * Probes the tie-breakers (ping, TCP or HTTP targets that give a vote to any server that reaches them). It does so
+ * continuously, not only when they are needed, so that a dead one is noticed in advance. Their results are combined
+ * into one, because together they have one vote (the engine has the rule). Each one's result is shown in the status,
+ * and logged when it changes.
  *
  * @module
  */
@@ -30,7 +31,7 @@ export interface TieBreakerState {
 
 /** Gets the answers of the tie-breakers. Times are on the clock that the tie-breakers were given, in milliseconds. */
 export interface TieBreakerListener {
-  /** Takes the combined answer, after every question that adds to it. */
+  /** Receives the combined result, after every probe that contributes to it. */
   answer(startedMs: number, reached: boolean, message: string): void;
   /** Writes lines into the journal: one for each change of one of several tie-breakers. */
   record(reasons: Reason[]): void;
@@ -44,7 +45,7 @@ type RoundConfig = Pick<ClusterConfig, "quorum" | "tieBreaker"> & Partial<Pick<C
 /** The tie-breakers of one agent. */
 export class TieBreakers {
   #round: Round;
-  /** The end of the former tie-breakers' questions. */
+  /** Resolves when the probes of replaced tie-breakers have ended. */
   #ending: Promise<unknown> = Promise.resolve();
 
   constructor(
@@ -55,7 +56,7 @@ export class TieBreakers {
      * The engine's clock. The engine compares these times with its own, also after the system's clock has gone back.
      */
     private readonly nowMs: () => number = () => performance.now(),
-    /** Returns the interval of the heartbeats. Absent: it is that of the file. */
+    /** Returns the current heartbeat interval. If absent, the configured one applies. */
     private readonly heartbeatMs?: () => number,
   ) {
     this.#round = new Round(config, contexts, listener, nowMs, heartbeatMs);
@@ -74,9 +75,9 @@ export class TieBreakers {
   }
 
   /**
-   * Asks other tie-breakers beside those that count. Resolves once they have answered. Rejects with a sentence if they
-   * don't answer within `withinMs`. Nothing changes until they are taken: a server that needs its tie-breaker must not
-   * lose it to a misspelt name.
+   * Starts probing the tie-breakers of a new configuration alongside the current ones. Resolves once they have
+   * responded, and rejects if they don't within `withinMs`. Nothing changes until `commit` is called: a server that
+   * needs its tie-breaker must not lose it to a misspelt name.
    */
   async others(
     config: Pick<ClusterConfig, "quorum" | "tieBreaker">,
@@ -108,13 +109,13 @@ export class TieBreakers {
 
 /** Tie-breakers that have answered and do not count yet. */
 export interface OtherTieBreakers {
-  /** Makes them count from now on, and ends the questions to the former ones. */
+  /** Makes them count from now on, and stops probing the previous ones. */
   take(): void;
-  /** Ends the questions to them, because they are not needed. */
+  /** Stops probing them, because they are not needed. */
   drop(): Promise<void>;
 }
 
-/** Keeps the answers of tie-breakers until they count. */
+/** Holds back the results of new tie-breakers until they count. */
 class FirstAnswers implements TieBreakerListener {
   readonly reached: Promise<void>;
   said = "no response yet";
@@ -137,18 +138,21 @@ class FirstAnswers implements TieBreakerListener {
     this.listener.record(reasons);
   }
 
-  /** Hands on the latest answer and all that follow. */
+  /** Forwards the latest result and all that follow. */
   pass(): void {
     this.#counts = true;
     if (this.#latest) this.listener.answer(...this.#latest);
   }
 }
 
-/** Tie-breakers that are asked together, until others take their place. */
+/** The probe loops of one configuration's tie-breakers. */
 class Round {
   readonly states: TieBreakerState[];
   readonly #tieBreakers: readonly QuorumConfig[];
-  /** Returns the share of their intervals after which they are asked. Leases may still be shorter than the file's. */
+  /**
+   * Returns the factor by which the probe intervals are shortened, because the leases in use may still be shorter than
+   * configured.
+   */
   readonly #hurry: () => number;
   readonly #answer: CombinedAnswer;
   readonly #stop = new AbortController();
@@ -235,15 +239,16 @@ class Round {
   }
 }
 
-// Combines the answers of several tie-breakers.
+// How the results of several tie-breakers are combined:
 //
-// With `any`, each answer of one tie-breaker is an answer, and there is silence only if all are silent. With `all`,
-// there is an answer if the latest question to each of them was answered. It counts from the oldest of these questions,
-// because that is the latest moment at which all of them were known to be in reach. After a silence, questions from
-// before it don't count: the engine takes the following answers for an unbroken run, and an older question would make
-// that run begin before its gap.
+// With `any`, each successful probe is a success, and there is a failure only if all tie-breakers are unreachable.
+//
+// With `all`, there is a success if the latest probe of each one succeeded. It counts from the oldest of these probes,
+// because that is the latest moment at which all were known to be reachable. After a failure, probes from before it
+// don't count: the engine treats the following successes as an unbroken run, and an older probe would make that run
+// begin before the gap.
 
-/** The outcome of one question to one tie-breaker. Times are on the clock of the server that asks, in milliseconds. */
+/** The result of one probe of one tie-breaker. Times are on this server's clock, in milliseconds. */
 export interface TieBreakerAnswer {
   name: string;
   startedMs: number;
@@ -263,7 +268,7 @@ export interface Together {
 /** Keeps the latest answer of each tie-breaker. */
 export class CombinedAnswer {
   readonly #latest = new Map<string, TieBreakerAnswer>();
-  /** The time at which a tie-breaker was last found silent. */
+  /** When a probe last failed. */
   #silentMs = -Infinity;
 
   constructor(private readonly tieBreakers: readonly string[], private readonly mode: "any" | "all") {}
@@ -277,7 +282,7 @@ export class CombinedAnswer {
 
   #any(answer: TieBreakerAnswer): Together | undefined {
     const { startedMs, reached } = answer;
-    // A tie-breaker that has yet to be asked may still answer. If it does not, its own silence is added later.
+    // A tie-breaker that has not been probed yet may still respond. If it does not, its own failure is added later.
     const others = this.tieBreakers.some((name) => name !== answer.name && this.#latest.get(name)?.reached !== false);
     return reached || !others ? { startedMs, reached, message: said([answer]) } : undefined;
   }

@@ -1,5 +1,5 @@
 /**
- * Reads and writes a group's record as text: one line of JSON, its keys always in the same order.
+ * Serializes and parses a group's record in the witness: one line of JSON, with its keys always in the same order.
  *
  * @module
  */
@@ -9,12 +9,17 @@ import { currentWitnessRecord } from "../../compat/preview_layouts.ts";
 import { count, dataRecord, firstProblem, pins, promiseMs, stamp } from "../schemas.ts";
 import { schemaOf } from "../schema_of.ts";
 
-/** The number of the layout with a stamp. A record without one has the layout of 0.1.0, and no number. */
+/**
+ * The format number of a record with a `stamp` (the configuration revision). A record without one has the layout of
+ * release 0.1.0, and no number.
+ */
 const STAMPED_FORMAT = 2;
 
 const name = z.string().check(z.minLength(1), z.maxLength(256));
 
-/** The schema is strict, because an unknown part could change what the others mean. `under` is never written. */
+/**
+ * The schema is strict, because an unknown field could change the meaning of the known ones. `under` is never written.
+ */
 const schema = schemaOf<WitnessRecord & { format?: typeof STAMPED_FORMAT }, ".under">()(z.strictObject({
   format: z.exactOptional(z.literal(STAMPED_FORMAT)),
   epoch: count,
@@ -29,10 +34,13 @@ const schema = schemaOf<WitnessRecord & { format?: typeof STAMPED_FORMAT }, ".un
   stamp: z.exactOptional(stamp),
 }));
 
-/** The mark of the cluster (`cluster_mark.ts`) follows the name of the writer, where 0.1.0 lets it pass. */
+/**
+ * The hash that identifies the cluster (`cluster_mark.ts`) is appended to the writer's name, where release 0.1.0
+ * tolerates it.
+ */
 const MARKED = /^(.+) of ([0-9a-f]{16})$/;
 
-/** Writes a record. */
+/** Serializes a record. */
 export function recordText(record: WitnessRecord, mark?: string): string {
   const { epoch, holder, won, released, detectionMs, write, pins, data, stamp } = record;
   const writer = mark === undefined ? record.writer : `${record.writer} of ${mark}`;
@@ -40,7 +48,7 @@ export function recordText(record: WitnessRecord, mark?: string): string {
   return JSON.stringify({ format, epoch, holder, won, released, detectionMs, writer, write, pins, data, stamp });
 }
 
-/** Reads a record of any release. Returns the problem with the text, without a full stop, if it is none. */
+/** Parses a record of any release. If the text is invalid, returns the problem, without a final period. */
 export function readRecord(text: string): { record: WitnessRecord; mark?: string } | { problem: string } {
   let value: unknown;
   try {

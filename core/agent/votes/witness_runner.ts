@@ -1,8 +1,8 @@
 /**
- * Reads and writes the records of the witness for the engine. Each question gets an answer within its time limit. Any
- * unclear outcome is `unreached`: the engine then asks again, and never concludes from a lost answer that a write was
- * not done. A request that is overdue goes on beside the next one, and if the store answers it after all, the engine
- * gets that too: a slow witness is not a dead one.
+ * Reads and writes the witness's records for the engine. Each request gets a result within its timeout. Any uncertain
+ * outcome is `unreached`: the engine then retries, and never concludes from a lost response that a write did not
+ * happen. An overdue request continues alongside the next one, and if the store responds after all, the engine gets
+ * that result too: a slow witness is not a dead one.
  *
  * @module
  */
@@ -39,11 +39,11 @@ export interface WitnessState {
   latencyMs: number | null;
 }
 
-/** Loading what is slow to load takes no longer than this. */
+/** The timeout for preloading the plugin. */
 const PREPARE_MS = 15_000;
-/** The number of questions about one group that may wait for the one that is in flight. */
+/** The maximum number of requests for one group that may queue behind the one in flight. */
 const MAX_WAITING = 4;
-/** An overdue request is given up after this many time limits. By default that is the time of a lease. */
+/** An overdue request is aborted after this many timeouts. By default that equals one lease. */
 const PATIENCE = 4;
 /** A write that takes more than this share of its time limit is slow. */
 const SLOW_SHARE = 0.5;
@@ -60,9 +60,9 @@ export class WitnessRunner {
   isWriteDenied = false;
   readonly #stop = new AbortController();
   readonly #queues = new Map<string, Queue>();
-  /** Group -> why its record is that of another cluster; null if it is this one's. */
+  /** For each group, why its record belongs to another cluster; null if it belongs to this one. */
   readonly #foreign = new Map<string, Said | null>();
-  /** The requests that are overdue, and go on. */
+  /** The overdue requests that are still running. */
   readonly #overdue = new Set<Promise<void>>();
 
   constructor(
@@ -73,7 +73,9 @@ export class WitnessRunner {
     private readonly report: (event: Extract<Event, { type: "witness" }>) => void,
     /** Returns whether a drill isolates this server, which then reaches nothing. */
     private readonly isolated: () => boolean = () => false,
-    /** Absent: records get no mark, and any mark counts as that of this cluster. */
+    /**
+     * Identifies this cluster in the records. If absent, records get no mark, and any mark counts as this cluster's.
+     */
     private readonly marks?: Pick<ClusterMark, "isOwn" | "keep" | "forWriting">,
     private readonly isOverloaded: () => boolean = () => false,
   ) {
@@ -101,20 +103,20 @@ export class WitnessRunner {
     return undefined;
   }
 
-  /** Asks the same witness under another name, with another time limit, or for other servers. */
+  /** Applies a new name, timeout or list of servers to the same witness. */
   change(config: WitnessConfig, servers = this.servers): void {
     this.servers = servers;
     this.config = config;
     this.state.name = config.name;
   }
 
-  /** Carries a command out, after the earlier ones of the same group. The answer is reported; nothing is thrown. */
+  /** Executes a command, after the earlier ones of the same group. The result is reported; nothing is thrown. */
   ask(command: WitnessCommand): void {
     const queue = this.#queues.get(command.group) ?? { waiting: 0, ended: Promise.resolve() };
     this.#queues.set(command.group, queue);
     if (queue.waiting > MAX_WAITING) {
       const message = `responses are so slow that ${MAX_WAITING} requests for group ${command.group} are still waiting`;
-      // The answer must not come within the step that asks.
+      // The result must not be delivered within the engine step that issued the command.
       return soon("the answer of a witness", () => this.#answer(command, { kind: "unreached", message }));
     }
     queue.waiting += 1;
@@ -133,7 +135,7 @@ export class WitnessRunner {
     });
   }
 
-  /** Ends the questions that are in flight. Nothing is reported any more. */
+  /** Aborts the requests in flight. Nothing is reported any more. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([...this.#queues.values()].map(({ ended }) => ended));
@@ -164,7 +166,7 @@ export class WitnessRunner {
   async #carryOut(command: WitnessCommand, timeoutMs: number): Promise<WitnessOutcome> {
     const { signal } = this.#stop;
     const key = `${this.cluster}/${command.group}`;
-    // This also holds for a command that still waits when the agent stops: nobody would own a write after that.
+    // This also applies to a command that is still queued when the agent stops: no agent would track such a write.
     if (signal.aborted) return { kind: "unreached", message: "the agent is stopping" };
     if (this.isolated()) {
       return { kind: "unreached", message: "a failover drill has cut the local server off from the cluster" };
@@ -187,7 +189,7 @@ export class WitnessRunner {
     const found: unknown = await plugin.read(this.#context(signal, group), key);
     if (found === null) {
       this.#foreign.delete(group);
-      // A cluster whose records all belong to another one begins none there.
+      // If all known records belong to another cluster, do not create a new one in that store.
       const failures = [...this.#foreign.values()];
       return failures[0] && !failures.includes(null) ? unreached(failures[0]) : { kind: "none" };
     }
@@ -200,7 +202,8 @@ export class WitnessRunner {
     }
     const read = readRecord(text);
     if ("record" in read) {
-      // The record counts neither as free nor as held: a majority that includes another cluster's vote would be none.
+      // Another cluster's record counts neither as free nor as held: a majority that included its vote would not be a
+      // real one.
       const { mark } = read;
       const isOwn = mark === undefined || !this.marks ? null : this.marks.isOwn(mark);
       const foreign = foreignFailure({ ...read, isOwn }, this.cluster, group, this.servers);

@@ -1,6 +1,6 @@
 /**
  * Tests periodically that the witness accepts writes. A healthy cluster only reads it, so a store that is full or
- * read-only would otherwise show when a server fails, and the other one needs the vote.
+ * read-only would otherwise go unnoticed until a server fails and the other one needs the vote.
  *
  * Each server replaces one record of its own, under a key that no group can have. The engine never sees these requests,
  * and its own do not wait for them.
@@ -18,15 +18,15 @@ import { saidOf } from "../fault_text.ts";
 export const PROBE_MS = 300_000;
 /** The time to the first probe, and to the next after a failure, in milliseconds. */
 const SOON_MS = 15_000;
-/** A failure counts if it happens again after this pause, in milliseconds. */
+/** A failure counts if it happens again after this delay, in milliseconds. */
 const CONFIRM_MS = 1_000;
-/** A request may take this many time limits of the witness, because a slow store still votes. */
+/** A request may take this multiple of the witness's timeout, because a slow store still votes. */
 const PATIENCE = 4;
 const TEXT = '{"probe":"Baton tests that it can write here"}';
 /** The symptoms of a missing permission. */
 const DENIED: readonly unknown[] = ["access-denied", "no-rights", "not-allowed"];
 
-/** The agent's side. */
+/** The parts of the agent that the probe uses. */
 export interface WriteProbeParts {
   config(): Pick<ClusterConfig, "cluster" | "witness" | "preflight">;
   contexts: Pick<Contexts, "server" | "of">;
@@ -50,7 +50,7 @@ export class WriteProbe {
 
   constructor(private readonly parts: WriteProbeParts) {}
 
-  /** Returns the failure of the latest probe, if it has failed. */
+  /** Returns the failure of the latest probe, if any, as a reason why this server might fail to take over. */
   obstacles(): readonly Obstacle[] {
     return this.#found;
   }
@@ -83,7 +83,7 @@ export class WriteProbe {
     this.#probedMs = performance.now();
   }
 
-  /** Returns undefined if the attempt shows nothing. */
+  /** Returns the failures that the attempt found (none on success), or undefined if it was inconclusive. */
   async #attempt({ name, options, plugin, timeoutMs }: WitnessConfig): Promise<Obstacle[] | undefined> {
     const { contexts, signal } = this.parts;
     const key = `${this.parts.config().cluster}/.probe-${contexts.server}`;
@@ -109,7 +109,7 @@ export class WriteProbe {
     } catch (thrown) {
       const isTransient = !isDenied(thrown) && (isTimeout(thrown) || (thrown instanceof Fault && thrown.uncertain));
       if (!isRead && (isTransient || !this.parts.isReached())) return undefined;
-      // A policy may allow exactly the vote records.
+      // An access policy may allow only the vote records, and deny the probe's key.
       const fails = isDenied(thrown) ? this.parts.isVoteDenied() : isRead;
       const { code, message } = saidOf(thrown);
       return [{ kind: fails ? "write" : "write-untested", name, code, message }];
