@@ -1,6 +1,10 @@
 /**
- * The agent puts together one engine and everything that connects it to the real world, and starts and stops them in
- * order.
+ * The agent, Baton's daemon on each server. It assembles the engine (the pure state machine that makes all decisions)
+ * and the components that connect it to the network, the disk and the operating system, and it starts and stops them in
+ * the right order.
+ *
+ * A running group is guarded by a dead man's switch: a separate process that stops the group if the agent dies or
+ * hangs (`groups/dead_mans_switch.ts`).
  *
  * @module
  */
@@ -89,7 +93,7 @@ interface SharedParts extends MonitorHost, Pick<AgentParts, "server" | "os"> {
 export class Agent {
   private readonly engine: Engine;
   readonly journal: Journal;
-  /** The requests that the extensions answer. */
+  /** The API methods that the extensions provide. */
   readonly api = {} as AgentApi;
   readonly #extensions: Extension[] = [];
   #recorder: Extension["recorder"];
@@ -100,7 +104,7 @@ export class Agent {
     leave: () => void this.request({ op: "leave", by: "an internal error" }),
     abandon: (reason) => this.abandon(reason),
   });
-  /** Reports an error that nobody in this process caught. The agent then leaves in order and ends. */
+  /** Reports an uncaught error. The agent then leaves the cluster gracefully and exits. */
   readonly broken = (thrown: unknown): void => this.#breakdown.report(thrown);
   readonly #background = new Background(this.broken);
   readonly #groups: Groups;
@@ -119,23 +123,23 @@ export class Agent {
   readonly #handle = (event: Event): void => void this.#driver.handle(event);
   readonly #leaseLeftMs = (group: string): number => this.engine.leaseUntilMs(group) - this.core.clock.nowMs();
   readonly #down = (): string[] => downGroups(this.engine.view());
-  /** Returns everything that the engine remembers, for debugging. */
+  /** Returns the engine's complete state, for debugging. */
   readonly engineState = (): unknown => stateNow(this.engine.state());
-  /** Is called when the journal gets a line, or another server says something new. */
+  /** Called when a line is written to the journal, or another server's state changes. */
   onChange = (): void => {};
-  /** Asks another server. */
+  /** Sends an RPC to another server. */
   readonly ask: Ask = (...question) => this.#interconnect!.ask(...question);
-  /** Passes requests of operators on to other servers. */
+  /** Routes operators' requests to the server that must handle them. */
   readonly operations: Operations;
   #interconnect: Interconnect | null = null;
   #again = false;
-  /** True if the file does not have this server any more, so that its agent must stay down. */
+  /** True if this server was removed from the configuration, so its agent must stay down. */
   #retired = false;
   #woundUp: Promise<void> | undefined;
-  /** The wait for the last notifications; undefined before the engine has asked for the end. */
+  /** The wait for the last notifications; undefined until the engine orders an exit or a power action. */
   #farewell: Promise<unknown> | undefined;
   #finish: (ended: Ended) => void = () => {};
-  /** Resolves once the agent has ended and holds nothing any more. */
+  /** Resolves once the agent has stopped and released its resources. */
   readonly ended: Promise<Ended>;
 
   private constructor(private readonly parts: AgentParts, private readonly core: AgentCore) {
@@ -323,10 +327,18 @@ export class Agent {
   #createOperations(): Operations {
     const { parts, engine, ask, core: { clock } } = this;
     const status = () => ({ version: parts.version ?? "unknown", ...this.view() });
-    return new Operations(parts.server, engine, (request) => this.request(request), ask, status, clock, this.#readiness);
+    return new Operations(
+      parts.server,
+      engine,
+      (request) => this.request(request),
+      ask,
+      status,
+      clock,
+      this.#readiness,
+    );
   }
 
-  /** Starts an agent. Throws if the state folder or the interconnect can't be opened. */
+  /** Starts an agent. Throws if the state directory or the interconnect can't be opened. */
   static async start(parts: AgentParts): Promise<Agent> {
     const core = await openCore(parts);
     try {
@@ -347,7 +359,7 @@ export class Agent {
 
   /** Hands an operator's request to the engine. Returns why the engine refused it, or undefined if it did not. */
   request(request: OperatorRequest): Why | undefined {
-    // An agent that is asked to stop does not start again, whatever it was about to do.
+    // A request to stop cancels a pending restart.
     if (request.op === "leave") this.#again = false;
     return this.#driver.handle({ type: "operator", request });
   }
@@ -364,12 +376,12 @@ export class Agent {
     this.request({ op: "leave", by, keep: cause ? [] : guarded });
   }
 
-  /** Ends at once, without order. The dead man's switches do the rest. */
+  /** Exits at once, without a graceful shutdown. The dead man's switches stop the groups. */
   abandon(reason: string): void {
     this.#finish({ status: EXIT_STATUS.forced, reason });
   }
 
-  /** Resolves when the agent has ended, and also the work for which its end had no time. It has no deadline. */
+  /** Resolves when the agent has stopped and any cleanup that missed the shutdown deadline is done. Has no timeout. */
   async settled(): Promise<void> {
     await this.ended;
     await this.#woundUp;
@@ -504,7 +516,7 @@ export class Agent {
         parts.config = config;
         this.#interconnect?.setPeers(interconnectOf(config, parts.server).peers);
         this.#arbiters.change(config, parts.server);
-        // The engine hears of the file later in this step.
+        // The engine receives the new configuration later in this step.
         this.core.newResources.change(config);
         soon("the new resources", () => this.#tellNewResources());
         soon("a new configuration", () => this.#extensions.forEach((one) => one.reconfigured?.()));
@@ -523,7 +535,7 @@ export class Agent {
     }
   }
 
-  /** Gives the timing that the engine uses to the parts that have their own times from it. */
+  /** Passes the engine's current timing to the components that derive their own intervals from it. */
   #followTiming(): void {
     const { intervalMs, detectionMs } = this.engine.timingInUse;
     this.#cloudCalls.detectionMs = detectionMs;
@@ -554,7 +566,7 @@ export class Agent {
     ];
   }
 
-  /** Resolves when the last notifications have left, or can't be waited for any longer. */
+  /** Resolves when the last notifications have been sent, or the time for them has run out. */
   #sayFarewell(): Promise<unknown> {
     if (this.#farewell !== undefined) return this.#farewell;
     const ms = farewellMs(this.engine.state().groups.values(), this.#contexts.leaseLeftMs);
@@ -569,8 +581,8 @@ export class Agent {
     const unguarded = unguardedGroups(this.engine);
     const isSettled = (group: string) => unguarded.includes(group) || this.engine.queries.kept(group);
     if ([...this.#groups.orders.keys()].every(isSettled)) return () => this.#finish(ended);
-    // Something is left, and only the end of the process lets the switch take it down. There is no time to wait for a
-    // disk.
+    // Some group may still be up, and its dead man's switch stops it only once this process has exited. There is no
+    // time to wait for the disk.
     this.#finish(
       final ? { status: EXIT_STATUS.finalAction, reason, left: true } : { status: EXIT_STATUS.forced, reason },
     );
@@ -583,7 +595,7 @@ export class Agent {
     this.#finish({ status: EXIT_STATUS.forced, reason: `the agent can't persist its state: ${text}` });
   }
 
-  /** Ends the agent within a deadline, because the dead man's switches do nothing as long as the process lives. */
+  /** Shuts down within a deadline, because the dead man's switches do nothing while this process lives. */
   async #close(ended: Ended): Promise<Ended> {
     await Promise.all([
       atMost(closeMs(ended, this.parts.config.timing.stopMs), this.#woundUp = this.#windUp()),
@@ -598,7 +610,10 @@ export class Agent {
     return ended;
   }
 
-  /** Ends everything. Groups that are neither down nor frozen keep their dead man's switch, which fires afterwards. */
+  /**
+   * Stops all components. Groups that are neither down nor frozen keep their dead man's switch, which fires after the
+   * exit.
+   */
   async #windUp(): Promise<void> {
     const out = this.#driver.stop();
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
@@ -629,10 +644,7 @@ export class Agent {
   }
 }
 
-// The parts that an agent needs first: its memory on disk, the journal, the clock, the
-// engine and the watchdog.
-
-/** The core of one agent. */
+/** The components that an agent needs first, such as its persistent state, journal, clock, engine and watchdog. */
 interface AgentCore {
   state: StateFile;
   journal: Journal;
@@ -645,7 +657,7 @@ interface AgentCore {
   marks: ClusterMark;
 }
 
-/** Opens the core of an agent. Throws if the state folder or a required watchdog can't be used. */
+/** Opens the core of an agent. Throws if the state directory or a required watchdog can't be used. */
 async function openCore(parts: AgentParts): Promise<AgentCore> {
   const { config: { stateDir, cluster }, server, os, version } = parts;
   const state = await StateFile.open(stateDir, { cluster, server }, (dir) => os.facts?.(dir) ?? {}, version);
@@ -679,8 +691,8 @@ async function openCore(parts: AgentParts): Promise<AgentCore> {
 }
 
 /**
- * Creates the engine for a new life of a server. `nowMs` is the time of the clock with which it will be stepped, and
- * `powerActions` the number within the last hour.
+ * Creates the engine for a new run of the agent. `nowMs` is read from the clock that will drive its steps, and
+ * `powerActions` is the number of shutdowns and reboots within the last hour.
  */
 function newEngine(
   { config, server, noPower = false }: AgentParts,
@@ -705,8 +717,8 @@ function newEngine(
 }
 
 /**
- * Returns the present boot of the machine; undefined if the system can't tell, or if the machine is reset whenever no
- * agent runs. Then no group can be frozen here.
+ * Returns the machine's boot ID. Returns undefined if the system has none, or if a watchdog resets the machine whenever
+ * no agent runs. Without a boot ID, no group can be frozen on this server.
  */
 async function bootOf({ config: { watchdog }, os, noPower }: AgentParts): Promise<string | undefined> {
   const device = watchdog === undefined || noPower ? null : os.watchdog(watchdog.device);
@@ -714,7 +726,7 @@ async function bootOf({ config: { watchdog }, os, noPower }: AgentParts): Promis
   return facts?.noWayOut ? undefined : os.boot?.();
 }
 
-/** Returns the names by which the others tell this machine from one that replaces it, the most reliable first. */
+/** Returns the identifiers by which peers distinguish this machine from a replacement, the most reliable first. */
 async function namesOf({ config: { stateDir, servers }, server, os }: AgentParts): Promise<string[]> {
   const { instance, uuid, installation } = await os.facts?.(stateDir) ?? {};
   const addresses = servers.find(({ name }) => name === server)!.interconnect.map(endpointText);

@@ -1,6 +1,7 @@
 /**
- * The parts that an agent asks besides the other servers: the tie-breakers, the witness, the fence, and EC2 about
- * the instances. A drill can isolate this server from all of them.
+ * Bundles the external parties that an agent consults besides the other servers: the tie-breakers, the witness, the
+ * fence device, and EC2 (for the state of the other instances). A failover drill can isolate this server from all of
+ * them.
  *
  * @module
  */
@@ -20,7 +21,7 @@ import { TieBreakers } from "./votes/tie_breakers.ts";
 import { WitnessRunner } from "./votes/witness_runner.ts";
 import { WriteProbe } from "./votes/write_probe.ts";
 
-/** The surroundings of this part. */
+/** The parts of the agent that the arbiters use. */
 interface OutsidePorts {
   contexts: Contexts;
   clock: Pick<Clock, "nowMs">;
@@ -56,7 +57,7 @@ export class Arbiters {
       contexts,
       {
         answer(startedMs, reached, message) {
-          // An answer to a question from that time would not have come.
+          // A real network isolation would have blocked a probe that was sent at that time.
           const cut = isolation.since(startedMs);
           const said = cut ? "a failover drill has cut the local server off from the cluster" : message;
           handle({ type: "tie-breaker", startedMs, reached: reached && !cut, message: said });
@@ -77,14 +78,14 @@ export class Arbiters {
       signal: this.#stop.signal,
     });
     const fenced = (answer: FenceAnswer) => handle({ type: "fenced", ...answer });
-    // Right after an isolation nobody has been heard yet, and a stop would hit a server that is well.
+    // Right after an isolation every peer still looks unreachable, so fencing could hit a healthy server.
     const deaf = () => isolation.since(clock.nowMs() - timing().detectionMs);
     this.fencing = new FenceRunner(config.fence, others, contexts, { fenced, record }, noPower, deaf);
     const ports = { contexts, lastHeard, isolated: isolation.now, handle };
     this.instances = config.aws.watchInstances && new InstanceWatch(others, ports);
   }
 
-  /** Their latest answers, for the status. */
+  /** The arbiters' latest responses, for the status. */
   get view() {
     return {
       tieBreakers: this.tieBreakers.states,
@@ -94,7 +95,7 @@ export class Arbiters {
     };
   }
 
-  /** Goes on with the servers, the fence and the witness of another file. */
+  /** Applies the servers, the fence and the witness of a new configuration. */
   change({ servers: all, fence, witness }: ClusterConfig, server: string): void {
     const servers = all.map(({ name }) => name);
     const others = servers.filter((name) => name !== server);
@@ -103,7 +104,7 @@ export class Arbiters {
     if (this.instances) this.instances.others = others;
   }
 
-  /** Begins to ask. Resolves with the reason if the witness could not be prepared. */
+  /** Starts polling. Resolves with the reason if the witness could not be prepared. */
   start(): Promise<Unprepared | undefined> {
     this.tieBreakers.start();
     this.fencing.start();
@@ -111,7 +112,7 @@ export class Arbiters {
     return this.witness?.prepare() ?? Promise.resolve(undefined);
   }
 
-  /** Ends all questions. Resolves when they have ended. */
+  /** Aborts all requests. Resolves when they have ended. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([this.tieBreakers.close(), this.witness?.close(), this.fencing.close(), this.#watching]);

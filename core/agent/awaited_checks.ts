@@ -1,5 +1,6 @@
 /**
- * Lists the checks that starts on this server are waiting for, so that the status of every server can show them.
+ * Lists what the groups on this server are waiting for: health checks during a start, and restarts that an operator
+ * requested. Both are shared in heartbeats as `Trouble` entries, so that every server's status can show them.
  *
  * @module
  */
@@ -22,7 +23,7 @@ export function awaitedChecks({ groups, monitors }: {
   );
 }
 
-/** Returns the restarts that operators have requested, so that no server takes them for failures. */
+/** Returns the restarts that operators have requested, so that no server mistakes them for failures. */
 export function requestedRestarts({ groups }: { groups: readonly GroupState[] }): Trouble[] {
   return groups.flatMap(({ name: group, why, phase, awaited }) =>
     why.kind === "restart-requested" && (phase !== "online" || awaited)

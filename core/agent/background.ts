@@ -1,17 +1,17 @@
 /**
- * Runs work that nobody waits for, and that has an owner all the same.
+ * Tracks background tasks: promises that no caller awaits, but whose errors must still be handled.
  *
  * @module
  */
 
-/** Keeps promises from floating: it reports what they throw, and the end can wait for all of them. */
+/** Prevents floating promises: it reports their errors, and lets the shutdown wait for all of them. */
 export class Background {
   readonly #work = new Set<Promise<unknown>>();
 
-  /** @param failed Gets the error of a piece of work; must not throw itself. */
+  /** @param failed Receives the error of a task; must not throw. */
   constructor(private readonly failed: (thrown: unknown) => void) {}
 
-  /** Takes over a piece of work. The returned promise never rejects. */
+  /** Tracks a task. The returned promise never rejects. */
   spawn(work: Promise<unknown>): Promise<unknown> {
     const kept: Promise<unknown> = work.catch(this.failed).finally(() => this.#work.delete(kept));
     this.#work.add(kept);

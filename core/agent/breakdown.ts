@@ -1,9 +1,9 @@
 /**
- * Ends an agent in which something has failed that must not: a callback threw an error, or a promise was rejected, and
- * nobody handled it. The state that is left may be wrong, and a service must not depend on that. So the agent reports
- * the error and its place, leaves in order (its groups go down under their leases, another server takes over), and ends
- * with status 1, so that a service manager starts it afresh. If it can't leave, or the same happens again, it ends at
- * once, and its dead man's switches do the rest.
+ * Shuts the agent down after an uncaught exception or an unhandled rejection. The agent's state may then be
+ * inconsistent, and no service must depend on it. So the agent logs the error and its location, leaves the cluster
+ * gracefully (its groups stop under their leases, and another server takes over), and exits with status 1, so that the
+ * service manager restarts it. If it can't leave, or a second error occurs, it exits at once, and its dead man's
+ * switches (separate processes) stop the groups.
  *
  * @module
  */
@@ -11,19 +11,19 @@ import { measured } from "../base/durations.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
 import { later } from "../base/callbacks.ts";
 
-/** The agent has this time to leave; then it ends without order. */
+/** The time allowed for leaving gracefully; after that the agent exits at once. */
 const LEAVE_MS = 60_000;
 
-/** The agent's side of a breakdown. */
+/** The agent's functions that the handler calls. */
 export interface BreakdownPorts {
   record(reasons: readonly Reason[]): void;
-  /** Leaves in order; may throw. */
+  /** Leaves the cluster gracefully; may throw. */
   leave(): void;
-  /** Ends at once. */
+  /** Exits at once. */
   abandon(reason: string): void;
 }
 
-/** The breakdown of one agent. */
+/** Handles the uncaught errors of one agent. */
 export class Breakdown {
   /** The first failure; undefined while there is none. */
   reason: string | undefined;
@@ -31,7 +31,7 @@ export class Breakdown {
 
   constructor(private readonly ports: BreakdownPorts, private readonly leaveMs = LEAVE_MS) {}
 
-  /** Reports an error that nobody handled. Throws nothing itself. */
+  /** Reports an uncaught error. Never throws. */
   report(thrown: unknown): void {
     const what = `internal error in the agent: ${wordsOf(thrown)}`;
     const again = this.reason !== undefined;
@@ -48,13 +48,13 @@ export class Breakdown {
     }
   }
 
-  /** Notes that the agent has ended. */
+  /** Cancels the timeout once the agent has stopped. */
   close(): void {
     clearTimeout(this.#timer);
   }
 }
 
-/** Describes an error with its place, the first line of the stack that is code of a file. */
+/** Describes an error with its location: the first stack frame that names a file. */
 function wordsOf(thrown: unknown): string {
   if (!(thrown instanceof Error)) return String(thrown);
   const cause = thrown.cause instanceof Error ? thrown.cause : thrown;

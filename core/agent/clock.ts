@@ -1,15 +1,21 @@
+/**
+ * The clock on which the agent measures leases. It also detects that the machine has slept, because a lease may have
+ * expired meanwhile although the monotonic clock stood still.
+ *
+ * @module
+ */
 import { uptimeMs } from "../os/machine_facts.ts";
 
-/** The clock of one agent. It is monotonic, and knows whether the machine was suspended while it stood still. */
+/** The agent's monotonic clock. It also detects time that it has missed, for example while the machine slept. */
 export interface Clock {
   /** Returns the time in milliseconds. It never goes back. */
   nowMs(): number;
   /**
-   * Returns the milliseconds since the last call that the clock has not shown, because the machine was suspended or the
-   * clock of the system went back; 0 if there were none.
+   * Returns the milliseconds that the clock has missed since the last call, because the machine slept or the system's
+   * monotonic clock jumped back; 0 if there were none.
    */
   suspendedMs(): number;
-  /** True if the clock went back in what the latest call has returned. Then more time may have passed. */
+  /** True if the latest result of `suspendedMs` includes a backward jump. Then even more time may have passed. */
   readonly wentBack?: boolean;
 }
 
@@ -25,18 +31,18 @@ const MAX_APART_MS = 20;
 const MAX_READINGS = 3;
 
 /**
- * The clock of this process. While a machine is suspended, the monotonic clock stands still and the uptime of the
- * system goes on. A step of the wall clock moves neither of them.
+ * The clock of this process. While a machine sleeps, the monotonic clock stands still but the system's uptime advances.
+ * A step of the wall clock affects neither.
  */
 export class SystemClock implements Clock {
   wentBack = false;
   #latestMs: number;
   /**
-   * The sum of all steps back of the monotonic clock. It is added to each reading, so that this clock goes on where it
-   * was.
+   * The sum of all backward jumps of the monotonic clock. It is added to each reading, so that this clock never goes
+   * back.
    */
   #addedMs = 0;
-  /** The steps back since the last call of {@linkcode SystemClock.suspendedMs}. */
+  /** The backward jumps since the last call of {@linkcode SystemClock.suspendedMs}. */
   #lostMs = 0;
   /** The lead of the uptime over the monotonic clock at the latest reading. */
   #aheadMs: number;
@@ -51,7 +57,7 @@ export class SystemClock implements Clock {
 
   nowMs(): number {
     const readMs = this.monotonicMs();
-    // Some hypervisors let the clock go back when they move a machine. Nobody knows how much real time that hides.
+    // Some hypervisors set the clock back when they migrate a machine. How much real time that hides is unknown.
     const backMs = this.#latestMs - (readMs + this.#addedMs);
     if (backMs > 0) {
       this.#addedMs += backMs;
@@ -72,16 +78,15 @@ export class SystemClock implements Clock {
   #behindMs(): number {
     const aheadMs = this.#ahead();
     if (aheadMs === undefined) return 0;
-    // The comparison is with the latest reading, so that a slow drift between the two clocks never adds up to a
-    // suspension.
+    // Compare with the latest reading, so that a slow drift between the two clocks never adds up to a false sleep.
     const gainedMs = aheadMs - this.#aheadMs;
     this.#aheadMs = aheadMs;
     return gainedMs < this.uptime.noiseMs ? 0 : gainedMs;
   }
 
   /**
-   * Returns the lead of the uptime over the monotonic clock. Undefined if this process was held up between the readings
-   * each time, or if there is no uptime to read.
+   * Returns the lead of the uptime over the monotonic clock. Undefined if this process stalled between the readings on
+   * every attempt, or if there is no uptime to read.
    */
   #ahead(): number | undefined {
     for (let readings = 0; readings < MAX_READINGS; readings++) {
@@ -94,8 +99,8 @@ export class SystemClock implements Clock {
 }
 
 /**
- * Returns the uptime of this machine. Linux and Windows have hundredths of a second: a suspension longer than the
- * pause that the timing covers must not pass for rounding. Other systems only give whole seconds.
+ * Returns the uptime of this machine. Linux and Windows report hundredths of a second, which matters because a sleep
+ * longer than the tolerated stall (`timing.pause`) must not pass for rounding. Other systems report only whole seconds.
  */
 function systemUptime(): Uptime {
   if (Number.isFinite(uptimeMs())) return { nowMs: uptimeMs, noiseMs: 100 };

@@ -1,9 +1,9 @@
 /**
- * Hands each command of the engine to its receiver.
+ * Dispatches each command of the engine to the component that executes it.
  *
- * Some facts must be checked in the very step that gave the command (the order of a group, the run of a script), so the
- * receiver checks them when it accepts the command. Effects on the outside are handed back as a function, which starts
- * once all commands of the step are accepted.
+ * Dispatch has two phases. Some bookkeeping must happen within the engine step that issued the command (which order is
+ * a group's latest, which scripts are running), so it is done when the command is accepted. Side effects are returned
+ * as a function, which is called once all commands of the step are accepted.
  *
  * @module
  */
@@ -17,7 +17,7 @@ import type { Monitors } from "./monitors/monitors.ts";
 import type { RecoveryScripts } from "./monitors/recovery_scripts.ts";
 import type { WitnessRunner } from "./votes/witness_runner.ts";
 
-/** The engine asks for the end of this agent. */
+/** The engine's command to exit the agent. */
 export type ExitCommand = Extract<Command, { do: "exit" }>;
 
 /** The receivers of commands. */
@@ -31,7 +31,7 @@ export interface CommandReceivers {
   machineEnd: Pick<MachineEnd, "carryOut">;
   background: Pick<Background, "spawn">;
   sweep(group: string): void;
-  /** Accepts the end of the agent. */
+  /** Accepts the command to exit. */
   exit(command: ExitCommand): () => void;
 }
 
@@ -41,12 +41,12 @@ export class Commands {
 
   constructor(private readonly to: CommandReceivers) {}
 
-  /** The latest end of the machine that was asked for; resolved while there is none. */
+  /** The latest shutdown or reboot that was ordered; resolved if there was none. */
   get power(): Promise<unknown> {
     return this.#power;
   }
 
-  /** Accepts a command within the step that gave it. Returns a function that carries it out. */
+  /** Accepts a command within the step that issued it. Returns a function that executes it. */
   accept(command: Command): () => void {
     const { orders, mirrors, monitors, scripts, witness, fencing, machineEnd, background } = this.to;
     switch (command.do) {

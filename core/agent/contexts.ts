@@ -1,5 +1,6 @@
 /**
- * Makes the contexts in which the plugins of one agent are called.
+ * Creates the context objects that the agent passes to plugins: their options, logger, access to the operating system,
+ * AWS clients and lease.
  *
  * @module
  */
@@ -23,7 +24,7 @@ import { ResourceTimes } from "./groups/resource_times.ts";
 import { StartOutputs } from "./groups/start_output.ts";
 import { Remembered } from "./state/remembered.ts";
 
-/** The subject of a context. */
+/** The resource, monitor or other configured item that a context is for. */
 export interface Subject extends Partial<Pick<ResourceConfig, "deactivateTimeoutMs" | "keepsLeftovers">> {
   name: string;
   options: PerServer;
@@ -32,7 +33,7 @@ export interface Subject extends Partial<Pick<ResourceConfig, "deactivateTimeout
   servers?: readonly string[];
 }
 
-/** Makes contexts and holds their shared parts. */
+/** Creates plugin contexts, and holds what they share. */
 export class Contexts {
   readonly #sdk: Ec2Sdk;
   readonly #imds: Imds;
@@ -40,7 +41,7 @@ export class Contexts {
   readonly #memory: PluginMemory = new Map();
   /** The name of a resource with mirrored data -> what its mirror needs. */
   readonly mirrors = new Map<string, MirrorHome>();
-  /** The output of the programs of activations. */
+  /** The output of the programs that started each resource. */
   readonly starts = new StartOutputs();
   readonly times = new ResourceTimes();
   readonly remembered = new Remembered();
@@ -53,7 +54,7 @@ export class Contexts {
     private readonly logs: (name: string) => PluginLog,
     /** Returns how long the lease of a group still lasts, in milliseconds. */
     readonly leaseLeftMs: (group: string) => number,
-    /** Is called right before a resource of a group changes what clients may notice. */
+    /** Called right before a resource makes a change that clients may notice. */
     readonly changing: (group: string, resource: string) => () => void = () => () => {},
     readonly cloudCalls = new CloudCalls(Infinity),
   ) {
@@ -103,8 +104,7 @@ export class Contexts {
   }
 
   /**
-   * Returns the context of a preflight. The lease of its EC2 client has ended for ever, so that a preflight changes
-   * nothing.
+   * Returns the context of a preflight check. Its EC2 client always sees an expired lease, so it can change nothing.
    */
   preflight(
     subject: Subject & Pick<PreflightContext, "below" | "above">,
@@ -123,8 +123,8 @@ export class Contexts {
   }
 
   /**
-   * Loads the SDK and fetches the credentials. That takes this machine's time and not AWS's, so later questions have
-   * their whole deadline for themselves. Never rejects: if it fails, the next caller gets the reason.
+   * Loads the SDK and fetches the credentials in advance. That time is spent locally, not at AWS, and should not count
+   * against the deadline of a later call. Never rejects: if it fails, the next caller gets the error.
    */
   async warmUp(signal: AbortSignal): Promise<void> {
     await this.#sdk.prepare(signal).catch(() => {});
@@ -159,7 +159,7 @@ export class Contexts {
     };
   }
 
-  /** Returns the stored state of a built-in type. Drop-ins keep theirs in their own folder. */
+  /** Returns the stored state of a built-in type. Drop-ins keep theirs in their own directory. */
   #stateOf(name: string): PluginState {
     let state = this.#states.get(name);
     if (state === undefined) this.#states.set(name, state = memoryState());
@@ -167,14 +167,15 @@ export class Contexts {
   }
 }
 
-// The changes in EC2 that were sent for a group and have not succeeded. Each may still take effect, so the dead man's
-// switch must not release the group meanwhile.
-
-/** The open changes of all groups of one agent. */
+/**
+ * Tracks the EC2 changes that were sent for a group and have not succeeded yet. Each may still take effect, so
+ * meanwhile the dead man's switch must not send its early release, which lets another server take the group over before
+ * the detection time has passed.
+ */
 export class CloudCalls {
   #open: { group: string; sentMs: number }[] = [];
 
-  /** A change that is older than `detectionMs` does not count: without a release nobody waits longer for it. */
+  /** Changes older than `detectionMs` are ignored: even without an early release, other servers wait no longer. */
   constructor(public detectionMs: number) {}
 
   /** Notes that a change is sent now. Returns what to call when it has succeeded. */
@@ -184,7 +185,7 @@ export class CloudCalls {
     return () => void (this.#open = this.#open.filter((other) => other !== call));
   }
 
-  /** Returns whether no change of the group is open. */
+  /** Returns whether the group has no pending change. */
   isQuiet(group: string): boolean {
     return this.#open.length === 0 || this.#recent().every((call) => call.group !== group);
   }

@@ -1,6 +1,6 @@
 /**
- * Fills in the ids of AWS that `cluster.yaml` leaves out. They are found before a file is used, and kept in the state
- * folder. So no failover needs the metadata service, and only the first start does.
+ * Discovers the AWS IDs (`eni`, `vpc`) that `cluster.yaml` omits. They are looked up before a configuration is used,
+ * and cached in the state directory. So only the first start needs the instance metadata service, and no failover does.
  *
  * @module
  */
@@ -14,10 +14,10 @@ import { replaceSynced } from "../base/synced_files.ts";
 import type { ClusterConfig, PerServer } from "../config/config.ts";
 
 const FILE = "interfaces.json";
-/** The time limit for all questions to the metadata service, in milliseconds. */
+/** The timeout for all requests to the metadata service together. */
 const FIND_MS = 5_000;
 
-/** The disk may become that of another server, so the file has the addresses for which it holds. */
+/** The cache file. It records the addresses for which it is valid, because the disk may move to another server. */
 const STORED = z.object({
   format: z.literal(1),
   addresses: z.array(z.string()),
@@ -31,15 +31,15 @@ interface Known {
 
 type Options = Readonly<Record<string, unknown>>;
 
-/** The interfaces of the servers, as one of them knows them. */
+/** The network interfaces of the servers, as far as this server knows them. */
 export class Discovery {
   readonly #known = new Map<string, Known>();
 
   constructor(private readonly server: string, private readonly imds: Imds) {}
 
   /**
-   * Finds what the file leaves out for this server, and returns it. Throws a {@linkcode Fault} if it can't. `keeps`:
-   * the caller owns the state folder.
+   * Discovers and returns the IDs that the configuration omits for this server. Throws a {@linkcode Fault} if it can't.
+   * `mayCache`: the caller owns the state directory.
    */
   async find(config: ClusterConfig, keeps: boolean): Promise<string[]> {
     const wanted = lacking(config, this.server);
@@ -50,7 +50,7 @@ export class Discovery {
     return [...new Set(filled.flatMap(({ eni, vpc }) => [eni, vpc]))].filter((id) => typeof id === "string");
   }
 
-  /** Asks EC2 for the interfaces of the other servers, so that a preflight can tell them from those of strangers. */
+  /** Queries EC2 for the other servers' interfaces, so that a preflight can distinguish them from unrelated ones. */
   async findOthers(config: ClusterConfig, ec2: () => Promise<Ec2Inspection>, signal: AbortSignal): Promise<void> {
     const others = config.servers.filter(({ name }) => name !== this.server && lacking(config, name).length > 0);
     const vpcs = this.#known.get(this.server)?.interfaces.map(({ vpcId }) => vpcId);
@@ -73,7 +73,7 @@ export class Discovery {
     return known !== undefined && lacksIds(own) ? withIds(own, known.interfaces, known.addresses) : own;
   }
 
-  /** The service comes first, because the instance may have been replaced. */
+  /** Prefers the metadata service to the cache, because the instance may have been replaced. */
   async #ask(config: ClusterConfig, keeps: boolean): Promise<Known> {
     const [path, addresses] = [join(config.stateDir, FILE), addressesOf(config, this.server)];
     let interfaces: OwnInterface[];

@@ -1,15 +1,15 @@
 /**
- * Connects the engine to the real world: hands it every event with the time at which it came, and carries out its
- * commands.
+ * The agent's main loop. It passes each event, with the current time, to the engine (the pure state machine that makes
+ * all decisions), and executes the commands that the engine returns. One such call is a *step*.
  *
- * Nothing waits for the disk here. The engine knows what is on it and sends nothing that depends on more (see
- * `core/cluster/votes/disk.ts`). It asks for one write at a time, and is told when that has ended. So all changes while
- * a disk is slow go into the next write together. A disk that hangs keeps this server from voting, but not from being
- * heard, from carrying its groups, or from an emergency stop.
+ * The loop never waits for the disk. The engine tracks what is durable, and sends nothing that depends on unwritten
+ * state (see `core/cluster/votes/disk.ts`). It requests one write at a time, and gets an event when that has completed.
+ * So all changes made during a slow write are batched into the next one. A hung disk keeps this server from voting, but
+ * not from sending heartbeats, running its groups or self-fencing.
  *
- * Events that come together go into one step (`inbox.ts`). So does the progress of self-fencing: with a step for each
- * group, the first steps would use up the time of the last groups, and a machine on which everything is fenced would be
- * reset.
+ * Events that arrive together are batched into one step (`inbox.ts`). That includes the progress of self-fencing: with
+ * one step for each group, the first steps would use up the time of the last groups, and the machine would be reset
+ * although everything on it is fenced.
  *
  * @module
  */
@@ -24,14 +24,14 @@ import type { Clock } from "./clock.ts";
 import { Inbox } from "./inbox.ts";
 import { Histogram, type HistogramView, type LateBy, Lateness } from "./lateness.ts";
 
-/** Is told of each step with its event and its commands. */
+/** Observes each step with its event and its commands. */
 export interface StepRecorder {
   stepping(event: Event, earlier: readonly Event[]): void;
   ordered(command: Command): void;
   stepped(): void;
 }
 
-/** The surroundings of a driver. */
+/** The parts of the agent that the driver uses. */
 export interface DriverPorts {
   clock: Clock;
   save(state: DurableState): Promise<void>;
@@ -42,7 +42,6 @@ export interface DriverPorts {
    */
   accept(command: Command): () => void;
   record(reasons: readonly Reason[]): void;
-  /** Is told of each step with its event and its commands. Absent: nobody is. */
   recorder?: StepRecorder | undefined;
   /** Called after every step, because leases may have changed. */
   stepped(): void;
@@ -53,11 +52,11 @@ export interface DriverPorts {
   dueMs?(): number;
   /** Returns the time that is left of the lease that ends first, in milliseconds. */
   leaseLeftMs?(): number;
-  /** Called if the disk does not take the state: this server can't vote any more. */
+  /** Called if the state can't be written: this server can no longer vote. */
   onDiskFailure(error: unknown): void;
 }
 
-/** The pause between a step that failed and the next one. */
+/** The delay between a step that failed and the next one. */
 const AGAIN_MS = 100;
 
 /** Drives one engine. */
@@ -65,17 +64,19 @@ export class Driver {
   /** The write that is in flight. */
   #write: Promise<void> = Promise.resolve();
   #timer: ReturnType<typeof setTimeout> | undefined;
-  /** When the next step is due, whatever happens before. */
+  /** When the next step is due at the latest. */
   #dueMs = Infinity;
   /**
-   * How late the agent does what is due, because another program had the processor or it was busy itself. If that is
-   * longer than the pause in its timing, it loses its leases.
+   * How late the timed steps run, because another program had the CPU or the agent itself was busy. A delay beyond the
+   * tolerated stall (`timing.pause`) costs the agent its leases.
    */
   readonly lateness: Lateness = new Lateness();
   /** How long the writes of the state took. */
   readonly writes: Histogram = new Histogram();
   #stopped = false;
-  /** True once a state could not be written. The agent then ends, and only carries out what takes groups down. */
+  /**
+   * True once a write of the state has failed. The agent then exits, and executes only commands that take groups down.
+   */
   #failed = false;
 
   #recorderFailed = false;
@@ -104,17 +105,18 @@ export class Driver {
 
   #step(event: Event, earlier: Event[]): Why | undefined {
     const { clock } = this.ports, startedMs = performance.now();
-    // If the loop was held up, something else may have come before the timer.
+    // If the event loop stalled, another event may have overtaken the timer.
     const lateMs = clock.nowMs() - this.#dueMs;
     if (lateMs >= 0) this.lateness.add(lateMs);
-    // This holds until the step gives a time, because a step that fails must not be the last.
+    // The fallback if the step throws, because a failed step must not be the last one.
     let wakeMs = clock.nowMs() + AGAIN_MS;
     try {
       this.#recordStep((recorder) => recorder.stepping(event, earlier));
       const forMs = clock.suspendedMs();
       if (forMs > 0) {
         const suspended = { type: "suspended", forMs, ...(clock.wentBack ? { atLeast: true as const } : {}) } as const;
-        // Nothing that was heard may count before the engine knows of the suspension, but what is fenced stays so.
+        // The engine must know that the machine slept before it counts any received message. Only the progress of
+        // self-fencing goes first, because what is fenced stays fenced.
         this.#put(this.engine.step(suspended, clock.nowMs(), [...earlier, event].filter(isFencingProgress)));
         earlier = earlier.filter((one) => !isFencingProgress(one));
         if (isFencingProgress(event)) event = { type: "tick" };
@@ -131,7 +133,7 @@ export class Driver {
     }
   }
 
-  /** Takes no more events. Resolves when the write that is in flight has ended. */
+  /** Stops accepting events. Resolves when the write in flight has ended. */
   async stop(): Promise<void> {
     this.#stopped = true;
     clearTimeout(this.#timer);
@@ -151,14 +153,14 @@ export class Driver {
     for (const act of actions) act();
   }
 
-  /** Tells the recorder. One that fails is told no more: its error keeps nothing from the engine, and no command. */
+  /** Calls the recorder. One that throws is not called again, and its error costs no event and no command. */
   #recordStep(what: (recorder: StepRecorder) => void): void {
     try {
       const { recorder } = this.ports;
       if (recorder && !this.#recorderFailed) what(recorder);
     } catch (thrown) {
       this.#recorderFailed = true;
-      // The agent leaves for it, which is another step.
+      // Rethrow outside this step, because the agent reacts by leaving the cluster, which is another step.
       soon("the history", () => {
         throw thrown;
       });
@@ -174,7 +176,7 @@ export class Driver {
     } catch (error) {
       if (this.#failed) return;
       this.#failed = true;
-      // An agent that ends sends nothing any more, so nothing depends on the write.
+      // A stopping agent sends nothing more, so nothing depends on the write.
       if (!this.#stopped) this.ports.onDiskFailure(error);
       return;
     }

@@ -1,5 +1,5 @@
 /**
- * The times and the results of an agent's end.
+ * The exit statuses of the agent, and the time limits of its shutdown.
  *
  * @module
  */
@@ -7,39 +7,42 @@ import type { GroupState } from "../cluster/groups/group_state.ts";
 import { endMs } from "../cluster/stopping/stop_budget.ts";
 import { MAX_POWER_MS } from "./power/machine_end.ts";
 
-// The exit statuses of `baton run`. A service manager decides by them whether it starts the agent again. The table for
-// people is in docs/setup.md.
+// The service manager uses the exit status of `baton run` to decide whether to restart the agent. docs/setup.md has the
+// table for users.
 
 /** The exit statuses of an agent. */
 export const EXIT_STATUS = {
-  /** The agent was asked to stop, and has left in order. */
+  /** The agent was asked to stop, and has left the cluster gracefully. */
   stopped: 0,
-  /** Something forced the agent to end, or kept it from starting. The next start may succeed. */
+  /** Something forced the agent to exit, or kept it from starting. The next start may succeed. */
   forced: 1,
-  /** The arguments or the file are wrong. Every start ends in the same way until they are corrected. */
+  /** The arguments or the configuration are invalid. Every start fails in the same way until they are corrected. */
   wrong: 2,
-  /** A final action (stop-service) has ended the agent. It stays down until somebody has looked and starts it. */
+  /**
+   * The final action `stop-service` has stopped the agent. It stays down until an operator has investigated and starts
+   * it.
+   */
   finalAction: 3,
 } as const;
 
 /** The exit status of an agent that has run. */
 type AgentExitStatus = Exclude<(typeof EXIT_STATUS)[keyof typeof EXIT_STATUS], 2>;
 
-/** An orderly end takes no longer than this, in milliseconds. */
+/** The time limit of a graceful shutdown. */
 export const CLOSE_MS = 5_000;
-/** If something may still be up, only the end of the process lets the dead man's switch act. In milliseconds. */
+/** The time limit if a group may still be up: its dead man's switch stops it only once this process has exited. */
 const FORCED_CLOSE_MS = 300;
-/** The longest time for which a final action waits for its notifications, in milliseconds. */
+/** The longest time that a final action waits for its notifications to be sent. */
 const FAREWELL_MS = 5_000;
-/** The end of the process must not cut the power actions short. In milliseconds. */
+/** How long the exit waits for a shutdown or reboot in progress, so as not to cut it short. */
 export const POWER_MS: number = FAREWELL_MS + MAX_POWER_MS + 6_000;
 
 /**
- * Returns how long a final action may wait for its notifications, in milliseconds.
+ * Returns how long a final action (stopping the agent or the machine) may wait for its notifications, in milliseconds.
  *
- * Nobody counts on the end of a server on which every group is down or frozen. While a group is up under a lease, the
- * wait takes a quarter of what is left of it, so the end still begins before an emergency stop would. In every other
- * case another server may count on the end, and nothing waits.
+ * If every group here is down or frozen, no other server depends on the action. While a group is up under a lease, the
+ * wait is limited to a quarter of the remaining lease, so the action still begins before self-fencing would. In every
+ * other case another server may depend on the action, so there is no wait.
  */
 export function farewellMs(
   groups: Iterable<Pick<GroupState, "name" | "phase" | "lost" | "frozen">>,
@@ -60,7 +63,8 @@ export function closeMs(ended: Ended, stopMs: number): number {
 }
 
 /**
- * Returns the end that the engine asks for with a `final` action or without; `broken` is an error of the agent itself.
+ * Returns the result of an exit that the engine ordered. `final`: a final action caused it. `again`: the agent is to
+ * restart. `internalError`: an uncaught error of the agent, if there was one.
  */
 export function endedBy(reason: string, final: boolean, again: boolean, broken: string | undefined): Ended {
   if (broken !== undefined) return { status: EXIT_STATUS.forced, reason: broken };
@@ -68,17 +72,17 @@ export function endedBy(reason: string, final: boolean, again: boolean, broken: 
   return { status, reason, ...(again && !final ? { again: true } : {}) };
 }
 
-/** The end of an agent. */
+/** How and why an agent has stopped. */
 export interface Ended {
   status: AgentExitStatus;
-  /** Something may still be up. The dead man's switches take it down once the process has ended. */
+  /** A group may still be up. The dead man's switches stop it once the process has exited. */
   left?: true;
   reason: string;
-  /** The agent left in order to start again with the file that is on disk now. */
+  /** The agent left gracefully, to restart with the configuration that is on disk now. */
   again?: true;
 }
 
-/** Returns true if nothing is up any more and nobody has to hurry. */
+/** Returns true if nothing is up any more, so that the shutdown need not hurry. */
 export function inOrder({ status, left }: Ended): boolean {
   return status !== EXIT_STATUS.forced && !left;
 }

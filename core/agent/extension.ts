@@ -1,6 +1,6 @@
 /**
- * The parts that an agent is handed, and the one way in which a feature takes part in it. The agent knows no feature: it
- * gets a list of extensions, and calls each at the moments below.
+ * The dependencies of an agent, and the extension interface, which is the only way for a feature (`core/features`) to
+ * run inside the agent. The agent imports no feature: it gets a list of extensions, and calls the hooks below.
  *
  * @module
  */
@@ -31,13 +31,13 @@ import type { Readiness } from "./readiness/readiness.ts";
 import type { AgentView } from "./view.ts";
 import type { ClusterMark } from "./votes/cluster_mark.ts";
 
-/** The requests that features answer for the endpoint. Each declares its own with `declare module`. */
+/** The methods that features provide to the HTTP API. Each feature adds its own with `declare module`. */
 // deno-lint-ignore no-empty-interface
 export interface AgentApi {}
 
 /** The parts of the agent that an extension may use. */
 export interface ExtensionHost {
-  /** `parts.config` is always the file that runs. */
+  /** `parts.config` is always the running configuration. */
   parts: AgentParts;
   engine: Engine;
   journal: Journal;
@@ -59,22 +59,22 @@ export interface ExtensionHost {
   /** Hands an operator's request to the engine. Returns why it is refused. */
   request(request: OperatorRequest): Why | undefined;
   view(): AgentView;
-  /** For work that no failover needs. */
+  /** Waits for an overload to pass. For work that no failover needs. */
   calm: Calm;
   /** Returns what only this server knows about its running groups. */
   troubles(): Trouble[];
-  /** Makes `config` the file that runs. */
+  /** Makes `config` the running configuration. */
   reconfigure(config: ClusterConfig): void;
   /** Leaves gracefully. Then the agent starts again with the committed configuration, or stays down for good. */
   leave(by: string, then: "again" | "retired"): void;
 }
 
-/** The part of a feature in one agent. Nothing here may hold up a step. */
+/** The hooks of a feature in the agent. None may block a step of the engine. */
 export interface Extension {
   api?: Partial<AgentApi>;
-  /** Answer the questions of other servers. */
+  /** The handlers for RPCs from other servers. */
   handlers?: readonly Handler[];
-  /** Is told of each step, and of each change that a resource makes. */
+  /** Observes each step of the engine, and each change that a resource makes. */
   recorder?: StepRecorder & Pick<Contexts, "changing">;
   /** The interconnect is open, and the engine is about to make its first step. */
   start?(): void;
@@ -82,18 +82,21 @@ export interface Extension {
   stepped?(): void;
   /** Returns its fields of the status. */
   view?(): Partial<AgentView>;
-  /** Returns what the heartbeats say about the file. */
+  /** Returns this server's configuration version, for the heartbeats. */
   news?(): FileNews;
   receive?(heartbeat: Heartbeat): void;
-  /** The agent runs another file now. */
+  /** The agent has switched to a new configuration. */
   reconfigured?(): void;
-  /** A final action is about to end the agent. This is abandoned when its time is over (`ending.ts`). */
+  /**
+   * A final action is about to stop the agent: the last chance to send notifications. It has a time limit
+   * (`ending.ts`).
+   */
   farewell?(): Promise<void>;
-  /** The engine has made its last step. Other servers can still be asked. */
+  /** The engine has made its last step. RPCs to other servers still work. */
   close?(): Promise<void>;
-  /** Nothing more happens. Writes what is left, if the disk takes it at once. */
+  /** No more events follow. Writes any remaining data, unless the disk is slow. */
   flush?(): Promise<void>;
-  /** Lets go of everything. Only a graceful exit has time for a short wait. */
+  /** Releases all resources. Only a graceful exit has time for a short wait. */
   end?(inOrder: boolean): Promise<void> | void;
 }
 
@@ -101,30 +104,30 @@ export interface Extension {
 export type Extend = (host: ExtensionHost) => Extension | Promise<Extension>;
 
 /**
- * Checks a configuration; throws a `ConfigError`. With `to run`, the drop-ins live as long as the agent does; otherwise
- * they can't be called.
+ * Loads and validates a configuration; throws a `ConfigError`. With `to run`, the drop-ins (users' plugins) live as
+ * long as the agent does; otherwise they can't be called.
  */
 export type LoadConfig = (source: ConfigSource, what?: "to run") => Promise<ClusterConfig>;
 
-/** The parts of an agent. */
+/** The dependencies and settings of an agent. */
 export interface AgentParts {
   config: ClusterConfig;
   /** The name of this server. */
   server: string;
-  /** The version of Baton, which the other servers are told. */
+  /** The version of Baton, which is reported to the other servers. */
   version?: string;
   keys: KeyRing;
   os: Os;
-  /** The agent only reports what would end a machine, this one or another. */
+  /** The agent only logs shutdowns, reboots and fencing, instead of performing them. */
   noPower?: boolean;
   /** Gets every line of the journal as it is written. */
   onJournal: JournalListener;
   log: (name: string) => PluginLog;
   /** The processes of the drop-ins, which end with the agent. Absent if the configuration was read without them. */
   dropIns?: Pick<DropIns, "report" | "watch" | "renew" | "states" | "close">;
-  /** Checks a `cluster.yaml` as this program does at its start. If absent, the agent takes up no new file. */
+  /** Validates a `cluster.yaml` as at startup. If absent, the agent can't apply a new configuration. */
   load?: LoadConfig;
-  /** The parts of the features. */
+  /** The factories of the features' extensions. */
   extensions?: readonly Extend[];
   /** The status endpoint, once it is open. */
   url?: string;

@@ -1,5 +1,6 @@
 /**
- * Describes a failure: its sentence, its remedy, its symptom, and the number that `baton explain` takes.
+ * Converts errors and check results to messages and to data: the message with its remedy, the symptom (a stable name
+ * for the kind of failure), and the numeric code that `baton explain` takes.
  *
  * @module
  */
@@ -12,9 +13,7 @@ import { symptomIn } from "../base/outside_text.ts";
 import { plainText } from "../base/plain_text.ts";
 import type { Verdict } from "../plugin/verdict.ts";
 
-/**
- * Returns the number of any error: the one of a fault, the one of a timeout, or else that of a failure of Baton itself.
- */
+/** Returns the numeric code of any error: that of a `Fault`, that for a timeout, or else that for an internal error. */
 export function numberOf(thrown: unknown): number {
   if (thrown instanceof Fault) return thrown.code;
   return isTimeout(thrown) ? FAULT_CODES.timeout : FAULT_CODES.internal;
@@ -27,12 +26,12 @@ export function sentenceOf(thrown: unknown): string {
   return plainText(thrown instanceof Error ? thrown.message : String(thrown));
 }
 
-/** Returns an error as data: its number, its symptom, and its sentence with the remedy. */
+/** Returns an error as data: its code, its symptom, and its message with the remedy. */
 export function saidOf(thrown: unknown): Said & { code: number } {
   return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: sentenceOf(thrown) };
 }
 
-/** Returns a verdict as data, with the number that is shown for it. */
+/** Returns a check result as data, with the code that is displayed for it. */
 export function shownSaid({ status, code, symptom, message }: Verdict): Said {
   return { ...defined({ code: shownCode(status, code), symptom }), message };
 }
@@ -47,7 +46,9 @@ export function faultText(thrown: unknown): string {
   return numbered(numberOf(thrown), sentenceOf(thrown));
 }
 
-/** Returns the message of an error, with its remedy if it has one. */
+/**
+ * Returns the message of an error, with its remedy if it has one. It is neither sanitized nor prefixed for a timeout.
+ */
 export function messageOf(error: unknown): string {
   if (error instanceof Fault) return error.remedy === "" ? error.message : `${error.message}; ${error.remedy}`;
   return error instanceof Error ? error.message : String(error);

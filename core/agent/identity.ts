@@ -17,7 +17,7 @@ export class IdentityError extends Error {
   override name = "IdentityError";
 }
 
-/** Finds the server by `asked` (the `--server` option), else by the host name, else by an interconnect address. */
+/** Finds the server by `requested` (the `--server` option), else by the host name, else by an interconnect address. */
 export function identify(servers: readonly ServerConfig[], machine: Machine, asked?: string): string {
   const names = servers.map(({ name }) => name).join(", ");
   if (asked !== undefined) {

@@ -1,17 +1,19 @@
 /**
- * Holds the events that wait for the engine, so that an overloaded server slows down instead of collapsing.
+ * Queues and batches the events for the engine, so that an overloaded server slows down instead of collapsing.
  *
- * A step looks at every group, and its heartbeat causes a step on every other server. With a step for each event, a
- * cluster would make itself more work the further it falls behind. So:
+ * Each step (call) of the engine evaluates every group, and its heartbeat causes a step on every other server. With one
+ * step for each event, a cluster would create more work for itself the further it fell behind. So:
  *
- * - One step takes everything that waits.
- * - A heartbeat describes the whole present, so only the latest one of each life of a server waits. The others are as
- *   if the network had lost them. A group has one open order, so the answers are bounded too.
- * - After a burst of steps the server is overloaded: events wait until the steps have taken only their share of the
- *   time. That time includes waiting for a processor, so the pauses grow with the load of the machine.
+ * - One step takes all queued events.
+ * - A heartbeat contains its sender's complete state, so only the latest one of each run (incarnation) of an agent is
+ *   kept. Dropping the others is equivalent to packet loss. A group has only one order in progress, so the number of
+ *   command results is bounded too.
+ * - After a burst of steps the server counts as overloaded: events are delayed until the steps have taken only their
+ *   share of the elapsed time. Waiting for a CPU counts as step time, so the delays grow with the load of the machine.
  *
- * A wait is as safe as a slow network or a slow plugin. It is short compared with what is left of the leases. Timers,
- * operators, the disk and self-fencing never wait, and their steps take along what does.
+ * Such a delay is as safe as a slow network or a slow plugin. It is short compared with the remaining time of the
+ * leases. Timers, operator requests, disk writes and self-fencing are never delayed, and their steps take the queued
+ * events along.
  *
  * @module
  */
@@ -24,19 +26,19 @@ import { type Heartbeat, ofOneLife } from "../cluster/protocol/message.ts";
 const SHARE = 0.03;
 /** The time that steps may take before the share applies, in milliseconds. A failover of a few groups needs less. */
 const BURST_MS = 100;
-/** The longest wait of an event: as a part of the interval, and of the time left of the lease that ends first. */
+/** The longest delay of an event: as a fraction of the heartbeat interval, and of the shortest remaining lease. */
 const [OF_INTERVAL, OF_LEASE] = [1 / 2, 1 / 8];
-/** The whole wait applies if the last step took along so many more events. An event alone gains nothing by waiting. */
+/** The full delay applies if the last step had this many additional events. A lone event gains nothing by waiting. */
 const CROWD = 8;
-/** For this part of an interval, a decision also serves the heartbeats that have no news. */
+/** For this fraction of a heartbeat interval after a decision, heartbeats with unchanged state trigger no new one. */
 const DECISION = 1 / 4;
 /** A server counts as overloaded for this time after its share was used up, in milliseconds. */
 const CALM_MS = 2_000;
-/** The longest wait of other work for the end of an overload, in milliseconds. */
+/** The longest time that optional work is deferred during an overload. */
 const DEFER_MS = 60_000;
 /** A server counts as starved for this time after it was overloaded and its leases were confirmed late. */
 const STARVED_MS = 30_000;
-/** The longest wait of other work for the end of that, in milliseconds. */
+/** The longest time that optional work is deferred while the server is starved. */
 const STARVED_DEFER_MS = 600_000;
 
 /**
@@ -52,10 +54,10 @@ export class Inbox {
 
   #answers: Event[] = [];
   #heartbeats: Heartbeat[] = [];
-  /** The heartbeat of each server that was taken last. */
+  /** The last heartbeat of each server that was passed to the engine. */
   readonly #latest = new Map<string, Heartbeat>();
   #decidedMs = -Infinity;
-  /** When the steps so far will have taken only their share. */
+  /** The time by which the steps so far will have used only their share. */
   #restedMs = -Infinity;
   #overloadedUntilMs = -Infinity;
   #starvedUntilMs = -Infinity;
@@ -64,8 +66,8 @@ export class Inbox {
   #cancel: (() => void) | undefined;
 
   /**
-   * `due` is called when the waiting events should be taken. `leaseLeftMs` is about the lease that ends first, and
-   * `lags` returns whether this server's heartbeats are confirmed late.
+   * `due` is called when the queued events should be taken. `leaseLeftMs` returns the shortest remaining lease, and
+   * `lags` whether this server's heartbeats are confirmed late.
    */
   constructor(
     private readonly due: () => void,
@@ -73,7 +75,7 @@ export class Inbox {
     private readonly lags = (): boolean => false,
   ) {}
 
-  /** Lets an event wait, at least until everything that has arrived at the sockets is read. */
+  /** Queues an event, at least until all packets that have arrived at the sockets are read. */
   put(event: Event): void {
     if (event.type !== "heartbeat") this.#answers.push(event);
     else {
@@ -85,15 +87,15 @@ export class Inbox {
     else this.#cancel ??= this.#schedule();
   }
 
-  /** Returns whether a heartbeat says more than the last one of its server. */
+  /** Returns whether a heartbeat's state differs from that of its sender's previous heartbeat. */
   hasNews(heartbeat: Heartbeat): boolean {
     const before = this.#latest.get(heartbeat.from);
-    // News that has not changed is the same object as before (`interconnect/news.ts`).
+    // Unchanged state is the same object as before (`interconnect/news.ts`).
     return before === undefined || !ofOneLife(before, heartbeat) || before.groups !== heartbeat.groups ||
       heartbeat.signs !== undefined;
   }
 
-  /** Removes and returns all events. Answers come first, because a heartbeat may replace their orders. */
+  /** Removes and returns all events. Command results come first, because a heartbeat may supersede their commands. */
   take(): Event[] {
     this.#cancel?.();
     this.#cancel = undefined;

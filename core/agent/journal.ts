@@ -1,8 +1,9 @@
 /**
- * The journal has one JSON line for every reason that the engine gives, and keeps the latest ones in memory for the
- * status. The history (`core/features/history/agent_history.ts`) gets the same reasons and keeps them for long. The text file is for
- * `tail`, `grep` and log shippers, and for a disk that is looked at without Baton. Lines are queued and never make the
- * engine wait. A disk that does not keep up costs lines (which are counted), not heartbeats.
+ * The journal is the agent's log. It writes one JSON line for each *reason* (a structured record of an event or
+ * decision), and keeps the latest lines in memory for the status. The history
+ * (`core/features/history/agent_history.ts`) gets the same reasons for long-term storage. The text file is for `tail`,
+ * `grep` and log shippers, and for inspecting a disk without Baton. Lines are queued and never block the engine. A disk
+ * that does not keep up costs lines (which are counted), not heartbeats.
  *
  * @module
  */
@@ -28,14 +29,14 @@ export type JournalLine = Reason & {
   text: string;
 };
 
-/** The size at which the journal is cut, in bytes. */
+/** The size at which the journal is rotated. */
 const MAX_JOURNAL_BYTES = 10 * 1024 * 1024;
 /** The largest number of lines that wait for the disk, and their total length in characters. */
 const MAX_WAITING = 10_000;
 const MAX_WAITING_LENGTH = 4 * 1024 * 1024;
 /** The number of lines kept in memory. */
 const RECENT = 200;
-/** The number of lines kept about actions that `--no-power` withheld. Few come, and they have to stay in sight. */
+/** The number of lines kept about actions that `--no-power` withheld. They are rare, and must stay visible. */
 const WITHHELD = 20;
 
 /** Gets journal lines in addition to the file. */
@@ -45,7 +46,7 @@ export type JournalListener = (line: JournalLine) => void;
 export class Journal {
   readonly #recent: JournalLine[] = [];
   readonly #withheld: JournalLine[] = [];
-  /** The reasons from before {@linkcode Journal.follow}, and then the function that gets all others. */
+  /** Buffers the reasons until {@linkcode Journal.follow} is called, and from then on is the history's callback. */
   #history: Reason[] | ((reason: Reason) => void) = [];
   readonly #listeners: JournalListener[];
   #waiting: string[] = [];
@@ -98,15 +99,15 @@ export class Journal {
     if (typeof before !== "function") before.forEach(history);
   }
 
-  /** Writes a warning of a part of the agent. */
+  /** Logs an event as a warning. */
   readonly warn = (happening: Happening): void => this.record([warning(happening)]);
 
-  /** Writes that something could not be prepared, if that is so. */
+  /** Logs a failure to preload a plugin, if there was one. */
   readonly unprepared = (failed?: Unprepared): void => {
     if (failed) this.record([warning({ kind: "not-prepared", about: "started", ...failed })]);
   };
 
-  /** Tells the history. One that fails is told no more: its error must not stop a failover. */
+  /** Passes a reason to the history. One that throws is not called again: its error must not stop a failover. */
   #passToHistory(reason: Reason): void {
     if (typeof this.#history !== "function") return void this.#history.push(reason);
     try {
@@ -162,7 +163,7 @@ export class Journal {
         break;
       }
     }
-    // This happens in the same step as the last look at the queue, so that a later line starts the next writing.
+    // This happens synchronously with the last check of the queue, so that a later line starts a new write.
     this.#writing = null;
   }
 

@@ -1,14 +1,12 @@
 /**
- * Counts how late the agent does what is due, and what has kept it.
+ * Measures how late the agent runs its scheduled work, and attributes each delay to a cause.
  *
  * @module
  */
 import process from "node:process";
 import { longCallbacks } from "../base/callbacks.ts";
 
-// Counts how long something took, in classes, for the metrics.
-
-/** The bounds of the classes, in milliseconds. */
+/** The upper bounds of the histogram's buckets. */
 const BOUNDS_MS = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000] as const;
 
 /** The counts since the agent started. */
@@ -26,7 +24,7 @@ export interface HistogramView {
   }[];
 }
 
-/** The times of one agent. */
+/** A histogram of durations, for the metrics. */
 export class Histogram {
   readonly #counts = BOUNDS_MS.map(() => 0);
   #count = 0;
@@ -59,7 +57,7 @@ export interface LateBy extends HistogramView {
   worstMs: number;
 }
 
-/** The process hardly ran: other programs had the processors, the machine was paused, or a system call blocked. */
+/** The process hardly ran: other programs had the processors, the machine was stalled, or a system call blocked. */
 export const NOT_RUNNING = "the wait for a processor";
 /** The process ran, outside of named callbacks. */
 export const OTHER_WORK = "garbage collection and other work";
@@ -67,7 +65,7 @@ export const OTHER_WORK = "garbage collection and other work";
 /** Timers are this late without any cause, in milliseconds. */
 const NOISE_MS = 5;
 
-/** The means of measuring, in milliseconds. */
+/** The sources of the measurements, in milliseconds. */
 export interface Gauges {
   nowMs(): number;
   /** The processor time of this process. */
@@ -112,7 +110,7 @@ export class Lateness {
       .sort((a, b) => b.worstMs - a.worstMs);
   }
 
-  /** Returns the callback that has run for half of the lateness. It may have waited for a processor meanwhile. */
+  /** Returns a callback that ran for at least half of the delay. It may have waited for a CPU meanwhile. */
   #callbackOf(lateMs: number): string | undefined {
     const dueMs = this.gauges.nowMs() - lateMs;
     return this.gauges.longCallbacks()

@@ -9,7 +9,7 @@
 import { canonicalIp, type Listener, mayRedirect, readListeners } from "../os/linux/listeners.ts";
 import type { Os } from "../os/os.ts";
 
-/** The ports of daemons that listen on all addresses of many servers, and are no way in to another service. */
+/** The ports of system daemons that commonly listen on all addresses, and that give no access to another service. */
 const SYSTEM_PORTS: Readonly<Record<Listener["protocol"], readonly number[]>> = {
   // SSH, rpcbind, LLMNR, BGP, Munin, NRPE, Checkmk, node_exporter, mysqld_exporter, postgres_exporter, Zabbix
   tcp: [22, 111, 5355, 179, 4949, 5666, 6556, 9100, 9104, 9187, 10050],
@@ -31,7 +31,7 @@ export function unboundPort(
     if (protocol === "udp" && port >= EPHEMERAL.from && port <= EPHEMERAL.to) return false;
     return ip === "::" || (ip === "0.0.0.0" && addresses.some((address) => !address.includes(":")));
   };
-  // A port that passes without a socket is redirected.
+  // If a port passes its check without a listening socket, it must be redirected.
   const hasSocket = (port: number): boolean => listeners.some((one) => one.protocol === "tcp" && one.port === port);
   return ports.every(hasSocket) && !listeners.some(mayServe) ? ports[0] : undefined;
 }

@@ -1,6 +1,6 @@
 /**
  * Reports a group whose service passes its check on loopback but does not listen on the group's address
- * (`listen_check.ts`). It starts no recovery, because every server would have the same mistake.
+ * (`listen_check.ts`). It starts no recovery, because every server would have the same misconfiguration.
  *
  * @module
  */

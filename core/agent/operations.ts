@@ -1,7 +1,7 @@
 /**
- * Passes requests of operators to the server to which they belong. Most are known to all servers as soon as one has
- * them. A forced failure of a monitor belongs to the server on which the monitor runs, and an operator may name any
- * server. Some questions of operators are for all servers.
+ * Routes an operator's request to the server that must handle it. Any server can handle most requests, because
+ * heartbeats spread them to the others. But a forced monitor failure must go to the server on which the monitor runs,
+ * and an operator may name any server. This file also implements dry runs, and collects the status of all servers.
  *
  * @module
  */
@@ -19,21 +19,23 @@ import type { Readiness } from "./readiness/readiness.ts";
 import { clockMs, name, reasonSchema, words } from "./schemas.ts";
 import type { AgentView } from "./view.ts";
 
-/** The answer to an operator. */
+/** The result of an operator's request. */
 export interface Operated {
-  /** The server that has answered. */
+  /** The server that handled the request. */
   on: string;
-  /** Why it refuses. Left out: it carries the request out. */
+  /** Why it refused; absent if it executes the request. */
   refused?: Why;
 }
 
-/** Another server has this long to answer, in milliseconds. */
+/** The timeout of an RPC to another server. */
 const ANSWER_MS = 4_000;
 
-/** The target of a move has this long to repeat its preflight, in milliseconds. A command waits for 5 s. */
+/**
+ * The time that the target of a move has to repeat its preflight. It must fit into the 5 s that a CLI command waits.
+ */
 const RECHECK_MS = 3_000;
 
-/** The time between two looks whether this server has heard of a request, in milliseconds. */
+/** The interval between checks of whether a forwarded request has reached this server by heartbeat. */
 const LOOK_MS = 50;
 
 const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
@@ -42,7 +44,10 @@ const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
   time: z.exactOptional(clockMs),
   reason: z.exactOptional(words),
 };
-/** A request has the name and the fields of its operation, except these, which earlier releases fix. */
+/**
+ * A request has the name and the fields of its operation. These are the exceptions, whose format earlier releases have
+ * fixed.
+ */
 const OTHER_FORMS: Readonly<Record<string, Readonly<Record<string, z.ZodMiniType>>>> = {
   "move": { group: name, to: name, force: z.exactOptional(z.boolean()) },
   "freeze": { group: name, note: z.object({ reason: SCHEMAS.reason, forMs: SCHEMAS.time }) },
@@ -58,21 +63,21 @@ const asked = z.discriminatedUnion(
   ) as never,
 ) as z.ZodMiniType<PassedRequest>;
 
-/** "An operator asks this of you." */
+/** Forwards an operator's request. The response is the reason for a refusal, or null. */
 export const operateQuestion = {
   name: "operate",
   asked,
   answered: z.nullable(reasonSchema<Why>()),
 } satisfies AnyQuestion;
 
-/** "How long did the latest start and stop of this group take on you?" */
+/** Queries how long the latest start and stop of a group took on a server. */
 const tookQuestion = {
   name: "took",
   asked: z.object({ group: name }),
   answered: z.object({ startMs: z.nullable(clockMs), stopMs: z.nullable(clockMs) }),
 } satisfies AnyQuestion;
 
-/** "Test again: would this group work on you?" */
+/** Makes a server repeat its preflight. The response says whether it could run the group. */
 const recheckQuestion = {
   name: "recheck",
   asked: z.object({ group: name }),
@@ -82,11 +87,11 @@ const recheckQuestion = {
 /** How long the latest start and stop of a group took, in milliseconds; null if there was none. */
 export type Took = z.output<typeof tookQuestion.answered>;
 
-/** The result that a request would have. */
+/** The result of a dry run. */
 export interface Rehearsed {
-  /** Why it would be refused. Left out: it would be carried out. */
+  /** Why the request would be refused; absent if it would be executed. */
   refused?: Why;
-  /** The times of its group on the server that carries it. Left out: it is about no group. */
+  /** The start and stop times of the request's group on its active server; absent if it concerns no group. */
   took?: Took;
 }
 
@@ -94,7 +99,7 @@ export interface Rehearsed {
 export class Operations {
   /** The views of all servers. */
   readonly statuses: Statuses;
-  /** Answers other servers. */
+  /** The RPC handlers for other servers. */
   readonly handlers: readonly Handler[];
 
   /**
@@ -120,8 +125,8 @@ export class Operations {
   }
 
   /**
-   * Carries a request out on the server `on`. Left out: where it belongs. Rejects with a sentence if that server does
-   * not answer.
+   * Executes a request on the server `on`, by default on the one that must handle it. Rejects if that server does not
+   * respond.
    */
   async carryOut(request: PassedRequest, on?: string): Promise<Operated> {
     const { servers } = this.engine.view();
@@ -131,7 +136,7 @@ export class Operations {
     }
     if (on !== undefined && on !== me) {
       const requests = this.#split(request);
-      // Only the whole request tells the other server which suspension is meant.
+      // Try the unsplit request first: only that shows the other server which suspension is meant.
       const isDone = requests[0] !== request && (await this.#pass(on, request)).refused === undefined;
       for (const one of isDone ? [] : requests) {
         const operated = await this.#pass(on, one);
@@ -154,7 +159,7 @@ export class Operations {
     return answers.find((answer) => answer !== undefined && answer.refused === undefined) ?? { on: me, refused };
   }
 
-  /** Returns what would come of a request. Nothing is done. */
+  /** Performs a dry run: returns what a request would do, and changes nothing. */
   async rehearse(asked: PassedRequest): Promise<Rehearsed> {
     const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
@@ -168,8 +173,8 @@ export class Operations {
   }
 
   /**
-   * Lets the target of a move repeat a preflight that has failed, because the operator may just have fixed the cause. If
-   * it passes now, the move is forced: the heartbeat with that news may still be on its way.
+   * Lets the target of a move repeat a preflight that has failed, because the operator may just have fixed the cause.
+   * If it passes now, the move is forced: the heartbeat with that result may still be on its way.
    */
   async #rechecked(request: PassedRequest): Promise<PassedRequest> {
     if (request.op !== "move" || request.force) return request;
@@ -195,14 +200,17 @@ export class Operations {
     return took ?? { startMs: null, stopMs: null };
   }
 
-  /** Waits a moment until this server knows of a request too, so that its status does not contradict the answer. */
+  /** Waits a moment until this server knows of a request too, so that its status does not contradict the response. */
   async #awaitHeard(request: PassedRequest): Promise<void> {
     const signal = AbortSignal.timeout(ANSWER_MS);
     const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
     while (!signal.aborted && !isHeard()) await elapsed(LOOK_MS, signal);
   }
 
-  /** Splits a suspension by monitor, because earlier releases take no resource or group. */
+  /**
+   * Splits a request to suspend or resume into one for each monitor, because earlier releases accept no resource or
+   * group there.
+   */
   #split(request: PassedRequest): PassedRequest[] {
     if (request.op !== "suspend" && request.op !== "resume") return [request];
     const meant = monitorsMeant(this.engine.view().monitors, request.monitor);
@@ -219,30 +227,30 @@ export class Operations {
   }
 }
 
-// Collects the status of every server. In a partition each side sees another cluster, and somebody who helps needs both
-// views.
-
 /** The status of an agent, as `GET /api/v1/status` has it. */
 export type AgentStatus = AgentView & { version: string };
 
 /** The views of all servers. */
 export interface AllStatuses {
-  /** The server that was asked. */
+  /** The server that collected the statuses. */
   server: string;
-  /** By the name of the server that sees it. Another version of Baton may have other fields. */
+  /** Each server's status, by its name. Another version of Baton may have other fields. */
   statuses: Record<string, AgentStatus>;
   /** Servers that did not answer, with the reason. */
   missing: { server: string; why: string }[];
 }
 
-/** "What do you see?" */
+/** Queries a server's status. */
 export const statusQuestion = {
   name: "status",
   asked: z.null(),
   answered: z.record(z.string(), z.unknown()),
 } satisfies AnyQuestion;
 
-/** Asks for the status of other servers, and gives them that of this one. */
+/**
+ * Collects the status of every server, and serves this server's status to the others. In a network partition each side
+ * sees a different cluster, and troubleshooting needs both views.
+ */
 export class Statuses {
   readonly handler: Handler = handler(statusQuestion, () => ({ ...this.own() }));
 

@@ -1,5 +1,6 @@
 /**
- * The parts of the status that features fill in. Their form is public, so it stands beside the view and outlives them.
+ * The types of the status fields that features fill in. The status format is a public interface, so they are declared
+ * next to `view.ts`, and remain even if a feature is removed.
  *
  * @module
  */
@@ -81,7 +82,7 @@ export interface FileView extends FileNews {
   others: PeerFile[];
 }
 
-/** The file of one server as another server knows it. */
+/** Another server's configuration version, as it last reported it. */
 export interface PeerFile extends FileNews {
   /** The name of the other server. */
   server: string;

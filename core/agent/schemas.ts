@@ -1,6 +1,7 @@
 /**
- * Checks all data from outside the process before anything uses it: heartbeats from the wire (another version of Baton
- * may hold the same key) and the state from disk (another program may have written it).
+ * The validators for all data from outside the process: heartbeats from the network (another version of Baton may hold
+ * the same key), and the state from disk (another program may have written it). The fields are documented at the types
+ * that the schemas validate.
  *
  * @module
  */
@@ -20,20 +21,20 @@ import type { MachineFacts } from "../os/os.ts";
 import { MARK, MOST_MARKS } from "./votes/cluster_mark.ts";
 import { schemaOf } from "./schema_of.ts";
 
-// Checks reasons that come from outside. Another version of Baton may have kinds and facts that this one does not know.
-// Reasons are for people, so they are cut to size and never refused: a server that refuses a heartbeat takes its sender
-// for dead.
+// A *reason* is a structured explanation of an event, `{ kind, ...facts }`. Another version of Baton may send kinds and
+// facts that this one does not know. Reasons are only displayed, so they are truncated and never rejected: a server
+// that rejects a heartbeat considers its sender dead.
 
-/** The longest text that people are shown, in characters. */
+/** The maximum length of a text in a reason, in characters. */
 export const MAX_REASON_LENGTH = 4_096;
-/** The longest text of an operator, in characters. Heartbeats contain many of them, and must stay small. */
+/** The maximum length of a text that an operator entered. Heartbeats contain many of them, and must stay small. */
 const MAX_WORDS_LENGTH = 1_024;
 /** The largest number of facts in a reason, and of parts in a list. */
 const MAX_FACTS = 64;
 /** The largest depth of reasons inside of reasons. */
 const MAX_DEPTH = 12;
 
-/** The name or the reason that an operator gave. Every server cuts it to the same length. */
+/** An operator's name or stated reason. Every server truncates it to the same length. */
 export const words = z.pipe(
   z.string(),
   z.transform((text) => cutText(text, MAX_WORDS_LENGTH)),
@@ -81,15 +82,15 @@ export const count: z.ZodMiniNumber = z.int().check(z.minimum(0), z.maximum(MAX_
 export const clockMs: z.ZodMiniNumber = z.number().check(z.minimum(0), z.maximum(MAX_CLOCK_MS));
 /** The duration of a promise, in milliseconds. */
 export const promiseMs: z.ZodMiniNumber = z.number().check(z.minimum(0), z.maximum(MAX_PROMISE_MS));
-/** The latest version that was dealt with; -1 if none was. */
+/** The version of the latest operator request that was handled; -1 if none was. */
 const served = z.int().check(z.minimum(-1), z.maximum(MAX_COUNT));
 const text = (longest: number) => z.string().check(z.maxLength(longest));
-/** The name of a server, a group or a life. */
+/** The name of a server or a group, or the ID of an incarnation. */
 export const name: z.ZodMiniString = z.string().check(z.minLength(1), z.maxLength(256));
 const byServer = <T extends z.ZodMiniType>(of: T) => z.record(name, of);
 
-// What a server promises is strict: a part that this version does not know could change what the others mean. Then the
-// sender is of another version, and nothing of it is believed, remembered or passed on.
+// The schemas of votes and other promises are strict, because an unknown field could change the meaning of the known
+// ones. Such data is from another version, and none of it is trusted, stored or passed on.
 const voteRecord = z.strictObject({
   epoch: count,
   holder: z.nullable(name),
@@ -97,12 +98,12 @@ const voteRecord = z.strictObject({
   released: z.boolean(),
   under: z.exactOptional(count),
 });
-/** The pins of a group (`core/cluster/freeze/pins.ts`). */
+/** The pins of a group: the records that it is frozen on a server (`core/cluster/freeze/pins.ts`). */
 export const pins = schemaOf<GroupPins>()(byServer(
   z.strictObject({ number: count, boot: z.exactOptional(name) }),
 ));
 const moment = z.strictObject({ epoch: count, generation: count });
-/** The record of a group's data (`core/cluster/copies/copies.ts`). */
+/** The record of which replicas of a group's mirror disk are current (`core/cluster/copies/copies.ts`). */
 export const dataRecord = schemaOf<DataRecord>()(z.strictObject({
   epoch: count,
   generation: count,
@@ -148,7 +149,7 @@ const timing = z.object({
   detectionMs: promiseMs,
 })
   .check(z.refine((times) => checkTiming(times).length === 0));
-/** The edition of the file (`core/cluster/files/edition.ts`). */
+/** The configuration revision, a summary of all applied changes (`core/cluster/files/edition.ts`). */
 export const edition = schemaOf<Edition>()(z.object({
   generation: count,
   digest: text(64),
@@ -171,7 +172,7 @@ const editionRecord = {
   voided: z.array(text(300).check(z.regex(/^\d{1,15} /))),
   stage: count.check(z.maximum(RETIMED)),
 };
-/** The stamp in a record of the witness. */
+/** The stamp, which stores the configuration revision in a witness record. */
 export const stamp = schemaOf<Stamp>()(z.strictObject({
   generation: count,
   changed: count,
@@ -182,7 +183,7 @@ const machine = z.array(text(128)).check(z.maxLength(64));
 const machines = z.exactOptional(
   byServer(z.object({ number: count, names: machine, gone: z.exactOptional(z.literal(true)) })),
 );
-/** The condition of a server. */
+/** A reason that describes a server's condition. */
 export const condition: z.ZodMiniType<Condition> = reasonSchema<Condition>();
 const trouble = schemaOf<Trouble>()(z.object({
   kind: z.enum(TROUBLE_KINDS),
@@ -196,7 +197,10 @@ const trouble = schemaOf<Trouble>()(z.object({
   is: z.exactOptional(z.object({ kind: z.enum(STRAY_KINDS), name: words })),
   port: z.exactOptional(z.int()),
 }));
-/** One that this version does not know is left out: a server that refuses a heartbeat takes its sender for dead. */
+/**
+ * Entries that this version does not know are dropped, because a server that rejects a heartbeat considers its sender
+ * dead.
+ */
 const troubles = z.pipe(
   z.array(z.unknown()),
   z.transform((all) => all.slice(0, 64).flatMap((one) => trouble.safeParse(one).data ?? [])),
@@ -214,11 +218,14 @@ const obstacles = z.pipe(
   z.transform((all) => all.slice(0, MAX_OBSTACLES).flatMap((one) => obstacle.safeParse(one).data ?? [])),
 );
 
-/** A bar that only a later version knows bars an undo too. */
+/**
+ * Why a configuration change can't be undone automatically. A value that only a later version knows prevents the undo
+ * too.
+ */
 export const undoBar = z.catch(z.enum(["servers", "storage"]), "servers");
 export const failedChange = z.object({ group: name, server: name, name: z.string(), message: z.string() });
 
-/** The part of a heartbeat that is new each time. */
+/** The header of a heartbeat: the timestamps and acknowledgements, which change each time. */
 export const pulseSchema = schemaOf<Pulse>()(z.object({
   from: name,
   incarnation: name,
@@ -228,7 +235,7 @@ export const pulseSchema = schemaOf<Pulse>()(z.object({
   signs: z.exactOptional(byServer(z.object({ incarnation: name, sentMs: clockMs }))),
 }));
 
-/** The name of a group, and what a heartbeat says of it. */
+/** The name of a group, and its state in a heartbeat. */
 export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
   name,
   z.object({
@@ -265,7 +272,9 @@ export const groupLineSchema = schemaOf<[string, GroupNews]>()(z.tuple([
   }),
 ]));
 
-/** The rest of a heartbeat. Only a suspension has `via`. */
+/**
+ * The rest of a heartbeat: the state of the server itself. Among the standing requests, only a suspension has `via`.
+ */
 export const serverNewsSchema = schemaOf<
   Omit<Heartbeat, keyof Pulse | "groups">,
   `.standing.${"drain" | "reset"}.*.via`
@@ -317,7 +326,7 @@ export const serverNewsSchema = schemaOf<
   obstacles: z.exactOptional(obstacles),
 }));
 
-/** The durable memory. `via` is never stored. */
+/** The persistent state. `via` is never stored. */
 export const durableSchema = schemaOf<DurableState, `.standing.${StandingKind}.*.via`>()(z.object({
   version: z.exactOptional(version),
   voteRecords: z.record(name, voteRecord),
@@ -357,8 +366,9 @@ export const factsSchema = schemaOf<MachineFacts>()(z.object({
 }));
 
 /**
- * Returns `state` without impossible wishes of operators, and the names of what they are about. The rest of the memory
- * need not be lost with them: no server's right to carry a group depends on them, and the others tell what they know.
+ * Returns `state` without invalid operator requests, and the names of the groups, servers and monitors that they
+ * concern. The rest of the state can be kept: no server's right to run a group depends on these requests, and the other
+ * servers resend those that they know.
  */
 export function withoutBadWishes(state: unknown): { state: unknown; names: string[] } {
   const { intents, served: dealt, standing: asked } = (state ?? {}) as Partial<DurableState>;
@@ -366,7 +376,7 @@ export function withoutBadWishes(state: unknown): { state: unknown; names: strin
   const groups = [...new Set([...Object.keys(intents), ...Object.keys(dealt)])].filter((group) =>
     (group in intents && !intent.safeParse(intents[group]).success) ||
     (group in dealt && !served.safeParse(dealt[group]).success) ||
-    // A server can't have dealt with more than was asked for.
+    // A server can't have handled a later request than the latest one.
     (dealt[group] ?? -1) > (intents[group]?.version ?? 0)
   );
   const rest = <T>(of: Record<string, T>) =>
@@ -391,7 +401,7 @@ function withoutBadRequests(asked: Standing | undefined): { sound: { standing?: 
   return { sound: { standing: sound }, names };
 }
 
-/** Returns whether nothing is wrong but numbers that can't be. No version of Baton writes these. */
+/** Returns whether all validation errors are about impossible numbers. No version of Baton writes these. */
 export function isOfNumbers({ issues }: z.core.$ZodError): boolean {
   return issues.every((issue) =>
     issue.code === "too_big" || issue.code === "too_small" ||
@@ -399,7 +409,7 @@ export function isOfNumbers({ issues }: z.core.$ZodError): boolean {
   );
 }
 
-/** Returns the first problem, as a sentence without its full stop. */
+/** Returns the first validation error, as a message without a final period. */
 export function firstProblem(error: z.core.$ZodError): string {
   const [issue] = error.issues;
   if (issue?.code === "unrecognized_keys") {

@@ -1,11 +1,11 @@
 /**
- * Looks now and then whether a resource runs here although its group is offline here: a unit that an upgrade of its
- * package has started, an address or a mount that somebody has added. It only reports, because it can't know who needs
- * what it finds.
+ * Periodically checks for *stray* resources, which run on this server although their group is offline here: a unit that
+ * a package upgrade has started, or an address or mount that was added by hand. It only reports them, because it can't
+ * know who needs them.
  *
- * It asks only this machine, and only a clear "it runs" counts, twice in a row. So a missing program or disk is no
- * finding. The monitor of an OCF agent or `exec` program is believed once it has said "it does not run", because some
- * say yes to everything.
+ * It queries only this machine, and only two consecutive definite "running" results count. So a missing program or disk
+ * is not a finding. The monitor of an OCF agent or `exec` program is trusted only after it has once reported "not
+ * running", because some always report success.
  *
  * @module
  */
@@ -20,19 +20,19 @@ import type { Contexts } from "./contexts.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 import type { Watcher } from "./watchers/watcher.ts";
 
-/** The pause between two rounds, and the time for which a group must have been offline. In milliseconds. */
+/** The delay between two rounds, and the time for which a group must have been offline. */
 const ROUND_MS = 5_000;
 const QUIET_MS = 2_000;
-/** The pause before a finding is confirmed, and the time limit of a look. In milliseconds. */
+/** The delay before a finding is confirmed, and the timeout of a probe. */
 const AGAIN_MS = 1_000;
 const LOOK_MS = 20_000;
-/** A resource is looked at in every so many rounds: by the system, or by a program of its own. */
+/** A resource is probed once in this many rounds: if the probe queries the system, and if it runs a program. */
 const SYSTEM_ROUNDS = 3;
 const PROGRAM_ROUNDS = 12;
-/** The pause after a round is at least so many times as long as its looks. */
+/** The delay after a round is at least this multiple of the time that its probes took. */
 const REST = 20;
 
-/** The agent's side. */
+/** The parts of the agent that the probe uses. */
 export interface StandbyProbeParts {
   config(): Pick<ClusterConfig, "groups" | "monitors">;
   contexts: Pick<Contexts, "server" | "os" | "of">;
@@ -45,12 +45,12 @@ export interface StandbyProbeParts {
   record(reasons: readonly Reason[]): void;
 }
 
-/** The way to look at one resource. */
+/** How to probe one resource. */
 interface Look {
-  /** Absent: a program of the user is asked. */
+  /** What the resource is on this system. Absent if the probe runs a user's program. */
   is?: Stray;
   rounds: number;
-  /** Resolves with undefined if it can't tell. */
+  /** Resolves with whether the resource is running, or with undefined if that is unknown. */
   runs(signal: AbortSignal): Promise<boolean | undefined>;
 }
 
@@ -64,7 +64,7 @@ interface Known {
 /** The probes of one agent. */
 export class StandbyProbe implements Watcher {
   readonly #known = new Map<string, Known>();
-  /** The resources whose program has said that they do not run. */
+  /** The resources whose program has at some time reported "not running". */
   readonly #believed = new Set<string>();
   #looking: { group: string; stop: AbortController } | undefined;
   #spentMs = 0;
@@ -76,7 +76,7 @@ export class StandbyProbe implements Watcher {
     return [...this.#known.values()].flatMap(({ group, stray }) => stray && this.#isOffline(group) ? [stray] : []);
   }
 
-  /** Follows a step of the engine: a look ends when its group begins to start. */
+  /** Called after each step of the engine. Aborts a probe when its group begins to start. */
   stepped(): void {
     if (this.#looking && !this.#isOffline(this.#looking.group)) this.#looking.stop.abort();
   }
@@ -106,7 +106,7 @@ export class StandbyProbe implements Watcher {
     if (!look || !runs || (look.is === undefined && !this.#believed.has(name))) return void delete known.stray;
     if (known.stray === undefined) runs = await elapsed(AGAIN_MS, signal) && await this.#ask(group, look, signal);
     if (!runs) return;
-    // The operator who stops it wants to see that soon.
+    // Probe in every round now, so that the status clears soon after an operator stops the resource.
     known.dueRound = round + 1;
     if (known.stray !== undefined) return;
     const is = defined({ is: look.is });

@@ -1,6 +1,7 @@
 /**
- * Remembers how long the problems, the verdict and the places of the groups have been as they are. The engine knows
- * this only of its own server, and a single look at the cluster tells nothing of the time before.
+ * Tracks how long each problem, the cluster's overall health (the verdict) and each group's state and location have
+ * been unchanged. It polls the agent's view, because the engine knows such times only for its own server, and a single
+ * snapshot says nothing about the past.
  *
  * @module
  */
@@ -30,14 +31,17 @@ export interface AgesView {
   groups: Record<string, Age>;
 }
 
-/** The time between two looks, in milliseconds. Shorter: more exact times of groups elsewhere. Longer: less work. */
+/** The polling interval. A shorter one gives more exact times for groups on other servers; a longer one costs less. */
 const LOOK_MS = 1_000;
-/** The looks take at most this share of the time. In a cluster of thousands of places they are further apart. */
+/** Polling takes at most this share of the time, so the interval grows in a very large cluster. */
 const MAX_SHARE = 0.003;
-/** The longest time between two looks, in milliseconds. */
+/** The longest interval to which the cost of polling can lead. */
 const MAX_LOOK_MS = 5_000;
 
-/** So long after the latest change only the passing of time can bring a problem. Then that is the pause too. */
+/**
+ * This long after the latest change, only the passing of time can cause a problem. It is also the polling interval from
+ * then on.
+ */
 const REST_MS = 15_000;
 
 interface Since {
@@ -45,12 +49,12 @@ interface Since {
   seen: boolean;
 }
 
-/** Looks at a running agent again and again, and seldom while nothing changes. */
+/** Polls a running agent, and slows down while nothing changes. */
 export class StatusAges<View extends Seen> {
   #verdict: (Since & { is: Verdict }) | null = null;
   #problems = new Map<string, number>();
   readonly #groups = new Map<string, Since & { place: Place }>();
-  /** The time of a look, in milliseconds. It grows slowly, because one look may have waited for a processor. */
+  /** The estimated duration of a poll. It grows slowly, because a single poll may have waited for a CPU. */
   #costMs = 1;
   #changedMs = performance.now();
   #rests = false;
@@ -61,7 +65,7 @@ export class StatusAges<View extends Seen> {
     private readonly nowMs = () => performance.now(),
   ) {}
 
-  /** Begins to look. */
+  /** Starts polling. */
   start(afterMs = LOOK_MS): void {
     this.#timer = later("the check for problems", afterMs, () => {
       if (this.agent.isStarved) return this.start(MAX_LOOK_MS);
@@ -73,7 +77,7 @@ export class StatusAges<View extends Seen> {
     });
   }
 
-  /** Notes that something has happened, so that it looks often again. */
+  /** Notes that something has changed, and returns to the short interval. */
   changed(): void {
     this.#changedMs = performance.now();
     if (!this.#rests) return;
@@ -86,7 +90,7 @@ export class StatusAges<View extends Seen> {
     clearTimeout(this.#timer);
   }
 
-  /** Returns the view of the agent, with how long everything has been as it is. */
+  /** Returns the agent's view, with the ages added. */
   view(): View & { lasting: AgesView } {
     const view = this.agent.view();
     const nowMs = this.nowMs();

@@ -1,3 +1,9 @@
+/**
+ * The agent's status as the HTTP API serves it (`AgentView`), and helpers that derive parts of it from the engine's
+ * view of the cluster.
+ *
+ * @module
+ */
 import type { Engine } from "../cluster/engine.ts";
 import type { Trouble } from "../cluster/protocol/trouble.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
@@ -107,7 +113,7 @@ export function pathViews(paths: readonly PathState[]): AgentView["paths"] {
   }));
 }
 
-/** Returns the troubles of this server, and those that the servers in sight have told. */
+/** Returns the faults that this server has detected, and those that reachable servers have reported. */
 export function troubleViews(
   own: readonly Trouble[],
   { me, servers }: View,
@@ -118,7 +124,7 @@ export function troubleViews(
   );
 }
 
-/** Returns the servers that are there but not understood, each with the reason. */
+/** Returns the servers whose packets arrive but can't be used, each with the reason. */
 export function unclearServers({ servers }: View): Map<string, string> {
   return new Map(servers.flatMap(({ name, unclear }) => unclear ? [[name, unclear.message] as const] : []));
 }
@@ -131,7 +137,9 @@ export function downGroups({ groups }: View): string[] {
   ).map(({ name }) => name);
 }
 
-/** Returns the groups that need no dead man's switch here: nothing of them is up, or they go on without an agent. */
+/**
+ * Returns the groups that need no dead man's switch here: nothing of them is up, or they keep running without an agent.
+ */
 export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): string[] {
   const view = engine.view();
   const down = downGroups(view);
@@ -139,8 +147,6 @@ export function unguardedGroups(engine: Pick<Engine, "view" | "queries">): strin
   return view.groups.map(({ name }) => name)
     .filter((name) => down.includes(name) || queries.frozen(name) || queries.adopts(name) || queries.sweeps(name));
 }
-
-// Lists what is configured for the status: names, types and the description of each type.
 
 /** A resource, monitor, tie-breaker or witness of `cluster.yaml`, or the fence. */
 export interface ModuleView {
@@ -160,7 +166,7 @@ export interface ModuleView {
   group?: string;
 }
 
-/** Returns all modules of a configuration. */
+/** Lists the configured resources, monitors, tie-breakers, witness and fence, for the status. */
 export function modulesOf({ groups, monitors, quorum, witness, fence }: ClusterConfig): ModuleView[] {
   return [
     ...groups.flatMap((group) => group.resources.map((resource) => ({ ...module(resource), group: group.name }))),
@@ -181,7 +187,7 @@ function module({ name, type, plugin: { kind, description } }: Configured): Modu
   return { name, kind, type, description };
 }
 
-/** Returns since when each group has been online, as far as its active server says so. */
+/** Returns since when each group has been online, if its active server reports that. */
 export function onlineSinceView(
   { groups }: View,
   told: (server: string) => Readonly<Record<string, number>> | undefined,

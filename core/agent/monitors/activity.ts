@@ -1,6 +1,7 @@
 /**
- * Finds out what the processes of a service do while its check fails, so that the engine can tell a crash recovery, an
- * overload or a wait for the mirror from a broken service. A check that passes costs nothing here.
+ * Samples what a service's processes are doing while its check fails. The engine uses this to distinguish a broken
+ * service from one that is in crash recovery, overloaded, or waiting for a mirror disk. A check that passes costs
+ * nothing here.
  *
  * @module
  */
@@ -47,7 +48,10 @@ export class ActivityWatch {
     this.#sampledMs = nowMs();
   }
 
-  /** Accompanies a check. If it is about to time out, the look begins early, so that it does not delay the verdict. */
+  /**
+   * Call when a check begins. If the check is about to time out, sampling begins early, so that it does not delay the
+   * result.
+   */
   beside(
     timeoutMs: number,
     signal: AbortSignal,
@@ -58,7 +62,7 @@ export class ActivityWatch {
     return { checkEnded: () => clearTimeout(timer), activity };
   }
 
-  /** Returns the activity since the previous look; undefined if there is nothing to tell. Never rejects. */
+  /** Returns the activity since the previous sample; undefined if there is nothing to report. Never rejects. */
   async look(signal: AbortSignal): Promise<EngineVerdict["activity"]> {
     const elapsedMs = this.nowMs() - this.#sampledMs;
     if (elapsedMs < WINDOW_MS) return undefined;
@@ -81,7 +85,7 @@ export class ActivityWatch {
   }
 }
 
-/** The agent's side of a sample. */
+/** The parts of the agent that sampling uses. */
 export interface SampleParts {
   os: Pick<Os, "marked" | "serviceMembers">;
   server: string;
@@ -89,7 +93,7 @@ export interface SampleParts {
   markOf(group: string): string;
 }
 
-/** Samples the processes of the resource that a monitor checks, or else of its target. */
+/** Samples the processes of the resource that a monitor checks, or else those of its recovery target. */
 export async function sampleService(
   { checks, recovery }: Pick<MonitorConfig, "checks" | "recovery">,
   { os, server, groups, markOf }: SampleParts,

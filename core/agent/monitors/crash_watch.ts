@@ -1,12 +1,14 @@
 /**
- * Brings the checks of an `exec` or OCF resource forward, so that a crash does not wait for the interval. It judges
- * nothing: only the resource's own action `monitor` does. So a program that ends by design is no failure.
+ * Triggers early checks of an `exec` or OCF resource, so that a crash is noticed before the next regular check. Only
+ * the resource's own `monitor` action decides whether it has failed, so a program that exits by design is not a
+ * failure.
  *
- * While the resource has members, a check comes when one of them has ended, and costs nothing otherwise. Without
- * members a check comes every second. Checks that find nothing new are rationed, because they start a user's program.
+ * While the resource has processes, a check is triggered when one of them exits; otherwise the watch costs nothing.
+ * Without processes, a check is triggered every second. Checks that find nothing new are rate-limited, because each
+ * starts a user's program.
  *
- * Failures are hurried only after a pass, and only until the recovery begins. At other times an early check is
- * reported as `isExtra`, and the engine does not count its failure.
+ * Early checks speed up the counting of failures only after a check has passed, and only until the recovery begins. At
+ * other times an early check is reported as `isExtra`, and the engine does not count its failure.
  *
  * @module
  */
@@ -14,20 +16,22 @@ import { elapsed } from "../../base/deadline.ts";
 import { CRASH_CHECK_MS } from "../../config/recovery_times.ts";
 import type { Verdict } from "../../plugin/verdict.ts";
 
-/** The pause between two looks at the members, and before a failure is checked again. In milliseconds. */
+/** The interval at which the processes are polled, and the delay before a failed check is repeated. */
 const LOOK_MS = 500;
-/** The shortest pause after a check that has found nothing new, in milliseconds. */
+/** The shortest delay after a check that has found nothing new. */
 const REST_MS = CRASH_CHECK_MS;
-/** That pause is so many times as long as the check, for each watch that shares the ration: 5 % of a processor. */
+/**
+ * That delay is this multiple of the check's duration for each rate-limited watch, so together they use 5 % of a CPU.
+ */
 const REST = 20;
 
 /** The watch of one monitor, from its start to its stop. */
 export class CrashWatch {
   #members: readonly number[] = [];
   #hasLost = false;
-  /** When the members were last seen complete. */
+  /** When all processes were last seen running. */
   #intactMs = 0;
-  /** The failures that still come early. Zero before the first pass, and once the recovery has begun. */
+  /** How many more failures may come from early checks. Zero before the first pass, and once the recovery has begun. */
   #left = 0;
   #isFailing = false;
   #checkedMs = 0;
@@ -36,7 +40,7 @@ export class CrashWatch {
   constructor(
     private readonly retries: number,
     private readonly members: () => readonly number[],
-    /** The watches of this server that want a check now. */
+    /** The watches of this server that currently share the rate limit. */
     private readonly rationed: Set<CrashWatch>,
   ) {}
 
@@ -61,8 +65,8 @@ export class CrashWatch {
   }
 
   /**
-   * Notes that a check begins. It can't speak for a member that ends from now on. If one has ended since the previous
-   * check, returns when it was last seen.
+   * Notes that a check begins. Its result does not cover a process that exits from now on. If one has exited since the
+   * previous check, returns when it was last seen.
    */
   begins(): number | undefined {
     const intactMs = this.#hasLost ? this.#intactMs : undefined;
@@ -72,7 +76,7 @@ export class CrashWatch {
     return intactMs;
   }
 
-  /** True if an early check would only look for a pass, because there was none yet or the recovery has begun. */
+  /** True if only a passing early check would count, because none has passed yet or the recovery has begun. */
   get awaitsPass(): boolean {
     return this.#left === 0;
   }
@@ -86,7 +90,7 @@ export class CrashWatch {
     else this.#left = this.#isFailing ? Math.max(0, this.#left - 1) : 0;
   }
 
-  /** Leaves the ration to the others. */
+  /** Stops sharing the rate limit. */
   end(): void {
     this.rationed.delete(this);
   }

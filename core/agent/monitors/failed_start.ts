@@ -1,9 +1,11 @@
 /**
- * Finds a daemon that has died while a start waits for a monitor. The start then fails at once, and not at its timeout.
+ * Detects that a daemon has died while its start is waiting for a monitor to pass. The start then fails at once,
+ * instead of at its timeout.
  *
- * A failed check does not show that, because the service may only be slow. Nor does the lack of processes: some starts
- * hand the service to another manager. So the resource's own monitor must say that it is down. For a resource that
- * consists of programs, the processes that its start left must be gone too, since that monitor may also test the health.
+ * A failed check is not enough evidence, because the service may only be slow. Nor is the absence of processes: some
+ * starts hand the service to another manager. So the resource's own monitor (its *companion*, which Baton adds for it)
+ * must report it as down. For a resource that consists of programs, the processes that its start left must be gone too,
+ * since that monitor may also test the health.
  *
  * @module
  */
@@ -14,7 +16,7 @@ import { startingFor } from "../../os/programs.ts";
 import { soundVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
 
-/** The agent's side. */
+/** The parts of the agent that the detection uses. */
 export interface FailedStartParts {
   contexts: Contexts;
   monitors(): readonly MonitorConfig[];

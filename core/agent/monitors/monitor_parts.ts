@@ -20,7 +20,7 @@ export interface MonitorHost {
   engine: Engine;
   contexts: Contexts;
   config(): ClusterConfig;
-  /** Returns the mark of the processes of a group or monitor. */
+  /** Returns the ID with which the processes of a group or monitor are marked. */
   markOf(owner: string): string;
   record(reasons: readonly Reason[]): void;
 }

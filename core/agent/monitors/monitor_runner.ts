@@ -1,8 +1,11 @@
 /**
- * Runs one monitor: a check each interval, each with its deadline. A check that finds nothing out in time is `unknown`.
- * Every few seconds, the runner also looks at what the checks can see on this machine alone: if a network manager takes
- * an address away, that must not wait for the next question to a cloud, nor for one that is in flight. While a
- * start waits for the monitor, the checks follow each other quickly, so that the group is online soon after it serves.
+ * Runs one monitor: one check per interval, each with a timeout. A check that gives no result in time is `unknown`.
+ *
+ * Every few seconds, the runner also performs a *local probe*, the part of a check that needs only this machine. If a
+ * network manager removes an address, detecting that must not wait for the next cloud API call, nor for one in flight.
+ *
+ * While a start waits for the monitor to pass (the grace period), checks run in quick succession, so that the group is
+ * online soon after it serves.
  *
  * @module
  */
@@ -24,7 +27,7 @@ import { lasting, named, withMark } from "../groups/leftover_processes.ts";
 import type { ActivityWatch } from "./activity.ts";
 import type { CrashWatch } from "./crash_watch.ts";
 
-/** The number of checks whose time the status has. */
+/** The number of recent checks whose durations the status shows. */
 const RECENT_CHECKS = 20;
 /** The timeout of a repair, and so the longest time that a planned stop waits for one. */
 const REPAIR_TIMEOUT_MS = 5_000;
@@ -86,11 +89,11 @@ export interface MonitorRunnerParts {
   newActivityWatch?(): ActivityWatch | undefined;
   /** The process mark of its group, so that only that group's dead man's switch tracks the programs of its checks. */
   groupMark?: string | undefined;
-  /** Is called after each check that fails while a start waits for the monitor (`failed_start.ts`). */
+  /** Called after each check that fails while a start waits for the monitor (`failed_start.ts`). */
   findDeath?(signal: AbortSignal): Promise<Verdict | undefined> | undefined;
   /** Repairs the monitor's resource. Resolves with false if its group allows no repair now. */
   repair?(timeoutMs: number): Promise<boolean> | undefined;
-  /** Is called after a repair has succeeded, before the next check. */
+  /** Called after a repair has succeeded, before the next check. */
   repaired?(tookMs: number): void;
 }
 
@@ -98,7 +101,7 @@ export interface MonitorRunnerParts {
 export class MonitorRunner {
   latest: LatestCheck | null = null;
   #running: AbortController | null = null;
-  /** When the grace began; null if no start waits for the monitor. */
+  /** When the grace period began; null if no start waits for the monitor. */
   #graceSinceMs: number | null = null;
   readonly #subject: Subject;
   #activity: ActivityWatch | undefined;
@@ -140,7 +143,9 @@ export class MonitorRunner {
     });
   }
 
-  /** Takes the engine's order to repair what the check that it is just judging has found. */
+  /**
+   * Orders a repair of the fault that the latest check has found. The engine calls this while it evaluates that check.
+   */
   orderRepair(): void {
     this.#isRepairOrdered = true;
   }
@@ -163,7 +168,9 @@ export class MonitorRunner {
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
       nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
       while (watch && await watch.due(nextMs, signal)) {
-        if (await this.#check(signal, watch, watch.awaitsPass ? { isExtra: true } : {})) nextMs = performance.now() + intervalMs;
+        if (await this.#check(signal, watch, watch.awaitsPass ? { isExtra: true } : {})) {
+          nextMs = performance.now() + intervalMs;
+        }
         await this.parts.leftovers?.look(signal);
       }
       if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
@@ -183,8 +190,8 @@ export class MonitorRunner {
   }
 
   /**
-   * Looks at this machine between the checks. A good result says nothing about what only a check sees, so it is not
-   * reported. A bad one counts as a check.
+   * Runs local probes between the checks. A pass says nothing about what only a full check sees, so it is not reported.
+   * A failure counts as a failed check.
    */
   async #looks(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs, plugin } = this.config;
@@ -199,7 +206,10 @@ export class MonitorRunner {
     }
   }
 
-  /** Brings the checks up to the first error forward, when the operating system reports a failure. */
+  /**
+   * When the operating system reports a failure, runs at once as many probes as the monitor needs to reach its first
+   * error.
+   */
   async #followEvents(signal: AbortSignal): Promise<void> {
     const { followsEvents, startDelayMs, retries, plugin } = this.config;
     if (!followsEvents || !plugin.events || !await elapsed(startDelayMs, signal)) return;
@@ -210,7 +220,7 @@ export class MonitorRunner {
     }
   }
 
-  /** Checks only this machine, and reports nothing but an error. Resolves with whether it has. */
+  /** Runs one local probe, and reports its result only if that is an error. Resolves with whether it was. */
   async #look(signal: AbortSignal): Promise<boolean> {
     const { type, timeoutMs, plugin } = this.config;
     const startedMs = performance.now();
@@ -233,7 +243,9 @@ export class MonitorRunner {
     const repair = await until(this.parts.repair?.(timeoutMs) ?? Promise.resolve(false), signal)
       .then((isDone) => ({ isDone }), (error) => ({ isDone: false, failure: saidOf(error) }));
     if (signal.aborted) return;
-    if (!repair.isDone) return this.report(this.config.name, verdict, { ...check, repair: { ...repair, isDone: false } });
+    if (!repair.isDone) {
+      return this.report(this.config.name, verdict, { ...check, repair: { ...repair, isDone: false } });
+    }
     this.parts.repaired?.(performance.now() - startedMs);
     await this.#check(signal, undefined, { repair: { isDone: true } });
   }
@@ -289,19 +301,15 @@ export class MonitorRunner {
   }
 }
 
-// Finds the processes that the checks of a monitor leave behind. A check that starts something each time and does not
-// end it fills the machine, while the monitor itself stays normal. So the agent looks for such processes now and then,
-// and reports them. It kills none: they may be wanted.
-
-/**
- * The interval between two looks. Each look goes through all processes of the machine, so it does not follow every
- * check.
- */
+/** The interval between scans. A scan reads all processes of the machine, so it does not follow every check. */
 const SCAN_MS = 60_000;
-/** A look takes no longer than this. */
 const LOOKING_MS = 3_000;
 
-/** The leftover processes of one monitor. */
+/**
+ * Finds the processes that a monitor's checks leave behind. A check that leaks a process each time fills the machine,
+ * while the monitor itself stays healthy. So the agent periodically scans for such processes, and reports them. It
+ * kills none, because they may be intended.
+ */
 export class CheckLeftovers {
   #nextMs = -Infinity;
   /** The number of processes in the last report. */
@@ -315,19 +323,19 @@ export class CheckLeftovers {
     private readonly everyMs = SCAN_MS,
   ) {}
 
-  /** Returns the context of a check, by which its processes can be found again. */
+  /** Returns a context that marks the processes of a check, so that they can be found later. */
   context(context: PluginContext): PluginContext {
     return withMark(context, this.mark);
   }
 
   /**
-   * Looks for leftover processes after a check, if it is time. Resolves when it has looked. Reports new ones, and
-   * reports again when their number has doubled.
+   * Scans for leftover processes after a check, if a scan is due. Reports the first ones, and reports again whenever
+   * their number has doubled.
    */
   async look(signal: AbortSignal): Promise<void> {
     if (performance.now() < this.#nextMs) return;
     this.#nextMs = performance.now() + this.everyMs;
-    // A process that hangs in the kernel can hold up the look at it. Checks must not wait for that.
+    // A process that hangs in the kernel can block the scan. Checks must not wait for that.
     const left = await bounded(signal, LOOKING_MS, (within) => lasting(this.mark, this.os, within)).catch(() => []);
     if (signal.aborted || left.length < Math.max(1, 2 * this.#told)) return;
     this.#told = left.length;

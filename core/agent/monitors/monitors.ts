@@ -1,5 +1,6 @@
 /**
- * The monitors of one agent.
+ * Holds one `MonitorRunner` for each configured monitor. Starts and stops them as the engine orders, follows
+ * configuration changes, and passes their results to the engine.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import { type FailedStartParts, findDeath } from "./failed_start.ts";
 export interface MonitorsParts {
   /** Returns the object that finds the leftover processes of a monitor's checks. */
   leftoversOf?(monitor: string): CheckLeftovers;
-  /** Returns the processes of a resource, cheaply. None if they can't be seen so. */
+  /** Returns the PIDs of a resource, if they can be listed cheaply; otherwise none. */
   processesOf?(group: string, resource: string): number[];
   /** Resolves with false if the group allows no repair now. */
   repair?(group: string, resource: string, timeoutMs: number): Promise<boolean>;
@@ -99,7 +100,8 @@ export class Monitors {
       {
         leftovers: leftoversOf?.(monitor),
         newCrashWatch: () =>
-          watches && new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rationed),
+          watches &&
+          new CrashWatch(retries, () => processesOf?.(watches.group, watches.resource) ?? [], this.#rationed),
         newActivityWatch: () => adaptive && sample && new ActivityWatch((signal) => sample(config, signal)),
         groupMark: "group" in target ? markOf?.(target.group) : undefined,
         findDeath: (signal) => starts && findDeath(config, starts, signal),

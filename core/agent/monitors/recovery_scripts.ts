@@ -1,7 +1,7 @@
 /**
- * Runs the scripts of recoveries: the recovery script of a monitor, and those before its other steps. They run without
- * a shell, each with its deadline. A script is killed with its children when its deadline passes, when its group has an
- * emergency stop, and when the agent stops.
+ * Runs the user's recovery scripts: a monitor's recovery script, and the scripts that precede its other recovery steps.
+ * They run without a shell, each with a timeout. A script is killed with its children when it times out, when its group
+ * is self-fenced, and when the agent stops.
  *
  * @module
  */
@@ -18,11 +18,12 @@ import { saidOf } from "../fault_text.ts";
 /** An order to run a script. */
 export type ScriptOrder = Extract<Command, { do: "script" }>;
 
-/** The number for a script that reports a failure. Scripts have numbers of their own. */
+/** The fault code for a script that reports a failure. Scripts have their own numbering. */
 const SCRIPT_FAILED = 1;
 
 /**
- * The values that scripts written for the guide's product read: the word for the step, and the variable of its count.
+ * What scripts written for NEC EXPRESSCLUSTER expect: the value of `CLP_ACTION` for each step, and the variable that
+ * holds its count.
  */
 const ACTIONS: Readonly<Record<ScriptOrder["step"], readonly [action: string, count?: string]>> = {
   script: ["RECOVERY", "CLP_RECOVERYCOUNT"],
@@ -31,13 +32,13 @@ const ACTIONS: Readonly<Record<ScriptOrder["step"], readonly [action: string, co
   finalAction: ["FINALACTION"],
 };
 
-/** The parts of a runner of scripts. */
+/** The dependencies of {@linkcode RecoveryScripts}. */
 export interface ScriptParts {
   server: string;
   /** Returns the monitors as they are configured now. */
   monitors(): readonly MonitorConfig[];
   os: Pick<Os, "exec">;
-  /** Returns the mark of the processes of a group, see `marked_processes.ts`. */
+  /** Returns the ID with which a group's processes are marked; see `marked_processes.ts`. */
   markOf(group: string): string;
   answer(event: Event): void;
 }
@@ -50,8 +51,8 @@ export class RecoveryScripts {
   constructor(private readonly parts: ScriptParts) {}
 
   /**
-   * Takes an order. Returns a function that carries it out. An emergency stop between the two ends the script before it
-   * begins. The order is answered exactly once, unless the agent stops.
+   * Accepts an order, and returns a function that executes it. Self-fencing between the two cancels the script before
+   * it begins. The result is reported exactly once, unless the agent stops.
    */
   order(order: ScriptOrder): () => Promise<void> {
     const config = this.parts.monitors().find(({ name }) => name === order.monitor);
@@ -68,7 +69,7 @@ export class RecoveryScripts {
     };
   }
 
-  /** Ends all scripts that work on a group, because it goes down at once. */
+  /** Aborts all scripts that work on a group, because it is being self-fenced. */
   emergencyStop(group: string): void {
     for (const { groups, stop } of this.#running) {
       if (groups === "all" || groups === group) {
@@ -77,7 +78,7 @@ export class RecoveryScripts {
     }
   }
 
-  /** Ends all scripts. No order is answered any more. */
+  /** Aborts all scripts. No more results are reported. */
   close(): void {
     this.#closed = true;
     for (const { stop } of this.#running) stop.abort(new DOMException("the agent is stopping", "AbortError"));

@@ -1,6 +1,6 @@
 /**
- * Keeps the usual start times across restarts of the agent. An agent that inherits a running service has not timed its
- * start, and would give a broken service the full timeout.
+ * Persists how long each monitored service usually takes to start, across restarts of the agent. An agent that inherits
+ * a running service has not timed its start, and would otherwise give a broken service the full timeout.
  *
  * @module
  */

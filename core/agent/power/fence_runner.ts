@@ -1,6 +1,6 @@
 /**
- * The fence of one agent stops other servers when the engine asks for it, and checks all the time whether it could. So
- * a permission that somebody took away is noticed before it is needed.
+ * External fencing (STONITH): powers off another server when the engine orders it. It also checks periodically that
+ * fencing would work, so that a revoked permission is noticed before it is needed.
  *
  * @module
  */
@@ -36,7 +36,7 @@ export interface FenceTarget {
   stopping: boolean;
 }
 
-/** The fence for the status. */
+/** The state of fencing, for the status. */
 export interface FenceState {
   /** The type in cluster.yaml. */
   type: string;
@@ -49,7 +49,7 @@ export interface FenceState {
   targets: FenceTarget[];
 }
 
-/** The answer to one `fence`. */
+/** The result of one `fence` command. */
 export interface FenceAnswer extends Said {
   server: string;
   request: number;
@@ -57,7 +57,7 @@ export interface FenceAnswer extends Said {
   stopped: boolean;
 }
 
-/** Gets the answers and the news of the fence. */
+/** Receives the results of fencing attempts and readiness checks. */
 export interface FenceListener {
   /** Called once for every {@linkcode FenceRunner.fenceServer}. */
   fenced(answer: FenceAnswer): void;
@@ -65,20 +65,22 @@ export interface FenceListener {
   record(reasons: Reason[]): void;
 }
 
-/** The longest time before the first look. It is random, so that the servers of a cluster don't all look at once. */
+/**
+ * The longest delay before the first readiness check. The delay is random, so that the servers don't all check at once.
+ */
 const FIRST_LOOK_MS = 5_000;
-/** A look takes no longer than this. */
+/** The timeout of a readiness check. */
 const LOOK_MS = 30_000;
 /**
- * The number of attempts that wait for the one before at the same server. The engine asks again only after an answer.
+ * The maximum number of queued attempts for one server. The engine orders another attempt only after it has a result.
  */
 const MAX_WAITING = 4;
 
-/** The fence of one agent. If none is configured, it answers that there is none. */
+/** Runs the configured fence plugin. If there is none, every attempt fails with a message that says so. */
 export class FenceRunner {
   #states: FenceTarget[] = [];
   readonly #stop = new AbortController();
-  /** The attempts at each server, which run one after the other. */
+  /** The queue of attempts for each server. They run one after the other. */
   readonly #lines = new Map<string, { count: number; ended: Promise<void> }>();
   #looking: Promise<void> = Promise.resolve();
   #subject!: Subject;
@@ -88,15 +90,17 @@ export class FenceRunner {
     others: readonly string[],
     private readonly contexts: Contexts,
     private readonly listener: FenceListener,
-    /** Stops no server. The engine never asks for it then; this is the second safeguard. */
+    /** Never fence. The engine does not order it in this mode; this is a second safeguard. */
     private readonly noPower = false,
-    /** Returns whether a drill isolates this server, or did so just now: then it can't know which servers are well. */
+    /**
+     * Returns whether a drill isolates this server, or did so just now: then it can't know which servers are healthy.
+     */
     private readonly isolated: () => boolean = () => false,
   ) {
     this.change(fence, others);
   }
 
-  /** Goes on with other servers, or other options for them. */
+  /** Applies the fence options and the servers of a new configuration. */
   change(fence: FenceConfig | undefined, others: readonly string[]): void {
     this.fence = fence;
     this.#subject = { name: "fence", options: fence?.options ?? new Map() };
@@ -119,17 +123,19 @@ export class FenceRunner {
     return { type: this.fence.type, wait: this.fence.wait, targets: this.#states.map((state) => ({ ...state })) };
   }
 
-  /** Loads what is slow to load, and begins to check whether the others could be stopped. */
+  /** Preloads the plugin, and starts the periodic readiness checks. */
   start(): void {
     if (this.fence) this.#looking = this.#look(this.fence);
   }
 
-  /** Stops a server. The answer goes to the listener, exactly once and within the timeout of an attempt. */
+  /** Powers a server off. The result goes to the listener, exactly once and within the timeout of an attempt. */
   fenceServer(server: string, request: number): Promise<void> {
     return this.#order(server, request, (answer) => this.listener.fenced(answer));
   }
 
-  /** Stops a server for a drill. The engine gets no answer: it finds out by itself that the server is silent. */
+  /**
+   * Powers a server off for a drill. The engine gets no result: it finds out by itself that the server is unreachable.
+   */
   async stopForDrill(server: string): Promise<FenceAnswer> {
     const { promise, resolve } = Promise.withResolvers<FenceAnswer>();
     await this.#order(server, 0, resolve);
@@ -143,14 +149,14 @@ export class FenceRunner {
     }
     this.#lines.set(server, line);
     line.count += 1;
-    // The attempts run one at a time: the answer to a later question must not come from what was read before it was
-    // asked.
+    // The attempts run one at a time: the result of a later request must not rest on a state that was read before that
+    // request.
     const ended = this.#after(line.ended, server, request, reply).finally(() => line.count -= 1);
     line.ended = ended.catch(() => {});
     await ended;
   }
 
-  /** Aborts all looks and attempts. Resolves when they have ended. */
+  /** Aborts all checks and attempts. Resolves when they have ended. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
     await Promise.all([this.#looking, ...[...this.#lines.values()].map(({ ended }) => ended)]);
@@ -190,7 +196,7 @@ export class FenceRunner {
         fence.timeoutMs,
         (signal) => fence.plugin.stop(this.contexts.fence(this.#subject, server, signal)),
       );
-      // A drop-in in plain JavaScript that forgets to wait succeeds at once, and returns no proof.
+      // A drop-in in plain JavaScript that forgets an `await` succeeds at once, and returns no proof.
       if (typeof proof !== "string" || proof === "") {
         throw internal("plugin-failed", `the fence plugin "${fence.type}" returned no evidence that ${server} is off`);
       }
@@ -215,7 +221,7 @@ export class FenceRunner {
     }
   }
 
-  /** Prepares the plugin. A failure here repeats at the first look, which reports it. */
+  /** Prepares the plugin. A failure here repeats at the first readiness check, which reports it. */
   async #prepare({ plugin }: FenceConfig): Promise<void> {
     try {
       await bounded(
@@ -224,7 +230,7 @@ export class FenceRunner {
         async (signal) => await plugin.prepare?.(this.contexts.of(this.#subject, signal)),
       );
     } catch {
-      // The first look reports the failure.
+      // The first readiness check reports the failure.
     }
   }
 

@@ -1,7 +1,7 @@
 /**
- * Asks EC2 about the instances that the other servers name in their heartbeats (`aws.watchInstances`). All that it
- * finds is shown. The engine gets only `terminated`, because nothing else is proof
- * (`core/cluster/stopping/termination.ts`).
+ * Polls EC2 for the state of the instances that the other servers name in their heartbeats (`aws.watchInstances`).
+ * Every state is shown in the status. The engine gets only `terminated`, because no other state proves that a server is
+ * gone (`core/cluster/stopping/termination.ts`).
  *
  * @module
  */
@@ -14,7 +14,7 @@ import type { Contexts } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";
 import { INSTANCE_ID } from "../schemas.ts";
 
-/** EC2's latest word. */
+/** The latest response from EC2. */
 export interface InstancesView {
   /** The failure of the latest request to EC2; null if it succeeded, or if none was sent yet. */
   failure: Said | null;
@@ -24,7 +24,7 @@ export interface InstancesView {
   })[];
 }
 
-/** The surroundings of the watch. */
+/** The parts of the agent that the watch uses. */
 export interface InstanceWatchPorts {
   contexts: Pick<Contexts, "of" | "imds">;
   lastHeard(server: string): LastHeard | undefined;
@@ -34,11 +34,12 @@ export interface InstanceWatchPorts {
 }
 
 /**
- * The pauses between two reads, in milliseconds. While a server is silent, it is a quarter of the silence. So news come
- * soon, and a server that is gone for long costs no more calls than one that is well.
+ * The bounds of the polling interval. While a server is unreachable, the interval is a quarter of the time since its
+ * last heartbeat. So changes are noticed soon, and a server that has long been gone costs no more calls than a healthy
+ * one.
  */
 const PAUSES = { shortestMs: 1_000, longestMs: 30_000 };
-/** The longest time for one look, in milliseconds. */
+/** The timeout of one poll. */
 const LOOK_MS = 20_000;
 
 /** The watch of one agent. */
@@ -81,7 +82,7 @@ export class InstanceWatch {
     const { contexts, handle } = this.ports;
     if (this.own === undefined) {
       const id = await contexts.imds.instanceId({ signal });
-      // The others would refuse every heartbeat that has something else in its place.
+      // The other servers would reject every heartbeat that contains a malformed ID.
       if (!INSTANCE_ID.test(id)) throw new Error("the instance metadata service did not return a valid instance ID");
       this.own = id;
     }

@@ -1,5 +1,6 @@
 /**
- * Ends the machine for a final action: notes its reason, and the action if it counts, then carries it out.
+ * Shuts down or reboots this machine (a *power action*) when the engine orders it. It first records the reason on disk,
+ * and also the action itself if that counts towards the limit `maxPowerActions`.
  *
  * @module
  */
@@ -13,49 +14,50 @@ import { clause } from "../../sentences/why.ts";
 import type { AgentParts } from "../extension.ts";
 import type { PowerReasons } from "./power_reasons.ts";
 
-/** The time that the ways to turn the machine off share if nothing is up any more. */
+/** The total time for all methods of shutting down or rebooting, if no group is up. */
 export const MAX_POWER_MS = 15_000;
-/** Noting a shutdown or reboot takes no longer than this. */
+/** The longest wait for recording a shutdown or reboot. */
 const NOTE_MS = 500;
-/** The same for its reason alone. The write goes on beside the action. */
+/** The same if only the reason is recorded. The write continues alongside the action. */
 const REASON_MS = 50;
 
-/** Ends the machine. */
+/** Executes the engine's `power` commands. */
 export class MachineEnd {
   constructor(
     private readonly machine: { os: Pick<AgentParts["os"], "power">; noPower?: boolean },
     private readonly log: PowerLog,
-    /** Returns the time that each group that is up leaves for it, in milliseconds. */
+    /** Returns, for each group that is up, the time that remains for the action, in milliseconds. */
     private readonly withinMs: () => readonly number[],
     private readonly reasons?: Pick<PowerReasons, "save">,
   ) {}
 
   /**
-   * Turns the machine off or reboots it. If something is up, that has the time that a lease and its stop time leave.
+   * Shuts down or reboots the machine. If a group is up, this must finish within the rest of its lease and its stop
+   * time.
    */
   async carryOut({ action, reason: why, counts }: Extract<Command, { do: "power" }>): Promise<void> {
     const reason = clause(why);
-    // The engine never asks for it then; this is the second safeguard.
+    // The engine does not order a power action in this mode; this is a second safeguard.
     if (this.machine.noPower) {
       const message = `${action} skipped because of --no-power: ${reason}`;
       throw new Fault(FAULT_CODES.internal, message, { symptom: "no-power" });
     }
     const withinMs = Math.min(MAX_POWER_MS, ...this.withinMs());
     const startedMs = performance.now();
-    // A disk that hangs does not delay the end: this wait is taken from the time of the action.
+    // A hung disk does not delay the completion, because this wait is deducted from the action's time.
     const noted = Promise.allSettled([this.reasons?.save(action, why), counts && this.log.recordAction(action)]);
     await atMost(Math.min(counts ? NOTE_MS : REASON_MS, withinMs / 4), noted);
     await this.machine.os.power(action, reason, Math.max(0, withinMs - (performance.now() - startedMs)));
   }
 }
 
-// Remembers when final actions turned this machine off or rebooted it, over those very restarts. It uses the wall
-// clock, and a file of its own, because it is written when the state may no longer be. An entry that can't be read or
-// written costs a count, not the agent: then a limit is reached later.
+// The power log records when final actions shut down or rebooted this machine, and must survive those very restarts. It
+// uses the wall clock, and has its own file, because it is written when the main state may no longer be. An entry that
+// can't be read or written only goes uncounted, so the limit is reached later; the agent does not fail.
 
 /** The time for which a shutdown or reboot counts. */
 export const POWER_WINDOW_MS = 3_600_000;
-/** The number of entries that are kept. It is higher than any limit. */
+/** The number of entries that are kept. It is higher than any `maxPowerActions`. */
 const MAX_ENTRIES = 128;
 
 const schema = z.array(z.object({ time: z.iso.datetime(), action: z.enum(["shutdown", "reboot"]) }));
@@ -97,7 +99,7 @@ export class PowerLog {
     await replaceSynced(this.path, JSON.stringify(entries));
   }
 
-  /** Calls `onFewer` each time the number falls, until it is 0 or `signal` aborts. */
+  /** Calls `onFewer` each time the count falls, until it is 0 or `signal` aborts. */
   async watch(onFewer: (count: number) => void, signal: AbortSignal): Promise<void> {
     for (let count = this.count(); count > 0 && !signal.aborted;) {
       const oldestMs = Math.min(...this.#entries.map(({ atMs }) => atMs));

@@ -1,7 +1,7 @@
 /**
- * Keeps the reason for a power action across the boot. The journal and the history are written in the background, so a
- * power action may lose their last lines. The agent and each dead man's switch therefore leave a small synced file, and
- * the next agent copies it into both.
+ * Preserves the reason for a shutdown or reboot across that restart. The journal and the history are written in the
+ * background, so a power action may lose their last lines. The agent and each dead man's switch (the process that stops
+ * a group when the agent dies) therefore leave a small synced file, and the next agent copies it into both.
  *
  * @module
  */
@@ -25,7 +25,7 @@ const DISK_MS = 2_000;
 const actionSchema = z.enum(["shutdown", "reboot"]);
 const agentSchema = z.object({ format: z.literal(1), action: actionSchema, why: reasonSchema<Why>() });
 
-/** The reason files in one state folder. */
+/** The reason files in one state directory. */
 export class PowerReasons {
   constructor(private readonly dir: string, private readonly server: string) {}
 
@@ -73,7 +73,7 @@ export class PowerReasons {
   }
 }
 
-/** Reads the lines `KEY VALUE` of a switch. The last ones may be missing. */
+/** Parses the `KEY VALUE` lines of a switch's file. The last ones may be missing. */
 function parseSwitch(text: string): { action: string; failed: FailedCommand[] } {
   const [format, action, ...lines] = text.split(/\r?\n/);
   if (format !== "format 1") throw new Error("unknown format");

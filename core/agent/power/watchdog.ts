@@ -1,13 +1,13 @@
 /**
- * The agent's side of the watchdog device. It runs exactly while something of a group may be up here: the agent opens
- * it before the first resource goes up, and stops it when the last group is known to be down. In between, the same step
- * that looks at the leases feeds it. An agent that hangs, gets no processor or is dead feeds nothing, and the
- * machine is reset. That also happens if the agent is dead and its dead man's switch has taken everything down, because
- * nobody is left who could tell.
+ * Feeds the kernel's watchdog device. The device runs exactly while some resource may be up here: the agent opens it
+ * before the first resource starts, and stops it when the last group is known to be down. In between, the same engine
+ * step that checks the leases feeds it. An agent that hangs, gets no CPU or is dead feeds nothing, and the machine is
+ * reset. That happens even if the dead man's switch has stopped all groups after the agent's death, because no agent is
+ * left to stop the device.
  *
- * The agent feeds it only while the reset would still come before another server may begin any group that is held here.
- * Each group has its own times for that, and the lease of one that is in an emergency stop counts as ended. A
- * group that is fenced needs no reset.
+ * The agent feeds the device only while a reset would still come before another server may start any group that is held
+ * here. Each group has its own timing for that, and the lease of a group that is being self-fenced counts as expired. A
+ * group that is already fenced needs no reset.
  *
  * This is the rule of SBD without a shared disk (sbd(8)): a node feeds its watchdog only while it belongs to the
  * majority, and the others wait for longer than the timeout of the watchdog.
@@ -22,11 +22,11 @@ import { feedEveryMs, resetWithinMs, watchdogProblems } from "../../config/watch
 import type { Os } from "../../os/os.ts";
 import type { OpenWatchdog, WatchdogDevice } from "../../os/watchdog.ts";
 
-/** The agent's side of the watchdog. Times are on the agent's clock, in milliseconds. */
+/** The parts of the agent that the watchdog uses. Times are on the agent's clock, in milliseconds. */
 export interface WatchdogPorts {
   nowMs(): number;
   leaseUntilMs(group: string): number;
-  /** Returns the times of a group under its present lease. Absent: all groups have those of the cluster. */
+  /** Returns a group's timing under its current lease. If absent, all groups use the cluster's timing. */
   timing?(group: string): Timing;
   /** Returns the timing that the cluster uses now. Absent: it does not change. */
   timingInUse?(): Timing;
@@ -45,22 +45,22 @@ const SET_MS = 2_000;
 /** The watchdog of one agent. */
 export class Watchdog {
   #open: OpenWatchdog | null = null;
-  /** Group -> the time at which its right to be up ends, or ended. */
+  /** For each group that may be up, when its lease expires or expired. */
   readonly #held = new Map<string, number>();
-  /** Group -> the time after the end of its lease within which a reset has to come. */
+  /** For each group, the time after its lease expires within which a reset must happen. */
   readonly #resetWithinMs = new Map<string, number>();
-  /** Groups that are in an emergency stop. Their leases count no more. */
+  /** The groups that are being self-fenced. Their leases no longer count. */
   readonly #stopping = new Set<string>();
   readonly #fenced = new Set<string>();
-  /** The time at which the watchdog was last asked whether to feed. */
+  /** When it was last decided whether to feed the device. */
   #lookedMs = -Infinity;
   #starves = false;
-  /** True if the device is open and its driver never lets go of it. The agent then feeds it for as long as it runs. */
+  /** True if the device is open and can't be stopped (`nowayout`). The agent then feeds it for as long as it runs. */
   #unstoppable = false;
   /** The timeout that the device really has. */
   #timeoutMs: number;
   /**
-   * The opening that is in flight. It delays nobody, but checks the device first, and two groups must not do that at
+   * The opening in flight. Opening does not block, but it checks the device first, and two groups must not do that at
    * once.
    */
   #opening: Promise<void> = Promise.resolve();
@@ -102,10 +102,10 @@ export class Watchdog {
     if (facts.noWayOut) this.ports.report({ kind: "watchdog-unstoppable", device });
   }
 
-  /** Notes that a group is about to have something up. Opens the device for the first group. */
+  /** Notes that a group is about to start a resource. Opens the device for the first group. */
   hold(group: string, signal: AbortSignal): Promise<void> {
     const done = this.#opening.then(async () => {
-      // Meanwhile the group may have been released, or be in an emergency stop.
+      // Meanwhile the group may have been released, or self-fencing may have begun.
       signal.throwIfAborted();
       this.fenced(group, false);
       if (!this.#open) await this.#begin(signal);
@@ -118,7 +118,7 @@ export class Watchdog {
   }
 
   /**
-   * Closes the watchdog when the agent ends. If something is still up, or the driver never lets go, the machine is
+   * Closes the device when the agent exits. If something is still up, or the device can't be stopped, the machine is
    * reset.
    */
   close(): void {
@@ -142,8 +142,8 @@ export class Watchdog {
   }
 
   /**
-   * Notes that a group is in an emergency stop, or was found to have been asleep. From now on its lease counts as
-   * ended.
+   * Notes that a group is being self-fenced, or that the machine has slept. From now on the group's lease counts as
+   * expired.
    */
   emergencyStop(group: string): void {
     const untilMs = this.#held.get(group);
@@ -153,8 +153,8 @@ export class Watchdog {
   }
 
   /**
-   * Notes that a majority has confirmed, since the emergency stop began, that no other server has the group. Its lease
-   * counts again.
+   * Notes that a majority has confirmed, since self-fencing began, that no other server has the group. Its lease counts
+   * again.
    */
   confirmed(group: string): void {
     this.#stopping.delete(group);
@@ -188,7 +188,7 @@ export class Watchdog {
     return this.#open ? this.#lookedMs + feedEveryMs(this.timing, this.#timeoutMs) : Infinity;
   }
 
-  /** Feeds the device if it is time and the agent has the right to. Called in every step. */
+  /** Feeds the device if that is due and allowed. Called in every step. */
   step(): void {
     if (!this.#open) return;
     const nowMs = this.ports.nowMs();
@@ -228,7 +228,7 @@ export class Watchdog {
     }
   }
 
-  /** Checks the timeout of the device itself, which counts whatever was written to it. */
+  /** Validates the timeout that the device reports, which is what counts, whatever was requested. */
   #verify(timeoutMs: number, noWayOut: boolean): void {
     const { device, timeoutMs: writtenMs } = this.config;
     this.#unstoppable = noWayOut;
@@ -254,9 +254,7 @@ export interface WatchdogOwner {
   noPower?: boolean;
 }
 
-/**
- * Opens the watchdog of an agent. Returns undefined if there is to be none. Throws if it is required and can't work.
- */
+/** Opens the watchdog of an agent. Returns undefined if none is used. Throws if it is required and can't work. */
 export async function openWatchdog(
   { config: { watchdog, timing }, os, noPower }: WatchdogOwner,
   ports: WatchdogPorts,

@@ -1,9 +1,10 @@
 /**
- * Remembers the groups whose last start failed on this server.
+ * Tracks the groups whose last start failed on this server, and reports each as an *obstacle*: a known reason why this
+ * server might fail to take the group over.
  *
- * Only another start can show that the cause is fixed. So the failure is reported until one succeeds here, an
- * operator resets or starts the group, or its definition changes. It blocks planned changes for a limited time, and only under the configuration
- * with which it happened.
+ * Only another start can show that the cause is fixed. So the failure is reported until a start succeeds here, an
+ * operator resets or starts the group, or its definition changes. It blocks planned changes, such as a switchover, for
+ * a limited time, and only under the configuration with which it happened.
  *
  * @module
  */
@@ -17,10 +18,10 @@ import type { ClusterConfig } from "../../config/config.ts";
 
 /** A failed start blocks planned changes for this time, in milliseconds. */
 export const BLOCKS_MS = 15 * 60_000;
-/** A check is sound once the group has been online elsewhere for this time without its failure, in milliseconds. */
+/** A check is known to work once the group has been online elsewhere for this time without that check failing. */
 const SOUND_MS = 30_000;
 
-/** The agent's side. */
+/** The parts of the agent that the tracker uses. */
 export interface FailedStartsParts {
   config(): Pick<ClusterConfig, "digest" | "groups">;
   state(): Pick<EngineState, "groups" | "monitors" | "peers" | "durable">;
@@ -33,9 +34,9 @@ interface FailedStart {
   failure: Said;
   blocksUntilMs: number;
   digest: string;
-  /** The latest intent that was looked at. */
+  /** The operator's intent for the group (run, stop, move or freeze) when it was last examined. */
   intent: Intent | undefined;
-  /** The checks that did not pass, as long as they may be broken themselves. */
+  /** The checks that did not pass, for as long as the checks themselves may be at fault. */
   checks: readonly string[];
   onlineElsewhereMs?: number;
 }
@@ -77,7 +78,7 @@ export class FailedStarts {
     }
   }
 
-  /** Follows a step of the engine, after its lines. */
+  /** Called after each step of the engine, once its journal lines have been read. */
   stepped(): void {
     const { groups, monitors } = this.parts.state();
     for (const { name: group, phase, awaited } of groups) {

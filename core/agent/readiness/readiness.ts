@@ -1,6 +1,6 @@
 /**
- * Collects everything that would keep this server from taking a group over, and hands it to the engine, which shares
- * it with the other servers (`core/cluster/protocol/obstacle.ts`).
+ * Collects this server's *obstacles*, the known reasons why it might fail to take a group over, and passes them to the
+ * engine, which shares them with the other servers (`core/cluster/protocol/obstacle.ts`).
  *
  * @module
  */
@@ -12,18 +12,18 @@ import type { ClusterConfig } from "../../config/config.ts";
 import { FailedStarts } from "./failed_starts.ts";
 import type { Watcher } from "../watchers/watcher.ts";
 
-/** A vote is an obstacle when it has been out of reach for this time, in milliseconds. */
+/** A witness or tie-breaker is an obstacle once it has been unreachable for this time. */
 const UNREACHED_MS = 5_000;
 
 /** A part of the agent that finds obstacles. */
 export interface ObstacleSource {
-  /** Returns those that hold now. It is called after every step, and must be cheap. */
+  /** Returns the current obstacles. It is called after every step, and must be cheap. */
   obstacles(): readonly Obstacle[];
-  /** Tests again whether those that block still hold. Never rejects. */
+  /** Retests the blocking obstacles. Never rejects. */
   recheck?(): Promise<void>;
 }
 
-/** The agent's side. */
+/** The parts of the agent that {@linkcode Readiness} uses. */
 export interface ReadinessParts {
   config(): Pick<ClusterConfig, "digest" | "groups" | "witness" | "quorum">;
   state(): Pick<EngineState, "groups" | "monitors" | "peers" | "durable" | "witness" | "tieBreaker">;
@@ -53,7 +53,7 @@ export class Readiness implements Watcher {
     this.#starts.readLine(line);
   }
 
-  /** Follows a step of the engine. */
+  /** Called after each step of the engine. */
   stepped(): void {
     this.#starts.stepped();
     const { witness, tieBreaker } = this.parts.state();

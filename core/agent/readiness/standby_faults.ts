@@ -1,6 +1,7 @@
 /**
- * Finds within seconds what would make a takeover by this server fail: a state directory that can't be written, and what
- * the resources find by a cheap local test. The preflight finds more, but runs only every few minutes.
+ * Detects within seconds what would make a takeover by this server fail: a state directory that can't be written, and
+ * faults that the resource plugins find with a cheap local test. They are reported as obstacles (`readiness.ts`). The
+ * preflight finds more, but runs only every few minutes.
  *
  * @module
  */
@@ -15,7 +16,7 @@ import type { Watcher } from "../watchers/watcher.ts";
 /** The interval of the tests, and the time limit of each, in milliseconds. */
 const INTERVAL_MS = 3_000;
 
-/** The agent's side. */
+/** The parts of the agent that the tests use. */
 export interface StandbyFaultsParts {
   config(): Pick<ClusterConfig, "groups">;
   contexts: Pick<Contexts, "of" | "server">;
@@ -31,7 +32,7 @@ export class StandbyFaults implements ObstacleSource, Watcher {
 
   constructor(private readonly parts: StandbyFaultsParts) {}
 
-  /** They have the kind `preflight`, which earlier releases judge in the same way. */
+  /** Returns the faults. They have the kind `preflight`, so that earlier releases treat them in the same way. */
   obstacles(): readonly Obstacle[] {
     const message = this.parts.stateProblem();
     if (message === null) return this.#found;

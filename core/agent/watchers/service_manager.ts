@@ -2,8 +2,8 @@
  * Reports to the engine what the service manager says about the services that run here, such as "an administrator's job
  * is running". The engine decides what that means for a failed check (`core/cluster/recovery/maintenance.ts`).
  *
- * Services are polled. In addition, the engine may need a report before it can judge a verdict. The verdict then waits
- * here for that report, and is handed over unchanged.
+ * Services are polled. In addition, the engine may need a report before it can evaluate a check's result (a verdict).
+ * The verdict then waits here for that report, and is handed over unchanged.
  *
  * @module
  */
@@ -68,7 +68,11 @@ export class ServiceManagerWatch implements Watcher {
     const deliver = (delivered: EngineVerdict): void => {
       const { resources, needs } = queries().inquiry(monitor, verdict);
       handle({ type: "verdict", monitor, verdict: delivered });
-      if (needs === "nothing" || needs === "order") for (const poller of this.#pollersOf(resources)) poller.refresh();
+      if (needs === "nothing" || needs === "order") {
+        for (const poller of this.#pollersOf(resources)) {
+          poller.refresh();
+        }
+      }
     };
     const earlier = this.#waiting.get(monitor), { needs } = queries().inquiry(monitor, verdict);
     if (needs === "nothing" || (needs === "order" && !earlier)) return deliver(verdict);

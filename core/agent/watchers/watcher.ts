@@ -11,9 +11,9 @@ import type { Reason } from "../../cluster/reasons.ts";
 export interface Watcher {
   /** Watches until `signal` aborts. */
   run?(signal: AbortSignal): Promise<void>;
-  /** Is called after each step of the engine, and must be cheap. */
+  /** Called after each step of the engine, and must be cheap. */
   stepped?(): void;
-  /** Is called for each line of the journal. */
+  /** Called for each line of the journal. */
   readLine?(line: Reason): void;
   /** Returns what is wrong now. It is called for each heartbeat. */
   troubles?(): Trouble[];
