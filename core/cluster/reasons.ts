@@ -9,6 +9,9 @@ import type { ReasonCode } from "./reasons/code.ts";
 import type { Happening, OperatorKind } from "./reasons/happening.ts";
 import { FAILED_STOP_CODES } from "./reasons/failed_stop.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
+import { RECOVERY_CODES } from "./reasons/recovery.ts";
+import { REPAIR_CODES } from "./reasons/repair.ts";
+import { SERVICE_CODES } from "./reasons/service.ts";
 import { SWITCH_CODES } from "./reasons/switch.ts";
 
 /** A journal entry: one decision or observation. */
@@ -125,6 +128,9 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
   "preexisting-found": "adoption",
   "preexisting-adopted": "adoption",
   "preexisting-stopped": "adoption",
+  ...REPAIR_CODES,
+  ...SERVICE_CODES,
+  ...RECOVERY_CODES,
   ...NOTIFY_CODES,
   "history-waits": "history",
   "history-back": "history",

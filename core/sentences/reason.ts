@@ -25,11 +25,8 @@ import { WITNESS_STORE } from "./witness.ts";
 import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
-/** The messages about notifications. The table also includes those about repairs, recovery and services. */
+/** The messages about notifications. */
 const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
-  ...REPAIR_SENTENCES,
-  ...RECOVERY_SENTENCES,
-  ...SERVICE_SENTENCES,
   "receiver-fails": ({ receiver, message }) =>
     `A notification could not be delivered to ${receiver}; Baton keeps retrying. ${message}`,
   "receiver-works": ({ receiver }) => `Notifications are being delivered to ${receiver} again.`,
@@ -479,6 +476,9 @@ const SENTENCES: Wording<Happenings> = {
   "key-unusable": ({ message }) => sentence(`The agent keeps using its previous cluster keys: ${message}`),
   ...ACCESS_SENTENCES,
   ...DRILL_SENTENCES,
+  ...REPAIR_SENTENCES,
+  ...RECOVERY_SENTENCES,
+  ...SERVICE_SENTENCES,
   ...NOTIFY_SENTENCES,
   ...COPY_SENTENCES,
   ...DROP_IN_SENTENCES,

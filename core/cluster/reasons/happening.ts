@@ -12,6 +12,9 @@ import type { DrillHappenings } from "./drill.ts";
 import type { FailedStopHappenings } from "./failed_stop.ts";
 import type { FailedChange, FileWait, StartFailure, TakenUp } from "./file.ts";
 import type { NotifyHappenings } from "./notify.ts";
+import type { RecoveryHappenings } from "./recovery.ts";
+import type { RepairHappenings } from "./repair.ts";
+import type { ServiceHappenings } from "./service.ts";
 import type { PauseHappenings } from "./pause.ts";
 import type { SwitchHappenings } from "./switch.ts";
 import type { Said, Union } from "./kinds.ts";
@@ -415,6 +418,9 @@ export interface Happenings
     DrillHappenings,
     FailedStopHappenings<Why>,
     NotifyHappenings,
+    RecoveryHappenings,
+    RepairHappenings,
+    ServiceHappenings,
     PauseHappenings<Why>,
     RestartHappenings,
     SwitchHappenings,

@@ -20,14 +20,19 @@ export const MEMBERS_KEY = "SOFTWARE\\Baton\\Services";
  */
 const MAX_NOTED = 64;
 
+interface HeldProcess {
+  handle: Handle;
+  birth: bigint;
+}
+
 /** The processes that were alive at the last scan, by service and process id. */
-const held = new Map<string, Map<number, { handle: Handle; birth: bigint }>>();
+const held = new Map<string, Map<number, HeldProcess>>();
 
 /** Returns the live processes of a service. `own` is its main process, if that is known for certain. */
 export async function serviceMembers(service: string, own?: number): Promise<number[]> {
   const name = service.toLowerCase();
   const noted = fromWide(await readValue(MEMBERS_KEY, name) ?? new Uint8Array());
-  const members = held.get(name) ?? new Map();
+  const members = held.get(name) ?? new Map<number, HeldProcess>();
   held.set(name, members);
   const add = (pid: number, isRight: (birth: bigint) => boolean) => {
     const handle = members.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.look, 0, pid);
