@@ -1,5 +1,5 @@
 /**
- * The common parts of all plugin tests: a simulated machine, a fake EC2 with two servers in it, and contexts.
+ * The shared fixture of the plugin tests: a simulated machine, a fake EC2 with two servers, and plugin contexts.
  *
  * @module
  */
@@ -22,7 +22,7 @@ export const ZONE = "ap-northeast-1a";
 export const VOLUME = "vol-1";
 const MAC = "02:00:00:00:00:0a";
 
-/** A simulated machine in a temporary folder, with its EC2. Dispose of it with `await using`. */
+/** A simulated machine in a temporary directory, with its fake EC2. Dispose of it with `await using`. */
 export interface TestBench extends AsyncDisposable {
   folder: string;
   os: SimulatedOs;
@@ -75,7 +75,7 @@ export async function createBench(): Promise<TestBench> {
         log,
         os,
         memory,
-        // Another object for each context, as in the agent: nothing may be remembered by it.
+        // A new object for each context, as in the agent, so that a plugin can't use it as a cache key.
         ec2: () => Promise.resolve(parts.ec2 ?? facade(ec2)),
         imds,
       }),

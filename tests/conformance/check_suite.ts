@@ -1,10 +1,10 @@
 import { checkCases, type CheckSubject as Subject, type Question } from "../../core/plugin/conformance/check.ts";
 import { register } from "./register.ts";
 
-/** One type in one environment, at first all well. */
+/** A plugin type under test, in an environment that starts out healthy. */
 export type CheckSubject = Subject & Required<Pick<Subject, "breakIt">>;
 
-/** The cases that this environment can't create; the tests that need it are reported as ignored. */
+/** The failures that this environment can't inject. Tests that need them are reported as ignored. */
 export type Without = readonly ("hideIt" | "hang")[];
 
 /** Registers the tests that every check passes. */

@@ -15,19 +15,20 @@ import type {
 import { pause } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 
-/** The calls of EC2 by name. */
+/** The names of the EC2 calls. */
 export type Call = Exclude<keyof Ec2, "assuming">;
 
 /**
- * EC2 in memory: a VPC with route tables, ENIs, Elastic IPs and a zone. Every answer takes `latencyMs`; `failing` makes
- * calls fail, `hanging` makes them wait for their signal, `staleReads` makes that many reads show the old routes.
+ * An in-memory EC2: a VPC with route tables, ENIs, Elastic IPs and a zone. Every response takes `latencyMs`. `failing`
+ * makes calls fail, `hanging` makes them block until their signal aborts, and `staleReads` makes that many reads return
+ * the old routes.
  */
 export class FakeEc2 implements Ec2 {
   latencyMs = 0;
   staleReads = 0;
   readonly failing = new Map<Call, Fault>();
   readonly hanging = new Set<Call>();
-  /** Everything that was asked, in the order of the questions. */
+  /** All calls, in order. */
   readonly calls: Call[] = [];
   readonly cidrs = new Map<string, string[]>();
   readonly tables: RouteTable[] = [];
@@ -36,7 +37,7 @@ export class FakeEc2 implements Ec2 {
   readonly zones = new Map<string, AvailabilityZone>();
   readonly instances = new Map<string, InstanceState>();
   readonly volumes = new Map<string, EbsVolume>();
-  /** The purposes of snapshots. */
+  /** The purpose given for each snapshot. */
   readonly snapshots: string[] = [];
   #old: RouteTable[] | undefined;
   #associations = 0;
@@ -45,7 +46,7 @@ export class FakeEc2 implements Ec2 {
     return this.#answer("vpcCidrs", options, () => required(this.cidrs, vpcId, "vpc ID"));
   }
 
-  /** The accounts of roles, by the ARN of the role. */
+  /** The accounts that can be reached by assuming a role, keyed by the role's ARN. */
   readonly accounts = new Map<string, FakeEc2>();
 
   assuming(roleArn: string): Ec2 {
@@ -220,7 +221,7 @@ export class FakeEc2 implements Ec2 {
     );
   }
 
-  /** It has no route server. */
+  /** The fake has no route server. */
   learntRoutes(_query: unknown, options: CallOptions): ReturnType<Ec2["learntRoutes"]> {
     return this.#answer("learntRoutes", options, () => []);
   }
@@ -235,7 +236,7 @@ export class FakeEc2 implements Ec2 {
     });
   }
 
-  /** Every call fails as it does without a way to the regional endpoint. */
+  /** Makes every call fail as if the regional endpoint were unreachable. */
   cutOff(): void {
     const fault = new Fault(FAULT_CODES.timeout, "the EC2 endpoint did not answer", { uncertain: true });
     for (const call of CALLS) this.failing.set(call, fault);

@@ -1,9 +1,9 @@
 /**
- * The bench of a fence: server2 of the guide's first system, in the sandbox, whose fence is to stop server1.
+ * The fixture for fence plugins: a two-server cluster in the AWS sandbox, in which server2 fences server1.
  *
  * @module
  */
-// Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
+// Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../core/aws/sdk.ts";
 import { createEc2 } from "../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../core/aws/ec2_sdk.ts";
@@ -20,25 +20,25 @@ import { wayTo } from "./sandbox_way.ts";
 export const FENCER = "server2";
 const TARGET = "server1";
 
-/** Deadline of a call: short, because some tests wait for it. In milliseconds. */
+/** Short, because some tests wait for it to expire. */
 const CALL_TIMEOUT_MS = 1_500;
 
-/** A sandbox with two instances, and contexts of the one that fences. */
+/** A sandbox with two instances, and plugin contexts for the server that fences. */
 export interface FenceBench extends AsyncDisposable {
   sandbox: Sandbox;
   folder: string;
-  /** The way of the fencer to the sandbox. */
+  /** The settings with which the fencing server reaches the sandbox. */
   way: AwsWay;
   /** The log of the plugin, all levels. */
   logged: string[];
   own: Region["instances"][number];
   target: Region["instances"][number];
-  /** The requests to EC2 that change instances, dry runs left out. */
+  /** The EC2 requests that change instances, excluding dry runs. */
   stops(): string[];
   context<Options>(options: Options, targetOptions: Options, signal?: AbortSignal): FenceContext<Options>;
 }
 
-/** Makes a bench. With `givenKeys` the credentials are not those that the metadata service has. */
+/** Creates the fixture. With `givenKeys`, it uses static credentials instead of those from the metadata service. */
 export async function createFenceBench(
   options: SandboxOptions & { givenKeys?: boolean } = {},
 ): Promise<FenceBench> {

@@ -11,7 +11,7 @@ export function monitorSuite(
 ): void {
   checkSuite(`monitor ${type}`, questionOf(plugin), create, without);
 
-  Deno.test(`monitor ${type}: its own timing is complete and its timeout leaves time for a check`, () => {
+  Deno.test(`monitor ${type}: its default timing is complete, and its timeout leaves time for a check`, () => {
     monitorDeclaration(plugin);
   });
 }

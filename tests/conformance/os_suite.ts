@@ -3,7 +3,7 @@ import { Fault } from "../../core/base/fault.ts";
 import type { Os } from "../../core/os/os.ts";
 import { endsPromptly } from "./prompt.ts";
 
-/** One implementation on one machine. */
+/** An `Os` implementation under test, and what its machine offers. */
 export interface OsSubject extends AsyncDisposable {
   os: Os;
   /** A NIC whose addresses may be changed. */
@@ -14,7 +14,7 @@ export interface OsSubject extends AsyncDisposable {
   service?: string;
 }
 
-/** The parts that this machine lacks; the tests that need it are reported as ignored. */
+/** The features that this machine lacks. Tests that need them are reported as ignored. */
 export type Without = readonly ("nic" | "pings" | "service")[];
 
 /** Registers the tests that every implementation passes. */
@@ -32,7 +32,7 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
   const has = async (os: Os, ip: string) =>
     (await os.nics(signal)).flatMap((nic) => nic.addresses).some((address) => address.ip === ip);
 
-  run("has a host name and lists network interfaces with sound hardware addresses", async ({ os }) => {
+  run("has a host name and lists network interfaces with valid hardware addresses", async ({ os }) => {
     assert.ok(os.hostname().length > 0);
     for (const nic of await os.nics(signal)) {
       assert.ok(nic.name.length > 0);
@@ -41,7 +41,7 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
   });
 
   for (const ip of ["10.99.7.20", "fd00:99::20"]) {
-    run(`puts ${ip} on and takes it off, each twice`, async ({ os, nic }) => {
+    run(`adds and removes ${ip}, each twice`, async ({ os, nic }) => {
       assert.ok(nic);
       for (let round = 0; round < 2; round++) {
         await os.addAddress(nic, ip, signal);
@@ -55,7 +55,7 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
       }
     }, "nic");
 
-    run(`the command for the dead man's switch takes ${ip} off`, async ({ os, nic }) => {
+    run(`the command for the dead man's switch removes ${ip}`, async ({ os, nic }) => {
       assert.ok(nic);
       await os.addAddress(nic, ip, signal);
       await os.exec(os.removeAddressCommand(nic, ip), { signal });
@@ -63,7 +63,7 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
     }, "nic");
   }
 
-  run("asks who has an address, and tells that it has one itself", async ({ os, nic }) => {
+  run("probes for the owner of an address, and announces its own", async ({ os, nic }) => {
     assert.ok(nic);
     assert.equal(await os.whoHas(nic, "10.99.7.23", 100, signal), null);
     await os.addAddress(nic, "10.99.7.20", signal, { detect: true });
@@ -102,7 +102,7 @@ export function osSuite(title: string, create: () => Promise<OsSubject>, without
     await assert.rejects(os.startService("no-such-service", signal), Fault);
   }, "service");
 
-  run("kills a service, and what carries a mark, and nothing is no failure", async ({ os, service }) => {
+  run("kills a service and marked processes; finding none is no failure", async ({ os, service }) => {
     assert.ok(service);
     await os.startService(service, signal);
     await os.exec(os.killServiceCommand(service), { signal });

@@ -12,7 +12,7 @@ export function quorumSuite(
 ): void {
   checkSuite(`quorum ${type}`, questionOf(plugin), create, without);
 
-  Deno.test(`quorum ${type}: says that its vote is weak, and one probe ends before the next begins`, () => {
+  Deno.test(`quorum ${type}: declares a weak vote, and one probe ends before the next begins`, () => {
     tieBreakerDeclaration(plugin);
   });
 }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type ConformanceCase, lacking } from "../../core/plugin/conformance/case.ts";
 
-/** Registers cases as tests. What `without` names can't be done in this environment, and is reported as ignored. */
+/** Registers conformance cases as tests. Cases that need a capability listed in `without` are reported as ignored. */
 export function register<Subject extends AsyncDisposable>(
   title: string,
   cases: readonly ConformanceCase<Subject>[],

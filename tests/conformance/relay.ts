@@ -1,22 +1,24 @@
 /**
- * A relay on loopback between a client and a server, one request for each connection: it passes all on, loses the
- * answer, swallows it, or takes lines out of the head of the request.
+ * A fault-injecting TCP relay on loopback, for one HTTP request per connection. It can forward everything, lose or
+ * withhold the response, or strip request headers.
  *
  * @module
  */
 
 /**
- * `pass` everything; `lose`: the request arrives, its answer comes back and the connection is closed instead; `hang`:
- * the request arrives, the answer never comes; `refuse`: closed before anything was passed on.
+ * - `pass`: forward everything.
+ * - `lose`: forward the request, then close the connection instead of forwarding the response.
+ * - `hang`: forward the request, but never the response.
+ * - `refuse`: close the connection without forwarding anything.
  */
 export type RelayMode = "pass" | "lose" | "hang" | "refuse";
 
 /** A relay. Dispose of it with `await using`. */
 export class Relay implements AsyncDisposable {
   mode: RelayMode = "pass";
-  /** Lines of the head of a request that do not arrive. */
+  /** Request header lines to remove. */
   strip: RegExp | null = null;
-  /** Answers of the server so far. */
+  /** The number of responses from the server so far. */
   answers = 0;
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #open = new Set<Deno.Conn>();
@@ -39,7 +41,7 @@ export class Relay implements AsyncDisposable {
     try {
       for await (const client of this.#listener) this.#work.push(this.#serve(client).catch(() => {}));
     } catch {
-      // Closed.
+      // The listener was closed.
     }
   }
 
@@ -91,7 +93,7 @@ export class Relay implements AsyncDisposable {
   }
 }
 
-/** Holds the head back until it is whole, takes the lines out, and passes the rest on as it is. */
+/** Buffers the request headers until they are complete, removes the matching lines, and forwards the rest unchanged. */
 function withoutLines(lines: RegExp): (part: Uint8Array) => Uint8Array | null {
   let head = "";
   let passed = false;

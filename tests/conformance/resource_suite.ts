@@ -2,7 +2,7 @@ import { resourceCases, type ResourceSubject as Subject } from "../../core/plugi
 import type { PluginOf } from "../../core/plugin/registry.ts";
 import { register } from "./register.ts";
 
-/** One resource type in one environment, of which all can be seen. */
+/** A resource type under test, in an environment where tests can observe its state and interrupt its start. */
 export type ResourceSubject = Subject & Required<Pick<Subject, "isActive" | "crashHalfway">>;
 
 /** Registers the tests that every resource type passes. */

@@ -1,6 +1,5 @@
 /**
- * The requests to S3, in its own words, and the answers that it must give: one list for every store that stands in for
- * it.
+ * A fixed sequence of S3 requests and the responses that S3 gives. Every S3 substitute in the tests must match it.
  *
  * @module
  */
@@ -16,7 +15,7 @@ const REGION = "ap-northeast-1";
 const Bucket = "baton-conversation";
 const object = { Bucket, Key: "a b/c+ä" };
 
-/** A client of the SDK that keeps no connection and sends each call once. */
+/** Returns an SDK client without keep-alive or retries. */
 export function s3Client(endpoint: string, accessKeyId = "AKIAINDEPENDENTTEST"): S3Client {
   return new S3Client({
     endpoint,
@@ -30,7 +29,7 @@ export function s3Client(endpoint: string, accessKeyId = "AKIAINDEPENDENTTEST"):
   });
 }
 
-/** `ok`, or status and code of the refusal. */
+/** Returns `ok`, or the HTTP status and code of the error. */
 export function s3Code(call: Promise<unknown>): Promise<string> {
   return call.then(() => "ok", (error) => {
     if (error.$metadata?.httpStatusCode === undefined) throw error;
@@ -38,7 +37,7 @@ export function s3Code(call: Promise<unknown>): Promise<string> {
   });
 }
 
-/** The whole conversation, by what each question is about. */
+/** Sends all requests. Returns the results, keyed by what each request tests. */
 export async function s3Conversation(endpoint: string): Promise<Record<string, unknown>> {
   const client = s3Client(endpoint);
   const answers: Record<string, unknown> = {};
@@ -79,7 +78,7 @@ export async function s3Conversation(endpoint: string): Promise<Record<string, u
   return answers;
 }
 
-/** The answers of S3, by its API reference. */
+/** The expected results, according to the S3 API reference. */
 export const S3_ANSWERS: Readonly<Record<string, unknown>> = {
   "a bucket that is not there": "404 NotFound",
   "an object of it": "404 NoSuchBucket",

@@ -1,11 +1,11 @@
 /**
- * The bench with the sandbox and the real SDK in place of the EC2 in memory: server2 of the guide's systems, which
- * takes over from server1.
+ * Like the fixture in `bench.ts`, but with the AWS sandbox and the real SDK instead of the in-memory EC2. Tests run as
+ * server2 of the guide's example clusters, which takes over from server1.
  *
  * @module
  */
 import { join } from "node:path";
-// Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
+// Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../core/aws/sdk.ts";
 import { createEc2 } from "../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../core/aws/ec2_sdk.ts";
@@ -20,9 +20,9 @@ import { wayTo } from "./sandbox_way.ts";
 /** Name of the server the tests run on. */
 const SELF = "server2";
 
-/** Deadline of a call that is answered, on a machine with much else to do. In milliseconds. */
+/** For calls that get a response. Generous, because the machine may be busy. */
 const PATIENCE_MS = 60_000;
-/** Deadline of a call that is never answered: tests wait for it. In milliseconds. */
+/** For calls that never get a response. Short, because tests wait for it to expire. */
 const HANGING_MS = 400;
 
 /** A sandbox, a simulated machine whose NIC is the server's ENI, and contexts. */
@@ -36,7 +36,7 @@ export interface SandboxBench extends AsyncDisposable {
   /** The warnings that plugins logged. */
   warnings: string[];
   context(options: Record<string, unknown>, signal?: AbortSignal): PluginContext<Record<string, unknown>>;
-  /** Calls that change or read something are never answered. */
+  /** Makes calls of this action hang. */
   hang(action: string): void;
   cutOff(): void;
 }
@@ -59,7 +59,7 @@ export async function createSandboxBench(topology: Topology, options: SandboxOpt
     sandbox.faults.add(fault);
   };
   const imds = createImds({ endpoint: sandbox.imdsEndpoint(SELF) });
-  // Its credentials are no part of the short time of a call.
+  // Fetch the credentials now, so that this does not count against a short call timeout.
   await sdk.prepare(new AbortController().signal);
   const memory: PluginMemory = new Map();
   return {

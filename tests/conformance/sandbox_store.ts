@@ -9,7 +9,7 @@ import type { WitnessSubject } from "./witness_suite.ts";
 
 const BUCKET = "baton-votes";
 
-/** A bucket, which everybody may use until they are locked out. */
+/** Creates a bucket that accepts all clients until `lockOut` is called. */
 export async function s3InSandbox(): Promise<WitnessSubject> {
   const allow = ["s3:*"];
   const sandbox = await startSandbox(vipTopology(), {

@@ -1,7 +1,7 @@
 /**
- * The way to the AWS of a sandbox, handed over explicitly: tests of several files run in one process at once, whose
- * environment is one for all of them. That agents find a sandbox by their environment is shown by `tests/environment`
- * and by whole agents.
+ * Explicit connection settings (endpoints and credentials) for an AWS sandbox. Environment variables won't do, because
+ * several test files run concurrently in one process and share them. `tests/environment` and the tests of whole agents
+ * cover configuration through the environment.
  *
  * @module
  */
@@ -13,10 +13,9 @@ import type { Sandbox } from "../../sandbox/mod.ts";
 const NONE = Object.assign(new Error("Could not load credentials from any providers"), {
   name: "CredentialsProviderError",
 });
-/** How long the metadata service is waited for, in milliseconds. */
 const IMDS_MS = 30_000;
 
-/** The way of `server` to the sandbox, with `change` made to it; its credentials are those of its instance's role. */
+/** Returns the settings with which `server` reaches the sandbox, using its instance role. `change` overrides them. */
 export function wayTo(sandbox: Sandbox, server: string, change: Partial<AwsInstead> = {}): AwsWay {
   const { imds, ...endpoints } = sandbox.endpoints(server);
   return {
@@ -30,7 +29,7 @@ export function wayTo(sandbox: Sandbox, server: string, change: Partial<AwsInste
   };
 }
 
-/** The way to a service at this URL that takes any keys, and of which nothing else is asked. */
+/** Returns the settings for a service at `url` that accepts any access key. No other service is contacted. */
 export function givenKeys(url: string, region: string): AwsWay {
   return {
     instead: {
@@ -42,7 +41,7 @@ export function givenKeys(url: string, region: string): AwsWay {
   };
 }
 
-/** As the SDK asks the metadata service for them. */
+/** Fetches the role's credentials from the metadata service, as the SDK does. */
 async function roleCredentials(imds: string): ReturnType<AwsInstead["credentials"]> {
   const ask = (path: string, method: "GET" | "PUT", headers: Record<string, string>) =>
     askImds(imds, path, { method, headers, signal: AbortSignal.timeout(IMDS_MS), met: () => {} });

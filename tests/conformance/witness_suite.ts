@@ -1,5 +1,5 @@
 /**
- * The rules of every witness, tried on a real store.
+ * The conformance suite for witness plugins. It runs against a real store.
  *
  * @module
  */
@@ -19,13 +19,13 @@ type Options = Record<string, unknown>;
 /** A running store and how to reach it. */
 export interface WitnessSubject extends AsyncDisposable {
   target: { hostname: string; port: number };
-  /** Left out: as the environment says. */
+  /** The AWS connection settings. By default they come from the environment. */
   way?: AwsWay;
-  /** The options with which the store is reached at this URL of scheme and host. */
+  /** Returns the plugin options for reaching the store at `url` (scheme and host). */
   at(url: string): Options;
-  /** The options of a place that the store does not have; left out where a store has no places. */
+  /** Options that name a nonexistent bucket or table. Omitted if the store has no such concept. */
   missing?: Options;
-  /** From now on the store does not take the credentials that it has taken so far. The last step calls it. */
+  /** Revokes the credentials in use. Only the last step calls it. */
   lockOut(): Promise<void>;
 }
 
@@ -149,7 +149,7 @@ const STEPS: Record<string, Step> = {
     }
   },
 
-  "a write whose answer is lost is uncertain, and it was done": async (witness, key) => {
+  "a write whose response is lost is uncertain, although it took effect": async (witness, key) => {
     const first = await written(witness.one, key, null, "first");
     await using relay = new Relay(witness.subject.target);
     relay.mode = "lose";
@@ -158,7 +158,7 @@ const STEPS: Record<string, Step> = {
     const left = await witness.one.read(key);
     assert.equal(left?.text, "second");
     assert.notEqual(left.version, first.version);
-    // What was lost can be found again, and only by reading: a repetition would have looked like a defeat.
+    // Only a read reveals that the write succeeded: a retry looks like a lost race.
     assert.equal(await witness.one.write(key, first.version, "second"), "conflict");
   },
 
@@ -180,7 +180,7 @@ const STEPS: Record<string, Step> = {
     }
   },
 
-  "a silent store is given up at the deadline": async (witness, key) => {
+  "a call to a silent store fails at the deadline": async (witness, key) => {
     await using relay = new Relay(witness.subject.target);
     relay.mode = "hang";
     const writer = witness.through(relay);
@@ -195,7 +195,7 @@ const STEPS: Record<string, Step> = {
       assertUncertain(error);
     }
     relay.mode = "pass";
-    // The write arrived all the same, or is lost; either way the store and the client still work.
+    // Whether or not the write arrived, the store and the client still work.
     const left = await writer.read(key);
     await written(writer, key, left?.version ?? null, "after");
   },
@@ -217,7 +217,7 @@ const STEPS: Record<string, Step> = {
     }
   },
 
-  "a place that the store does not have is named": async (witness, key) => {
+  "a missing bucket or table is named": async (witness, key) => {
     const { missing } = witness.subject;
     if (missing === undefined) return;
     const writer = witness.writer(missing, 0);
@@ -246,7 +246,7 @@ const STEPS: Record<string, Step> = {
     assert.ok(honoured, message);
   },
 
-  "who is locked out is told what to do": async ({ subject, one }, key) => {
+  "revoked credentials cause a fault with a remedy": async ({ subject, one }, key) => {
     await written(one, key, null, "text");
     await subject.lockOut();
     for (const call of [() => one.read(key), () => one.write(key, null, "text")]) {
@@ -258,7 +258,7 @@ const STEPS: Record<string, Step> = {
   },
 };
 
-/** Registers one test with all steps: starting a store takes seconds. */
+/** Registers all cases as steps of one test, because starting a store takes seconds. */
 export function witnessSuite(
   type: string,
   // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
@@ -276,7 +276,7 @@ export function witnessSuite(
   });
 }
 
-/** Options as they are after `cluster.yaml` was read. */
+/** Parses options as if they were read from `cluster.yaml`. */
 export function parsed(specs: OptionSpecs, written: Options): Options {
   const { values, problems } = parseOptions(specs, written, { baseDir: "/etc" });
   assert.deepEqual(problems, []);

@@ -1,11 +1,11 @@
 /**
- * Variables of the environment of this process, which are one for all files that run in it at once: only tests of this
- * folder and of `tests/independent` set them, one file after the other.
+ * Sets environment variables for a test. All test files in a process share them, so only the tests in this directory
+ * and in `tests/independent`, which run one file at a time, may set them.
  *
  * @module
  */
 
-/** Runs `work` with these variables (null: unset), and puts back what was there. */
+/** Runs `work` with these variables (null unsets one), then restores the previous values. */
 export async function withEnv<T>(values: Readonly<Record<string, string | null>>, work: () => Promise<T>): Promise<T> {
   const restore = setEnv(values);
   try {
@@ -15,7 +15,7 @@ export async function withEnv<T>(values: Readonly<Record<string, string | null>>
   }
 }
 
-/** Sets them (null: unset); the function puts back what was there. */
+/** Sets these variables (null unsets one). Returns a function that restores the previous values. */
 export function setEnv(values: Readonly<Record<string, string | null>>): () => void {
   const before = Object.keys(values).map((name) => [name, Deno.env.get(name)] as const);
   const put = (name: string, value: string | null | undefined) =>

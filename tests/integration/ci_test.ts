@@ -1,4 +1,6 @@
-/** The tables of `.ci`: no test file is forgotten, and a change leads to its labs. */
+/**
+ * Checks the tables in `.ci`: every test file runs somewhere, and a changed path selects its labs (the slow suites).
+ */
 import assert from "node:assert/strict";
 import { globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
@@ -25,7 +27,7 @@ async function listed(script: string, cwd = ROOT) {
   return lines.map((line) => line.split(" ")[0]!);
 }
 
-Deno.test("ci: every test file runs in the gate or in a lab, also one in a new folder", async () => {
+Deno.test("ci: every test file runs in the gate or in a lab, even one in a new directory", async () => {
   const parts = [...read(".ci/run").matchAll(/ files (gate-[a-z]+) /g)].map(([, place]) => place);
   const known = ["gate-quick", "gate-releases", ...parts, ...await listed(".ci/labs --list")];
   const places = await placesOf([...FILES, "tests/new/a_test.ts", "tests/a_test.ts"]);
@@ -34,7 +36,7 @@ Deno.test("ci: every test file runs in the gate or in a lab, also one in a new f
   assert.deepEqual(places.slice(-2), ["other", "other"]);
 });
 
-Deno.test("ci: no test of the gate holds a stopwatch", async () => {
+Deno.test("ci: no test of the gate measures real time", async () => {
   const timed = FILES.filter((file) => /^import .*\/stopwatch\.ts";$/m.test(read(file)));
   assert.ok(timed.length > 0);
   const places = await placesOf(timed);

@@ -1,4 +1,4 @@
-/** Each program that a task runs explains itself, and names an option that it does not have. */
+/** Each program that a `deno task` runs supports --help, and rejects an unknown option by name. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { tooWide } from "../unit/cli/too_wide.ts";

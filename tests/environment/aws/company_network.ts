@@ -1,6 +1,6 @@
 /**
- * A company's network in front of a sandbox: the endpoints of AWS have names that only a proxy knows, and certificates
- * of a private CA.
+ * Simulates a corporate network in front of the AWS sandbox: only the proxy can resolve the endpoints' names, and their
+ * certificates come from a private CA.
  */
 import { createServer, type IncomingMessage } from "node:http";
 import { type AddressInfo, connect, type Socket } from "node:net";
@@ -10,7 +10,7 @@ import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import type { Sandbox } from "../../../sandbox/mod.ts";
 import { certificates } from "../../integration/plugins/certificates.ts";
 
-/** The answer of the proxy to a CONNECT: lets it through, or answers this line, or nothing. */
+/** How the proxy responds to a CONNECT: it opens the tunnel, stays silent, or sends this status line. */
 export type ProxyMood = "connects" | "is silent" | `HTTP/1.1 ${number} ${string}`;
 
 /** The network. Dispose of it with `await using`. */
@@ -20,16 +20,16 @@ export interface CompanyNetwork extends AsyncDisposable {
   /** The file with the certificate of the CA. */
   ca: string;
   folder: string;
-  /** The targets and passwords that the proxy was given. */
+  /** The target and credentials of each CONNECT request. */
   heard: { target: string; authorization: string | undefined }[];
   mood: ProxyMood;
-  /** The endpoints by their names; nothing of credentials. */
+  /** Environment variables that name the endpoints. They include no credentials. */
   env: Record<string, string>;
 }
 
 const SERVICES = ["EC2", "STS", "ROUTE_53", "S3"];
 
-/** Makes one in front of the endpoints that the sandbox gives to server1. */
+/** Starts the network in front of server1's sandbox endpoints. */
 export async function companyNetwork(sandbox: Sandbox): Promise<CompanyNetwork> {
   const folder = await Deno.makeTempDir({ prefix: "baton-company-" });
   const { cert, key } = await certificates(folder, "*.aws.test");

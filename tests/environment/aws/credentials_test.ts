@@ -1,6 +1,4 @@
-/**
- * Why there are no credentials: which source fails, and what to do about that one. Never the network of the endpoint.
- */
+/** When AWS credentials are missing, the fault names the failing source and its remedy. It never blames the network. */
 import assert from "node:assert/strict";
 import http from "node:http";
 import { Socket } from "node:net";
@@ -15,12 +13,12 @@ import type { Sandbox } from "../../../sandbox/mod.ts";
 import { faultOf, withBench } from "../../integration/aws/helpers.ts";
 import { withEnv } from "../variables.ts";
 
-// The SDK takes no signal: when its caller has given up it may still open its files, also during the next test.
+// The SDK's credential lookup can't be aborted, so it may still open files during the next test.
 Deno.test.sanitizer({ ops: false });
 
 const { signal } = new AbortController();
 
-/** The ways in which the role's credentials can be missing, and what is said. */
+/** The reasons why the role's credentials can be missing, and the expected fault for each. */
 const cases: [what: string, breakIt: (sandbox: Sandbox) => void, said: RegExp, remedy: RegExp, hopeless: boolean][] = [
   [
     "no role is attached",
@@ -47,7 +45,7 @@ const cases: [what: string, breakIt: (sandbox: Sandbox) => void, said: RegExp, r
 
 for (const [what, breakIt, said, remedy, hopeless] of cases) {
   for (const callTimeoutMs of [900, 8_000]) {
-    Deno.test(`no credentials because ${what}: told apart from the network of the endpoint (calls of ${callTimeoutMs} ms)`, () =>
+    Deno.test(`no credentials because ${what}: not mistaken for an unreachable endpoint (calls of ${callTimeoutMs} ms)`, () =>
       withBench(async ({ sandbox, ec2 }) => {
         breakIt(sandbox);
         const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
@@ -65,7 +63,7 @@ for (const [what, breakIt, said, remedy, hopeless] of cases) {
   }
 }
 
-Deno.test("a store of a witness says the same of its credentials, and a profile that is wrong is named as that", () =>
+Deno.test("a witness store reports missing credentials in the same way, and names an invalid profile", () =>
   withBench(async ({ sandbox }) => {
     sandbox.region.instances.forEach((instance) => instance.role = "");
     const s3 = () => new S3Objects("votes", { region: "ap-northeast-1", imds: createImds() });
@@ -77,7 +75,7 @@ Deno.test("a store of a witness says the same of its credentials, and a profile 
     });
   }, { env: {} }));
 
-Deno.test("without credentials no role of another account can be assumed, and it is said that they are missing", () =>
+Deno.test("assuming a role in another account without credentials reports that they are missing", () =>
   withBench(async ({ sandbox, ec2 }) => {
     sandbox.region.instances.forEach((instance) => instance.role = "");
     const fault = await faultOf(
@@ -88,7 +86,7 @@ Deno.test("without credentials no role of another account can be assumed, and it
   }, { env: {} }));
 
 Deno.test(
-  "a call that is given up while credentials are fetched says why it was given up",
+  "a call that is aborted while credentials are fetched rejects with the abort reason",
   () =>
     withBench(async ({ sandbox, ec2 }) => {
       sandbox.imds("server1").mode = "silent";
@@ -102,7 +100,7 @@ Deno.test(
 
 Deno.test("AWS_EC2_METADATA_SERVICE_ENDPOINT_MODE=IPv6 is obeyed by both clients of the metadata service", async () => {
   const asked: string[] = [];
-  // On EC2 the address is real, so no connection may be opened. Both clients get theirs from an HTTP agent.
+  // On EC2 this address is real, so the test must not connect to it. Both clients connect through an HTTP agent.
   const { createConnection } = http.Agent.prototype;
   using _restore = { [Symbol.dispose]: () => http.Agent.prototype.createConnection = createConnection };
   http.Agent.prototype.createConnection = ({ host }) => {

@@ -17,7 +17,7 @@ async function withMetadata(test: (sandbox: Sandbox, signal: AbortSignal) => Pro
   }
 }
 
-Deno.test("identity, region and zone, with one token and one question each", () =>
+Deno.test("identity, region and zone take one token and one request each", () =>
   withMetadata(async (sandbox, signal) => {
     const imds = createImds();
     for (let round = 0; round < 2; round++) {
@@ -29,7 +29,7 @@ Deno.test("identity, region and zone, with one token and one question each", () 
     assert.equal(sandbox.imds("server1").requests.get("/latest/meta-data/instance-id"), 1);
   }));
 
-Deno.test("a token near its end is renewed before it is used", () =>
+Deno.test("a token that is about to expire is renewed before it is used", () =>
   withMetadata(async (sandbox, signal) => {
     let now = 0;
     const imds = createImds({ tokenTtlSeconds: 100, now: () => now });
@@ -42,7 +42,7 @@ Deno.test("a token near its end is renewed before it is used", () =>
     assert.equal(sandbox.imds("server1").requests.get(TOKEN), 2);
   }));
 
-Deno.test("a token that the service has forgotten is fetched anew", () =>
+Deno.test("a token that the service has forgotten is fetched again", () =>
   withMetadata(async (sandbox, signal) => {
     const imds = createImds();
     await imds.instanceId({ signal });
@@ -51,7 +51,7 @@ Deno.test("a token that the service has forgotten is fetched anew", () =>
     assert.equal(sandbox.imds("server1").requests.get(TOKEN), 2);
   }));
 
-Deno.test("a silent metadata service ends at the deadline, an absent one at once, both are uncertain", () =>
+Deno.test("a silent metadata service fails at the deadline and an absent one at once; both faults are uncertain", () =>
   withMetadata(async (sandbox, signal) => {
     const imds = createImds({ timeoutMs: 150 });
     sandbox.imds("server1").mode = "silent";
@@ -71,16 +71,16 @@ Deno.test("a silent metadata service ends at the deadline, an absent one at once
     assert.equal(await imds.instanceId({ signal }), topology.servers[0]!.instanceId, "failures are not cached");
   }));
 
-Deno.test("a metadata service that is not well is not asked again at once", () =>
+Deno.test("retries against a failing metadata service are delayed", () =>
   withMetadata(async (sandbox, signal) => {
     sandbox.imds("server1").mode = "unreachable";
     const startedAt = performance.now();
     await faultOf(createImds({ timeoutMs: 30_000 }).instanceId({ signal }));
-    // 50 ms before the second time, 100 ms before the third.
+    // 50 ms before the second attempt, 100 ms before the third.
     assert.ok(performance.now() - startedAt >= 148);
   }));
 
-Deno.test("a hiccup of the metadata service is no verdict: it is asked again", () =>
+Deno.test("a transient error of the metadata service is retried", () =>
   withMetadata(async (sandbox, signal) => {
     sandbox.imds("server1").mode = "unreachable";
     const asking = createImds().instanceId({ signal });
@@ -89,7 +89,7 @@ Deno.test("a hiccup of the metadata service is no verdict: it is asked again", (
     clearTimeout(timer);
   }));
 
-Deno.test("an abort ends the question promptly", () =>
+Deno.test("an abort ends the request promptly", () =>
   withMetadata(async (sandbox) => {
     sandbox.imds("server1").mode = "silent";
     const caller = new AbortController();
@@ -101,7 +101,7 @@ Deno.test("an abort ends the question promptly", () =>
     assert.match(fault.message, /the agent stops/);
   }));
 
-Deno.test("what isn't there is an answer: not asked again", () =>
+Deno.test("a missing value is a definite answer, and is not retried", () =>
   withMetadata(async (sandbox, signal) => {
     sandbox.region.instances.length = 0;
     const fault = await faultOf(createImds().instanceId({ signal }));
@@ -124,7 +124,7 @@ Deno.test("a proxy that is set for the agent is not used for the metadata servic
     const client = import.meta.resolve("../../../core/aws/imds_client.ts");
     const code = `import { createImds } from ${JSON.stringify(client)};
       console.log(await createImds().instanceId({ signal: new AbortController().signal }));`;
-    // Nobody listens at the discard port: a client that asks the proxy gets nothing.
+    // Nothing listens on the discard port, so a client that uses the proxy fails.
     const proxy = { HTTP_PROXY: "http://127.0.0.1:9", http_proxy: "http://127.0.0.1:9", NO_PROXY: "", no_proxy: "" };
     const { stdout, stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["eval", "--no-config", code],

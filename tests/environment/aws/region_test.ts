@@ -26,7 +26,7 @@ Deno.test("without a region the fault says what to set, and the next call tries 
     assert.equal((await ec2.vpcCidrs("vpc-1234abcd", { signal })).length, 1);
   }, { env: { AWS_REGION: null } }));
 
-Deno.test("a call that is given up while the metadata service is asked for the region ends at once", () =>
+Deno.test("aborting a call during the region lookup ends it at once", () =>
   withBench(async ({ sandbox, ec2 }) => {
     sandbox.imds("server1").mode = "silent";
     const stop = new AbortController();

@@ -4,7 +4,7 @@ import { S3Objects } from "../../../core/aws/s3_client.ts";
 import { withBench } from "../../integration/aws/helpers.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 
-Deno.test("a key that is rotated in the shared file costs no call, and a refused one is not sent twice", () =>
+Deno.test("no call fails when the key in the shared credentials file is rotated, and a rejected key is not sent twice", () =>
   inFolder(async (dir) => {
     let valid = "";
     const used: string[] = [];

@@ -1,4 +1,4 @@
-/** The way to AWS by a real CONNECT proxy, and certificates of a private CA; for every client that there is. */
+/** Every AWS client works through a real CONNECT proxy and with certificates from a private CA. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import "../../../core/aws/sdk_route53.ts";
@@ -30,7 +30,7 @@ const NO_WAY = {
   NODE_EXTRA_CA_CERTS: null,
 };
 
-/** A sandbox that only a company's proxy knows. */
+/** Runs a test with a sandbox that is reachable only through a corporate proxy. */
 function withCompany(
   env: (network: CompanyNetwork) => Record<string, string | null>,
   work: (network: CompanyNetwork, bench: Bench) => Promise<void>,
@@ -47,7 +47,7 @@ function withCompany(
   });
 }
 
-/** Asks all services, each by its own client. */
+/** Calls each AWS service through its own client. */
 async function askAll({ signal }: Bench, way?: AwsWay): Promise<void> {
   const settings = { region: "ap-northeast-1", ...(way === undefined ? {} : { way }) };
   const sdk = new Ec2Sdk({ ...settings, callTimeoutMs: 8_000 });
@@ -67,7 +67,7 @@ async function askAll({ signal }: Bench, way?: AwsWay): Promise<void> {
 const EVERY = ["ec2.aws.test:443", "route53.aws.test:443", "s3.aws.test:443", "sts.aws.test:443"];
 const asked = ({ heard }: CompanyNetwork) => [...new Set(heard.map(({ target }) => target))].sort();
 
-Deno.test("HTTPS_PROXY and AWS_CA_BUNDLE of the environment are the way of every client of AWS, with a password", () =>
+Deno.test("every AWS client uses HTTPS_PROXY, with its password, and AWS_CA_BUNDLE from the environment", () =>
   withCompany(
     ({ proxy, ca }) => ({ HTTPS_PROXY: proxy.replace("//", "//us%40er:pass@"), AWS_CA_BUNDLE: ca }),
     async (network, bench) => {
@@ -77,7 +77,7 @@ Deno.test("HTTPS_PROXY and AWS_CA_BUNDLE of the environment are the way of every
     },
   ));
 
-Deno.test("proxy and caBundle of cluster.yaml come before the environment", () =>
+Deno.test("proxy and caBundle in cluster.yaml override the environment", () =>
   withCompany(({ folder }) => ({
     https_proxy: "http://127.0.0.1:1",
     AWS_CA_BUNDLE: join(folder, "nosuchfile"),
@@ -86,7 +86,7 @@ Deno.test("proxy and caBundle of cluster.yaml come before the environment", () =
     assert.deepEqual(asked(network), EVERY);
   }));
 
-Deno.test("what the SDK asks by itself for credentials goes the same way: a profile with a role", () =>
+Deno.test("the SDK's own credential requests use the proxy too (a profile with a role)", () =>
   withCompany(({ proxy, ca }) => ({ HTTPS_PROXY: proxy, AWS_CA_BUNDLE: ca }), async (network, { signal }) => {
     const config = join(network.folder, "config");
     await Deno.writeTextFile(config, `[profile p]\nrole_arn = ${ROLE}\ncredential_source = Ec2InstanceMetadata\n`);
@@ -101,15 +101,15 @@ Deno.test("what the SDK asks by itself for credentials goes the same way: a prof
     assert.deepEqual(asked(network), ["ec2.aws.test:443", "sts.aws.test:443"]);
   }));
 
-Deno.test("a witness in DynamoDB is asked by the proxy as well", () =>
+Deno.test("a DynamoDB witness uses the proxy too", () =>
   withCompany(({ proxy, ca }) => ({ HTTPS_PROXY: proxy, AWS_CA_BUNDLE: ca }), async (network, { signal }) => {
     const settings = { region: "ap-northeast-1", imds: createImds(), endpoint: "https://dynamodb.aws.test" };
-    // The sandbox has none: that it is asked for is all there is to see.
+    // The sandbox has no DynamoDB, so only the CONNECT request can be checked.
     await faultOf(new DynamoItems({ table: "votes", keyAttribute: "id" }, settings).get("k", signal));
     assert.ok(asked(network).includes("dynamodb.aws.test:443"), asked(network).join());
   }));
 
-Deno.test("NODE_EXTRA_CA_CERTS counts too; without the CA the certificate is named, not the network", () =>
+Deno.test("NODE_EXTRA_CA_CERTS is used too; without the CA, the fault blames the certificate and not the network", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async (network, bench) => {
     const fault = await faultOf(askAll(bench));
     assert.equal(classify(fault.cause).kind, "tls");
@@ -118,14 +118,14 @@ Deno.test("NODE_EXTRA_CA_CERTS counts too; without the CA the certificate is nam
     await withEnv({ NODE_EXTRA_CA_CERTS: network.ca }, () => askAll(bench));
   }));
 
-Deno.test("NO_PROXY is asked straight, and proxy: none asks everything straight", () =>
+Deno.test("NO_PROXY bypasses the proxy for its hosts, and `proxy: none` for all hosts", () =>
   withCompany(
     ({ proxy, ca }) => ({ HTTPS_PROXY: proxy, AWS_CA_BUNDLE: ca, NO_PROXY: "s3.aws.test, .ec2.aws.test" }),
     async (
       network,
       bench,
     ) => {
-      // Nobody but the proxy knows the name: straight means not at all.
+      // Only the proxy can resolve the name, so a direct connection fails.
       assert.equal(classify((await faultOf(askAll(bench))).cause).kind, "unreachable");
       assert.deepEqual(asked(network), []);
       await withEnv({ NO_PROXY: null }, async () => {
@@ -135,7 +135,7 @@ Deno.test("NO_PROXY is asked straight, and proxy: none asks everything straight"
     },
   ));
 
-Deno.test("whether the proxy connects can be tried without a client", () =>
+Deno.test("the proxy tunnel can be tested without an AWS client", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async (network) => {
     const { proxy, ...way } = proxySettings();
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
@@ -144,7 +144,7 @@ Deno.test("whether the proxy connects can be tried without a client", () =>
     await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /did not open a tunnel to .*403/);
   }));
 
-Deno.test("what goes wrong at the proxy is told as that, without its password", () =>
+Deno.test("a proxy failure is reported as such, without the proxy's password", () =>
   withCompany(({ ca }) => ({ AWS_CA_BUNDLE: ca }), async (network, bench) => {
     const told = async (proxy: string, message: RegExp) => {
       await withEnv({ HTTPS_PROXY: proxy.replace("//", "//user:geheim@") }, async () => {
@@ -163,7 +163,7 @@ Deno.test("what goes wrong at the proxy is told as that, without its password", 
     await told(network.proxy, /did not respond within 3 s/);
   }));
 
-Deno.test("a file without certificates, and one that is not there, is named with who named it", () =>
+Deno.test("the fault for an empty or missing CA file names the file and the setting that refers to it", () =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async ({ folder }, bench) => {
     await Deno.writeTextFile(join(folder, "empty.pem"), "nothing\n");
     await withEnv({ AWS_CA_BUNDLE: join(folder, "nosuchfile") }, async () => {
@@ -182,7 +182,7 @@ Deno.test("a file without certificates, and one that is not there, is named with
     });
   }));
 
-Deno.test("a store on this machine is asked straight although there is a proxy, with the company's CA", async () => {
+Deno.test("a store on localhost bypasses the proxy, but still uses the private CA", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-straight-" });
   const { cert, key } = await certificates(folder);
   const answer = () => new Response("text", { headers: { ETag: '"1"' } });
@@ -203,7 +203,7 @@ Deno.test("a store on this machine is asked straight although there is a proxy, 
   }
 });
 
-Deno.test("what is asked without a proxy: exceptions with and without port, and always this machine and the metadata service", () => {
+Deno.test("the proxy is bypassed for exceptions with and without a port, for localhost and for the metadata service", () => {
   const table: [exceptions: string, host: string, port: number, direct: boolean][] = [
     ["", "ec2.eu-west-1.amazonaws.com", 443, false],
     ["", "127.0.0.1", 443, true],

@@ -1,4 +1,4 @@
-/** The scripts for shells, in these shells. */
+/** Runs the shell completion scripts in the real shells. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -13,7 +13,7 @@ monitors: { web: {} }
 oops: this file is not valid
 `;
 
-/** The script with which a shell completes one line without a terminal; `words` are quoted for it. */
+/** For each shell, a script that completes one command line without a terminal. `words` are already quoted. */
 const SHELLS: Readonly<Record<string, (script: string, words: string, count: number) => string>> = {
   bash: (script, words, count) =>
     `source ${script}; COMP_WORDS=(baton ${words}); COMP_CWORD=${count}; _baton; printf '%s\\n' "\${COMPREPLY[@]}"`,
@@ -22,14 +22,17 @@ const SHELLS: Readonly<Record<string, (script: string, words: string, count: num
     `compdef() { :; }; _describe() { print -l -- "\${(@P)2}"; }; _files() { :; }; source ${script}; ` +
     `words=(baton ${words}); CURRENT=${count + 1}; _baton`,
   fish: (script, words) => `source ${script}; complete -C "baton ${words.replace('""', "")}"`,
-  // Without a word the cursor stands after the space.
+  // If the last word is empty, the cursor is after the space.
   powershell: (script, words) =>
     `. ${script}; $line = 'baton ${words.replace('""', "")}'; ` +
     "(TabExpansion2 $line $line.Length).CompletionMatches | ForEach-Object CompletionText",
 };
-/** The program of a shell, where it has another name. */
+/** The executable of a shell, where it differs from the shell's name. */
 const PROGRAMS: Readonly<Record<string, string>> = { powershell: "pwsh" };
-/** The functions that complete a file: these shells do it here, the others outside of these functions. */
+/**
+ * The shells whose completion function expands file names itself, with the expected result. The others leave it to the
+ * shell.
+ */
 const FILES: Readonly<Record<string, string>> = { fish: "cluster.yaml", powershell: "./cluster.yaml" };
 
 async function output(program: string, args: string[], env: Record<string, string>, cwd: string): Promise<string> {
@@ -51,13 +54,13 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
         const baton = join(folder, "baton");
         await Deno.writeTextFile(
           baton,
-          // The shells get an empty home. The runtime would download all packages again for it.
+          // The shells get an empty home directory, in which Deno would download all packages again.
           `#!/bin/sh\nHOME="${
             Deno.env.get("HOME")
           }" exec "${Deno.execPath()}" run -A -q --no-check "${ROOT}/main.ts" "$@"\n`,
         );
         await Deno.chmod(baton, 0o755);
-        // PowerShell reads only files with this ending.
+        // PowerShell requires this extension.
         const script = join(folder, "script.ps1");
         const env = { PATH: `${folder}:${Deno.env.get("PATH")}`, HOME: folder };
         await Deno.writeTextFile(script, await output(baton, ["completion", shell], env, folder));
@@ -80,7 +83,7 @@ for (const [shell, complete] of Object.entries(SHELLS)) {
   });
 }
 
-Deno.test("completion: another shell is refused with those that are known", async () => {
+Deno.test("completion: an unknown shell is rejected with the list of supported ones", async () => {
   const said: string[] = [];
   const { error } = console;
   console.error = (text: string) => void said.push(text);

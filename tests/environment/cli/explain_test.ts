@@ -1,4 +1,4 @@
-/** `baton explain` and `baton help TYPE` as an operator runs them, with what they print. */
+/** The output of `baton explain` and `baton help TYPE`. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -24,7 +24,7 @@ async function baton(...args: string[]): Promise<{ status: number; out: string; 
   }
 }
 
-Deno.test("explain lists every number, and explains each, also as a warning, without a cluster", async () => {
+Deno.test("explain lists and explains every numeric code and its warning variant, without a cluster", async () => {
   const list = await baton("explain");
   assert.equal(list.status, 0);
   for (const { code, title, meaning, causes } of CODES) {
@@ -42,7 +42,7 @@ Deno.test("explain lists every number, and explains each, also as a warning, wit
   }
 });
 
-Deno.test("explain says what a word of the journal means, and refuses a number that is nobody's", async () => {
+Deno.test("explain describes each journal code, and rejects an unknown numeric code", async () => {
   for (const [word, { meaning }] of Object.entries(REASONS)) {
     const { out } = await baton("explain", word);
     assert.ok(out.replace(/\s+/g, " ").startsWith(`${word}: ${meaning}`), out);
@@ -52,7 +52,7 @@ Deno.test("explain says what a word of the journal means, and refuses a number t
   assert.match(err, /137 is not a built-in code: .*a script's exit status/);
 });
 
-Deno.test("explain --json has the same, with the rows of the guide", async () => {
+Deno.test("explain --json has the same content, including the guide's rows", async () => {
   const one = JSON.parse((await baton("explain", "105", "--json")).out);
   assert.deepEqual([one.code, one.warning, one.causes.length > 5], [105, true, true]);
   assert.ok(one.guide.some(({ id }: { id: string }) => id === "az-5"));
@@ -61,7 +61,7 @@ Deno.test("explain --json has the same, with the rows of the guide", async () =>
   assert.equal(all.reasons["lease-lost"].meaning, REASONS["lease-lost"].meaning);
 });
 
-Deno.test("explain 5 has its causes under headings, and a number of one area has none", async () => {
+Deno.test("explain 5 groups its causes under headings, and a code with a single area has no headings", async () => {
   const { out } = await baton("explain", "5");
   const at = [
     "Requests to AWS:",
@@ -74,7 +74,7 @@ Deno.test("explain 5 has its causes under headings, and a number of one area has
   assert.ok(!(await baton("explain", "40")).out.includes("This server:"));
 });
 
-Deno.test("explain without an agent: the file says what a name is, and what is nothing is called that", async () => {
+Deno.test("explain without an agent looks a name up in the configuration, and reports an unknown name", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const file = join(dir, "cluster.yaml");
@@ -162,7 +162,7 @@ Deno.test("help TYPE has the description, the kind and every option of each buil
   }
 });
 
-Deno.test("help TYPE knows the drop-ins beside the file, and the nearest of what it does not know", async () => {
+Deno.test("help TYPE knows the drop-ins next to cluster.yaml, and suggests the closest match for an unknown type", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await Deno.mkdir(join(dir, "plugins"));
@@ -184,7 +184,7 @@ Deno.test("help TYPE knows the drop-ins beside the file, and the nearest of what
   assert.match(err, /there is no command or type aws-vop; did you mean aws-vip\?/);
 });
 
-Deno.test("no type is called as a command is, so help is clear", () => {
+Deno.test("no type has the name of a command, so help is unambiguous", () => {
   const commands = new Set(COMMANDS.map(({ name }) => name));
   assert.deepEqual(typeNames().filter((type) => commands.has(type)), []);
 });

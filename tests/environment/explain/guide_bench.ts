@@ -1,12 +1,12 @@
 /**
- * A real agent with the real types on a simulated machine, against the sandbox's EC2 and metadata service; and what
- * `baton explain` and `baton status` say of it.
+ * Runs a real agent with the built-in types on a simulated machine, against the sandbox's EC2 and metadata service.
+ * Tests read the output of `baton explain` and `baton status` from it.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-// Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
+// Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../../core/aws/sdk.ts";
 import { Agent } from "../../../core/agent/agent.ts";
 import type { Status } from "../../../core/cli/agent_client.ts";
@@ -31,12 +31,12 @@ import { setEnv } from "../variables.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const SELF = "server1";
-/** Nothing here takes that long. In milliseconds. */
+/** Far longer than any wait should take. */
 const PATIENCE_MS = 120_000;
 
 /** A machine without a real dead man's switch, whose interfaces a test may change. */
 export class Machine extends SimulatedOs {
-  /** Changes the interfaces, given the present ones. */
+  /** A hook that replaces the list of network interfaces. */
   see: (nics: Nic[], signal: AbortSignal) => Nic[] | Promise<Nic[]> = (nics) => nics;
 
   override async nics(signal: AbortSignal): Promise<Nic[]> {
@@ -48,7 +48,7 @@ export class Machine extends SimulatedOs {
   }
 }
 
-/** The things that a test sees and changes. */
+/** What a test can inspect and change. */
 export interface GuideBench {
   sandbox: Sandbox;
   machine: Machine;
@@ -56,12 +56,12 @@ export interface GuideBench {
   /** The text of `baton explain NAME`. */
   explain(name: string): string;
   explanation(name: string): Explanation;
-  /** Waits until both `baton status` and `baton explain NAME` have it; resolves with the text of the latter. */
+  /** Waits until both `baton status` and `baton explain NAME` show `message`. Resolves with the latter's text. */
   shows(name: string, message: RegExp): Promise<string>;
   until(what: string, met: () => boolean): Promise<void>;
 }
 
-/** The files of a test. */
+/** The configuration of a test. */
 export interface GuideSetting {
   topology: Topology;
   /** Groups and monitors. */
@@ -99,7 +99,7 @@ monitors: { awsazw1: { type: aws-az, zone: ${zone}, interval: 300ms, timeout: 2s
 }
 
 function group(name: string, options: string, monitor: string): string {
-  // Recovery would repair at once what the monitor is to show.
+  // Recovery is off, because it would repair the fault before the test sees it.
   const settings = `interval: 300ms, timeout: 2s, retries: 0, recovery: { reactivations: 0, failovers: 0 }${monitor}`;
   return `groups:
   failover1:

@@ -1,4 +1,4 @@
-/** Chapter 7 of the guide: each symptom is provoked, and read where an operator would read it. */
+/** Provokes each row of the troubleshooting table in chapter 7 of docs/guide.md, and checks what an operator sees. */
 import assert from "node:assert/strict";
 import { meaningOf } from "../../../core/explain/codes.ts";
 import { GUIDE_ROWS } from "../../../core/explain/entry.ts";
@@ -6,7 +6,7 @@ import { failuresIn } from "../../../core/explain/facts.ts";
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 import { az, eip, type GuideBench, type GuideSetting, onGuide, vip } from "./guide_bench.ts";
 
-/** One way to provoke a row, and what has to be read then. */
+/** One way to provoke a row, and the expected output. */
 interface Case {
   setting: GuideSetting;
   /** Once the agent runs. */
@@ -207,7 +207,7 @@ const CASES: Readonly<Record<string, readonly Case[]>> = {
       remedy: /attach a role to the instance/,
     },
     {
-      // What could not be found out is an error only where cluster.yaml says so.
+      // An inconclusive check counts as an error only if cluster.yaml says so.
       setting: {
         ...az("ap-northeast-1a", ", recovery: { onUnknown: recover }"),
         prepare: denied("UnauthorizedOperation"),
@@ -260,7 +260,7 @@ for (const [id, cases] of Object.entries(CASES)) {
   }
 }
 
-Deno.test("guide, chapter 7, python and eip-99: what is AWS's needs no program at all", () =>
+Deno.test("guide, chapter 7, python and eip-99: AWS calls need no external program", () =>
   onGuide({ ...eip(), env: { PATH: NO_PROGRAMS } }, async (bench) => {
     await online(bench);
     await bench.until("its monitor is normal", () => bench.status().view.monitors[0]?.status === "normal");
@@ -273,7 +273,7 @@ Deno.test("guide, chapter 7, language: a role works whatever the language of the
     assert.match(bench.explain("awsazw1"), /State: normal on server1/);
   }));
 
-Deno.test("guide, chapter 7, installer: there is none, and one program for every language", async () => {
+Deno.test("guide, chapter 7, installer: there is none, and one executable serves every language", async () => {
   const main = new URL("../../../main.ts", import.meta.url).pathname;
   const { code, stdout } = await new Deno.Command(Deno.execPath(), {
     args: ["run", "-A", "-q", main, "version"],

@@ -1,13 +1,13 @@
-/** Attempts of drop-ins to exceed their permissions: programs, the agent's thread, memory, logs. */
+/** Drop-ins can't exceed their limits: allowed programs, time on the agent's thread, memory and log volume. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
 import { DropInAgent, eventually, latenessDuring } from "../../e2e/drop_in_agent.ts";
 
-/** A heartbeat that is later than that is one too late, in milliseconds. */
+/** The longest acceptable delay of a heartbeat. */
 const LATE_MS = 50;
-/** Others use this machine too: what was late once because of them is not late again. */
+/** Other load on the machine can delay one attempt, but is unlikely to delay all of them. */
 const ATTEMPTS = 3;
 
 /** A check with this body. */
@@ -18,7 +18,7 @@ const monitor = (body: string, options = "{}", before = "") =>
 
 const FINE = monitor("return { status: 'normal', message: 'fine' };");
 
-Deno.test("a program that is allowed stays that program, whatever environment it is given", async () => {
+Deno.test("a drop-in can't use environment variables to turn an allowed program into another one", async () => {
   const source = monitor(
     `
     const { folder, exec, options } = context;
@@ -42,7 +42,7 @@ Deno.test("a program that is allowed stays that program, whatever environment it
   });
 });
 
-Deno.test("many questions about the machine at once cost no heartbeat", async () => {
+Deno.test("many concurrent queries about the machine delay no heartbeat", async () => {
   const source = monitor(`
     const ask = () => context.os.nics(context.signal);
     await Promise.all(Array.from({ length: 60 }, ask));
@@ -97,7 +97,7 @@ Deno.test("a check changes neither the machine nor EC2", async () => {
 });
 
 Deno.test({
-  name: "when memory runs out, a check ends before the agent; what decides over a group does not",
+  name: "the OOM killer prefers a monitor's host process to the agent, but not a tie-breaker's",
   ignore: Deno.build.os !== "linux",
   fn: async () => {
     const device = `export default { kind: "quorum", vote: "weak", description: "Answers.", options: {},
@@ -114,7 +114,7 @@ Deno.test({
   },
 });
 
-Deno.test("a regular expression that never ends costs its drop-in, and no heartbeat", async () => {
+Deno.test("a regular expression that never ends kills its drop-in, and delays no heartbeat", async () => {
   const source = monitor(
     "return { status: 'normal', message: 'fine' };",
     `{ name: { type: "string", description: "x", pattern: { test: /^(a+)+$/, expected: "some a" } },
@@ -136,7 +136,7 @@ Deno.test("a regular expression that never ends costs its drop-in, and no heartb
   assert.ok(latenessMs <= LATE_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
 });
 
-Deno.test("drop-ins that are only looked at leave no process, and have the same limits", async () => {
+Deno.test("drop-ins that are only inspected leave no process, and have the same limits", async () => {
   const bomb = `const kept = []; for (let i = 0; i < 100; i++) {
     kept.push(new Uint8Array(8e6).fill(1)); await new Promise((r) => setTimeout(r, 20)); }
     ${FINE}`;
@@ -156,7 +156,7 @@ Deno.test("drop-ins that are only looked at leave no process, and have the same 
   });
 });
 
-Deno.test("drop-ins keep their own folders, whatever the folder they lie in is called", async () => {
+Deno.test("drop-ins keep their own directories, whatever their parent directory is called", async () => {
   const keeps = monitor("await context.state.set(1); return { status: 'normal', message: 'kept' };");
   await DropInAgent.with({}, async (agent) => {
     const dir = join(agent.folder, "stand alone plugins");
@@ -175,7 +175,7 @@ Deno.test("drop-ins keep their own folders, whatever the folder they lie in is c
   });
 });
 
-Deno.test("a flood of log lines becomes a few, and a count", async () => {
+Deno.test("a flood of log lines is reduced to a few lines and a count", async () => {
   const source = monitor(`
     for (let i = 0; i < 60; i++) {
       for (let j = 0; j < 10; j++) context.log.info("line");

@@ -1,4 +1,4 @@
-/** The manual pages, as the formatter of manual pages reads them. */
+/** Renders the manual pages with the real formatter. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS, TASKS } from "../../../core/app/commands.ts";

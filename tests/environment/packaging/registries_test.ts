@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { withEnv } from "../variables.ts";
 import { cached, sha256Of } from "../../../packaging/registries.ts";
 
-/** A stand-in for the npm client, first on the PATH: it "downloads" the archive that lies ready, or fails. */
+/** Puts a fake npm client first on the PATH. It "downloads" a prepared archive, or fails. */
 async function withNpm(script: string, work: (folder: string, sha256: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-npm-" });
   try {
@@ -25,7 +25,7 @@ async function withNpm(script: string, work: (folder: string, sha256: string) =>
 const FROM = { spec: "tool@1.2.3", path: "package/tool" };
 const FILE = { name: "tool", sha256: createHash("sha256").update("the tool").digest("hex") };
 
-Deno.test("a file is taken out of the expected package and of no other, and again if the cache is damaged", () =>
+Deno.test("a file is extracted only from the expected package, and again if the cache is corrupt", () =>
   withNpm("cp READY tool-1.2.3.tgz", async (_, sha256) => {
     const said: string[] = [];
     const get = (from = {}, file = {}) =>
@@ -39,7 +39,7 @@ Deno.test("a file is taken out of the expected package and of no other, and agai
     await assert.rejects(get({ path: "package/gone" }), /package\/gone" failed/);
   }));
 
-Deno.test("what npm says when it fails is passed on", () =>
+Deno.test("npm's error output is passed on", () =>
   withNpm(
     "echo E404 not in the registry >&2; exit 1",
     (_, sha256) =>

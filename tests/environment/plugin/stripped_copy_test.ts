@@ -5,7 +5,9 @@ import { importsTypeScript, stripTypes } from "../../../core/plugin/strip_types.
 import { importedFiles, importStripped } from "../../../core/plugin/stripped_copy.ts";
 import { withEnv } from "../variables.ts";
 
-/** Writes files, imports the first as a runtime without TypeScript has to, and removes all. */
+/**
+ * Writes the files, imports the first through a type-stripped copy (for runtimes without TypeScript), and cleans up.
+ */
 async function load(files: Record<string, string>): Promise<{ module: Record<string, unknown>; folder: string }> {
   const folder = await Deno.makeTempDir({ prefix: "baton-strip-" });
   try {
@@ -24,14 +26,14 @@ async function load(files: Record<string, string>): Promise<{ module: Record<str
   }
 }
 
-Deno.test("only compiled programs before Deno 2.8.2 need it", () => {
+Deno.test("only compiled executables before Deno 2.8.2 need type stripping", () => {
   const needed = ["2.4.2", "2.7.14", "2.8.1", "1.99.99"].filter((version) => !importsTypeScript(true, version));
   assert.deepEqual(needed, ["2.4.2", "2.7.14", "2.8.1", "1.99.99"]);
   for (const version of ["2.8.2", "2.9.6", "2.10.0", "3.0.0", "2.9.0+abc"]) assert.ok(importsTypeScript(true, version));
   assert.ok(importsTypeScript(false, "2.4.2"));
 });
 
-Deno.test("files import one another, in a circle too, modules of Node and JSON", async () => {
+Deno.test("files can import each other (even cyclically), Node modules and JSON", async () => {
   const { module } = await load({
     "plugins/a.ts": `import { join } from "node:path";
 import type { Missing } from "./never_written.ts";
@@ -50,7 +52,7 @@ export default [join("x", "y"), b(), up satisfies string, data.n, (await import(
   assert.deepEqual([path, b(), up, n, late], [join("x", "y"), 1, "up", 5, 7]);
 });
 
-Deno.test("JavaScript may import TypeScript, and each finds what lies beside it", async () => {
+Deno.test("JavaScript can import TypeScript, and each finds the files next to it", async () => {
   const { module, folder } = await load({
     "a.js": `import { where } from "./b.ts";\nexport default [import.meta.url, import.meta.filename, where];\n`,
     "b.ts": "export const where: string | undefined = import.meta.dirname;\n",
@@ -109,7 +111,7 @@ const places: [string, Record<string, string>, RegExp][] = [
 ];
 
 for (const [what, files, message] of places) {
-  Deno.test(`the place is that in the original: ${what}`, async () => {
+  Deno.test(`the reported position refers to the original file: ${what}`, async () => {
     await assert.rejects(load(files), (error: Error) => {
       assert.match(error.message, message);
       assert.doesNotMatch(error.message + error.stack, /baton-dropin-/);
@@ -126,7 +128,7 @@ Deno.test("stripping keeps every line and column", async () => {
   for (const word of ["function", "return", "a.a"]) assert.equal(code.indexOf(word), source.indexOf(word));
 });
 
-Deno.test("nothing stays behind, and an import of a whole project is refused", async () => {
+Deno.test("no temporary files remain, and an import of a whole project is refused", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-strip-tmp-" });
   const files = { "a.ts": "export default 1 as number;", "b.ts": "export default = 1;" };
   const many = Array.from({ length: 201 }, (_, at) => [`m${at}.ts`, `export * from "./m${at + 1}.ts";`]);
@@ -143,7 +145,7 @@ Deno.test("nothing stays behind, and an import of a whole project is refused", a
 });
 
 Deno.test({
-  name: "what a drop-in imports is known without its host, and a pipe among it keeps nobody waiting",
+  name: "a drop-in's imports are found without its host process, and a pipe among them does not block",
   ignore: Deno.build.os === "windows",
   fn: async () => {
     const folder = await Deno.makeTempDir({ prefix: "baton-strip-" });

@@ -1,4 +1,4 @@
-/** The findings of a preflight in a cluster with an Elastic IP, on the machine, and in the credentials. */
+/** What preflight finds in a cluster with an Elastic IP, on the machine, and in the credentials. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertFound, type Break, notWell, onBench } from "../../integration/preflight/bench.ts";
@@ -12,7 +12,7 @@ function finds(
     onBench("eip", broken, async (bench) => assertFound(await bench.run(), ...wanted)));
 }
 
-Deno.test("preflight of the guide's cluster with an Elastic IP has nothing to say, and moves nothing", () =>
+Deno.test("preflight of the guide's cluster with an Elastic IP finds no problem, and moves nothing", () =>
   onBench("eip", {}, async ({ sandbox, run }) => {
     const before = structuredClone(sandbox.region);
     assert.deepEqual(notWell(await run()), []);
@@ -27,7 +27,7 @@ finds("an allocation that does not exist", {
   file: [["eipalloc-1234abcd", "eipalloc-99999999"]],
 }, ["error", 5, "awseip1", /allocation ID 'eipalloc-99999999' does not exist.*correct 'eipalloc-99999999'/]);
 
-finds("a standby that has no way to EC2 without the Elastic IP", {
+finds("a standby that can't reach EC2 without the Elastic IP", {
   world: ({ sandbox }) => {
     delete sandbox.region.networkInterfaces.find(({ id }) => id === "eni-3c8a1e5f")!.publicIp;
   },
@@ -51,7 +51,7 @@ finds("that the Elastic IP may not be moved", {
   allow: ["ec2:Describe*", "ec2:StopInstances", "ec2:DisassociateAddress"],
 }, ["error", 5, "awseip1", /allow the action ec2:AssociateAddress/]);
 
-finds("that the Elastic IP may not be taken off", {
+finds("that the Elastic IP may not be disassociated", {
   allow: ["ec2:Describe*", "ec2:StopInstances", "ec2:AssociateAddress"],
 }, ["error", 5, "awseip1", /allow the action ec2:DisassociateAddress/]);
 
@@ -99,11 +99,11 @@ finds("a key that is missing", {
   world: ({ folder }) => Deno.remove(join(folder, "baton.key")),
 }, ["error", 306, "key FOLDER/baton.key", /does not exist; create one with `baton key/]);
 
-finds("a state folder that can't be one", {
+finds("a state directory that is a file", {
   world: ({ folder }) => Deno.writeTextFile(join(folder, "state"), ""),
 }, ["error", 308, "state FOLDER/state", /is not writable.*set `state` in cluster\.yaml/]);
 
-Deno.test("preflight says no secret", () =>
+Deno.test("preflight prints no secret", () =>
   onBench(
     "eip",
     { env: { AWS_ACCESS_KEY_ID: "AKIAIOSFODNN7EXAMPLE", AWS_SECRET_ACCESS_KEY: "kept-for-itself" } },
@@ -116,7 +116,7 @@ Deno.test("preflight says no secret", () =>
     },
   ));
 
-Deno.test("preflight shows the way to AWS that is used, and finds a proxy and certificates that are not there", async () => {
+Deno.test("preflight shows how AWS is reached, and finds a missing proxy and missing certificates", async () => {
   const way = async (env: Record<string, string>, file: [string, string][] = []) => {
     let said = "";
     await onBench("eip", { env: { ...NO_WAY, ...env }, file }, async ({ run }) => {
@@ -142,7 +142,7 @@ Deno.test("preflight shows the way to AWS that is used, and finds a proxy and ce
     await way(proxied, named),
     /^error 5 the CA file .*\/ca\.pem \(set in aws\.caBundle\) can't be read/,
   );
-  // The endpoint is one that has to be asked by the proxy, and there is no such proxy.
+  // This endpoint must be reached through the proxy, which does not exist.
   await onBench("eip", {
     env: { ...NO_WAY, HTTPS_PROXY: "http://127.0.0.1:1", AWS_ENDPOINT_URL_EC2: "https://ec2.aws.test" },
   }, async ({ run }) => {

@@ -1,4 +1,4 @@
-/** The I/O of a resource's real processes. */
+/** Samples the I/O and CPU activity of a resource's real processes. */
 import assert from "node:assert/strict";
 import { sampleService } from "../../../core/agent/monitors/activity.ts";
 import { MARK_VARIABLE, marked, RESOURCE_VARIABLE } from "../../../core/os/marked_processes.ts";

@@ -1,4 +1,4 @@
-/** An agent that starts finds out whether a frozen group runs, and does not guess. */
+/** A starting agent verifies whether a frozen group is still running, instead of guessing. */
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { inspect } from "../../../core/agent/groups/group_startup.ts";
@@ -18,10 +18,10 @@ function groupOf(): GroupConfig {
   return { name: "web", servers: ["server1"], resources: [{ ...common, name: "vip1", type: "vip", options }] } as never;
 }
 
-/** Inspects a group that is frozen with a monitor that gives these verdicts, the last one for ever. */
+/** Inspects a frozen group whose monitor returns these verdicts in turn, repeating the last one. */
 const inspected = (...verdicts: Verdict[]) => inspectedUntil(Infinity, verdicts);
 
-/** The same, and somebody thaws the group at the look `thaw`. */
+/** Like `inspected`, but the group is thawed at check number `thaw`. */
 async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
   const told: string[] = [];
   let looks = 0;
@@ -41,17 +41,17 @@ async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
   return { failure, looks, told };
 }
 
-Deno.test("adoption: a resource that is seen runs; one that can't be seen is looked at again", async () => {
+Deno.test("adoption: a resource that passes its check is running; an inconclusive check is repeated", async () => {
   assert.deepEqual(await inspected(normal), { failure: undefined, looks: 1, told: [] });
   assert.deepEqual(await inspected(silent, gone, silent, normal), { failure: undefined, looks: 4, told: [] });
 });
 
-Deno.test("adoption: a resource is missing when several looks in a row say so", async () => {
+Deno.test("adoption: a resource counts as missing after several consecutive failed checks", async () => {
   const { failure, looks } = await inspected(silent, gone);
   assert.deepEqual([failure, looks], [{ code: 5, message: "vip1: it is gone" }, 4]);
 });
 
-Deno.test("adoption: once the group is thawed, a resource that nobody can see counts as missing after some looks", async () => {
+Deno.test("adoption: once the group is thawed, a resource counts as missing after some inconclusive checks", async () => {
   const failure = {
     code: 6,
     message: `The resource "vip1" may still be running, but Baton can't verify that and assumes ` +

@@ -18,7 +18,7 @@ import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 const KEY = new TextEncoder().encode("k".repeat(64));
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
 
-/** A machine that may know its instance, and writes down its power actions. */
+/** A machine that can have an EC2 instance ID, and records its power actions. */
 class Instance extends Machine {
   readonly powered: string[] = [];
 
@@ -31,7 +31,7 @@ class Instance extends Machine {
   }
 }
 
-/** The files of one server, and its agent. */
+/** Writes one server's files and starts its agent. */
 async function startAgent(dir: string, server: string, yaml: string, instance?: string) {
   const home = join(dir, server);
   await Deno.mkdir(home, { recursive: true });
@@ -51,7 +51,7 @@ async function startAgent(dir: string, server: string, yaml: string, instance?: 
   return { agent, os, home, group };
 }
 
-/** A cluster whose group is a pair of scripts that write down what they do. `stop` may be made to fail by a file. */
+/** A cluster whose group is a pair of scripts that log their calls. A marker file makes `stop` fail. */
 function yamlOf(dir: string, ports: readonly number[], more = ""): string {
   const script = (verb: string) =>
     JSON.stringify([
@@ -81,7 +81,7 @@ ${more}`;
 
 const linesOf = async (dir: string) => (await Deno.readTextFile(join(dir, "log"))).trim().split("\n");
 
-Deno.test("two agents elect one carrier, the carrier leaves in order, the other takes over, and both end well", () =>
+Deno.test("two agents elect one active server, it leaves gracefully, the other takes over, and both exit cleanly", () =>
   withAgents(async (dir) => {
     using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const accepting = (async () => {
@@ -121,7 +121,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 
     await eventually("server2 is online", () => two.group().status === "online");
-    // In order: it did not have to wait for the silence of the other.
+    // A graceful handover: the standby did not have to wait for the detection time.
     const trace = two.agent.view().reasons.map(({ code }) => code);
     assert.equal(trace.findLast((code) => code === "peer-left" || code === "peer-silent"), "peer-left");
     two.agent.request({ op: "leave", by: "test" });
@@ -177,7 +177,7 @@ Deno.test("one dead tie-breaker of two is a warning, and is shown, while the oth
     }
   }));
 
-Deno.test("a server that comes back remembers, and a group that an operator stopped stays stopped", () =>
+Deno.test("a restarted server keeps its state, and a group that an operator stopped stays stopped", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const first = await startAgent(dir, "server1", yaml);
@@ -199,7 +199,7 @@ Deno.test("a server that comes back remembers, and a group that an operator stop
     assert.equal((await second.agent.ended).status, 0);
   }));
 
-Deno.test("a torn state file is in the journal by name", () =>
+Deno.test("the journal names a torn state file", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     await Deno.mkdir(join(dir, "server1", "state"), { recursive: true });
@@ -212,7 +212,7 @@ Deno.test("a torn state file is in the journal by name", () =>
     await agent.ended;
   }));
 
-Deno.test("an agent on a machine that was made from the image of another has no memory of votes, and says whose it found", () =>
+Deno.test("an agent on a machine cloned from another's image discards the saved votes, and names their origin", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const said = async (instance: string) => {
@@ -244,7 +244,7 @@ Deno.test("an agent that can't bind its interconnect does not start and holds no
     assert.equal((await agent.ended).status, 0);
   }));
 
-Deno.test("a second agent with the same state folder is refused and does not disturb the first", () =>
+Deno.test("a second agent with the same state directory is refused and does not disturb the first", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const { agent, group } = await startAgent(dir, "server1", yaml);
@@ -255,7 +255,7 @@ Deno.test("a second agent with the same state folder is refused and does not dis
     assert.equal((await agent.ended).status, 0);
   }));
 
-Deno.test("a final action that ends the agent has an exit status of its own, with everything down and also with something left", () =>
+Deno.test("a final action that stops the agent has its own exit status, whether or not all resources have stopped", () =>
   withAgents(async (dir) => {
     const never =
       "monitors: { never: { type: tcp, host: 127.0.0.1, port: 1, interval: 200ms, timeout: 100ms, retries: 0, " +
@@ -277,12 +277,12 @@ Deno.test("a final action that ends the agent has an exit status of its own, wit
     assert.deepEqual(os.powered, []);
   }));
 
-Deno.test("a file that a running agent can't take up ends it in order, to be started again", () =>
+Deno.test("a configuration that a running agent can't load makes it exit gracefully, to be restarted", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
     const { agent, os, group } = await startAgent(dir, "server1", yaml);
     await eventually("online", () => group().status === "online");
-    // With nothing up there is nothing to move first.
+    // No group is running, so none has to be moved first.
     agent.request({ op: "stop", group: "failover1", by: "test" });
     await eventually("offline", () => group().status === "offline");
     const text = yaml.replace("emergencyStop: stop-service", "emergencyStop: shutdown");
@@ -292,7 +292,7 @@ Deno.test("a file that a running agent can't take up ends it in order, to be sta
     assert.deepEqual([status, again, os.armed], [0, true, 0]);
   }));
 
-Deno.test("when a power action is an hour old the agent that runs may take one again, and says so", () =>
+Deno.test("once a power action is an hour old, the running agent may take another, and reports that", () =>
   withAgents(async (dir) => {
     const state = join(dir, "server1", "state");
     await Deno.mkdir(state, { recursive: true, mode: 0o700 });
@@ -309,7 +309,7 @@ Deno.test("when a power action is an hour old the agent that runs may take one a
     assert.equal((await agent.ended).status, 0);
   }));
 
-Deno.test("an agent that is abandoned ends at once and leaves the switch of what is up armed", () =>
+Deno.test("an abandoned agent ends at once and leaves the switch of a running group armed", () =>
   withAgents(async (dir) => {
     const { agent, os, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
     await eventually("online", () => group().status === "online");
@@ -319,7 +319,7 @@ Deno.test("an agent that is abandoned ends at once and leaves the switch of what
     assert.ok(!(await linesOf(dir)).includes("stop server1 stop"));
   }));
 
-Deno.test("an agent whose disk takes no state ends with status 1 and says why", () =>
+Deno.test("an agent that can't persist its state exits with status 1 and reports why", () =>
   withAgents(async (dir) => {
     const { agent, os, home, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
     await eventually("online", () => group().status === "online");
@@ -330,11 +330,11 @@ Deno.test("an agent whose disk takes no state ends with status 1 and says why", 
     assert.equal(ended.status, 1);
     assert.match(ended.reason, /^the agent can't persist its state: /);
     assert.ok(agent.view().reasons.some(({ text }) => /It can't vote without persisting its votes/.test(text)));
-    // What takes a group down does not wait for the disk; where the agent ended before it was through, the switch goes on.
+    // Stopping a group does not wait for the disk. If the agent exited before the stop was done, the switch takes over.
     assert.ok((await linesOf(dir)).includes("stop server1 stop") || os.armed === 1);
   }));
 
-Deno.test("a watchdog is fed while a group is up, left to its reset when the agent is abandoned, stopped in order", () =>
+Deno.test("the watchdog is fed while a group is up, left to reset when the agent is abandoned, and stopped on a graceful exit", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1)).replace("{ detection: 6s }", "fast\nwatchdog: { timeout: 1s }");
     const home = join(dir, "server1");

@@ -24,7 +24,7 @@ function bench(everyMs = 0) {
   };
 }
 
-Deno.test("check leftover processes: what checks leave behind is told once, and again when it has doubled", async () => {
+Deno.test("check leftover processes: they are reported once, and again when their number has doubled", async () => {
   const { found, noted, leftovers } = bench();
   await leftovers.look(never);
   assert.equal(noted.length, 0);
@@ -40,7 +40,7 @@ Deno.test("check leftover processes: what checks leave behind is told once, and 
   assert.deepEqual(noted[1], warning({ ...facts, count: 8, processes }));
 });
 
-Deno.test("check leftover processes: it looks seldom, and a machine that shows no processes holds up nothing", async () => {
+Deno.test("check leftover processes: scans are rare, and a machine that can't list processes blocks nothing", async () => {
   const { found, leftovers } = bench(60_000);
   await leftovers.look(never);
   await leftovers.look(never);

@@ -1,4 +1,6 @@
-/** The reports of the agent to the engine about a copy, in which order, and how it lets writes go on. */
+/**
+ * What the agent reports to the engine about a mirror's local replica, in which order, and how it resumes held writes.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { CopyRunner } from "../../../core/features/mirror/copy_runner.ts";
@@ -9,14 +11,14 @@ import type { PluginContext } from "../../../core/plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../../core/plugin/mirrored.ts";
 import { dataRecord } from "../../../core/agent/schemas.ts";
 
-/** A mirror that a test plays, and everything that the engine has heard of it. */
+/** A fake mirror, and all reports that the engine has received about it. */
 class Played implements AsyncDisposable {
   seen: CopyLook = { volume: "vol1", state: "up-to-date", together: ["server2"], frozen: false };
-  /** Runs during each look, after the state was read. */
+  /** Runs during each poll, after the state was read. */
   during: () => Promise<void> = () => Promise.resolve();
-  /** Runs while the mirror is told to go on. */
+  /** Runs while the mirror is resuming writes. */
   whileResuming: () => Promise<void> = () => Promise.resolve();
-  /** The effect of an order to mark the copy as old. */
+  /** The effect of a command to mark the replica as outdated. */
   outdated: Partial<CopyLook> = {};
   readonly calls: string[] = [];
   readonly heard: Copy[] = [];
@@ -65,7 +67,7 @@ class Played implements AsyncDisposable {
     return played;
   }
 
-  /** Changes what the mirror sees, and lets the agent look, as the program of the mirror does. */
+  /** Changes the mirror's state and triggers a poll, as the mirror's DRBD handler does. */
   async see(changed: Partial<CopyLook>): Promise<void> {
     this.seen = { ...this.seen, ...changed };
     await Deno.writeTextFile(join(this.folder, "news"), "");
@@ -90,7 +92,7 @@ class Played implements AsyncDisposable {
   }
 }
 
-Deno.test("copy: changes are told once, the first state at the start", async () => {
+Deno.test("replica: the initial state and each change are reported once", async () => {
   await using mirror = await Played.start();
   assert.deepEqual(mirror.heard, [{ volume: "vol1", state: "up-to-date", together: ["server2"] }]);
   await mirror.see({ state: "diskless", together: [] });
@@ -99,7 +101,7 @@ Deno.test("copy: changes are told once, the first state at the start", async () 
   assert.deepEqual(mirror.calls, ["bringUp"]);
 });
 
-Deno.test("copy: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
+Deno.test("replica: the mirror is brought up as soon as self-fencing has stopped its group", async () => {
   await using mirror = await Played.start();
   await mirror.until(() => mirror.calls.length === 1);
   await new Promise((resolve) => setTimeout(resolve, 0));
@@ -108,11 +110,11 @@ Deno.test("copy: the mirror is brought up as soon as self-fencing has stopped it
   assert.deepEqual(mirror.calls, ["bringUp", "bringUp"]);
 });
 
-Deno.test("copy: a look that began before the mirror held back writes is thrown away", async () => {
+Deno.test("replica: a poll that began before the mirror held back writes is discarded", async () => {
   await using mirror = await Played.start();
   await mirror.see({ together: [] });
   await mirror.until(() => mirror.heard.length === 2);
-  // The next look sees both copies, and the other one is lost before that look is over.
+  // The next poll sees both replicas, but the other one is lost before that poll finishes.
   mirror.during = async () => {
     mirror.during = () => Promise.resolve();
     mirror.seen = { ...mirror.seen, together: [], frozen: true };
@@ -125,7 +127,7 @@ Deno.test("copy: a look that began before the mirror held back writes is thrown 
   assert.deepEqual(seen, { volume: "vol1", state: "up-to-date", together: [], held: 1 });
 });
 
-Deno.test("copy: an order lets writes go on only for the loss that it names", async () => {
+Deno.test("replica: a command resumes writes only for the replica loss that it names", async () => {
   await using mirror = await Played.start();
   await mirror.see({ together: [], frozen: true });
   await mirror.until(() => mirror.heard.at(-1)?.held === 1);
@@ -133,7 +135,7 @@ Deno.test("copy: an order lets writes go on only for the loss that it names", as
   await mirror.until(() => mirror.heard.at(-1)?.held === 2);
   await mirror.runner.resumeWrites(1, mirror.signal);
   assert.ok(!mirror.calls.includes("resumeWrites"));
-  // The program ends without having seen the answer, so the mirror is told itself.
+  // The handler exits without having seen the answer, so the agent resumes the mirror directly.
   const resumed = mirror.runner.resumeWrites(2, mirror.signal);
   await Deno.remove(join(mirror.folder, "asked.later"));
   await resumed;
@@ -141,7 +143,7 @@ Deno.test("copy: an order lets writes go on only for the loss that it names", as
   assert.equal(mirror.heard.at(-1)?.held, undefined);
 });
 
-Deno.test("copy: the engine hears again of a copy that was not marked as old when it should", async () => {
+Deno.test("replica: a replica that could not be marked as outdated is reported to the engine again", async () => {
   await using mirror = await Played.start();
   const alone = { volume: "vol1", state: "up-to-date", together: [] } as const;
   await mirror.see({ together: [] });
@@ -155,7 +157,7 @@ Deno.test("copy: the engine hears again of a copy that was not marked as old whe
   assert.deepEqual(mirror.heard.slice(3), [{ ...alone, state: "outdated" }]);
 });
 
-Deno.test("copy: nobody looks while the mirror is told to go on, so a loss at that moment is a new one", async () => {
+Deno.test("replica: no poll runs while writes are resumed, so a loss at that moment counts as a new one", async () => {
   await using mirror = await Played.start();
   await mirror.see({ together: [], frozen: true });
   await mirror.until(() => mirror.heard.at(-1)?.held === 1);
@@ -163,7 +165,7 @@ Deno.test("copy: nobody looks while the mirror is told to go on, so a loss at th
   mirror.whileResuming = async () => {
     mirror.during = () => Promise.resolve(void looks++);
     await mirror.see({});
-    // Long enough for a look that does not wait.
+    // Long enough for a poll that wrongly does not wait.
     await new Promise((resolve) => setTimeout(resolve, 200));
     assert.equal(looks, 0);
   };
@@ -172,7 +174,7 @@ Deno.test("copy: nobody looks while the mirror is told to go on, so a loss at th
   assert.equal(mirror.heard.at(-1)?.held, undefined);
 });
 
-Deno.test("copy: the look after an order has ended before another one begins", async () => {
+Deno.test("replica: the poll after a command finishes before another one begins", async () => {
   await using mirror = await Played.start();
   await mirror.see({ together: [], frozen: true });
   await mirror.until(() => mirror.heard.at(-1)?.held === 1);
@@ -186,7 +188,7 @@ Deno.test("copy: the look after an order has ended before another one begins", a
   await mirror.runner.resumeWrites(1, mirror.signal);
 });
 
-Deno.test("copy: a first look that fails tells no copy without a name, which no other server would read", async () => {
+Deno.test("replica: a failed first poll reports no unnamed replica, which other servers could not parse", async () => {
   let looks = 0;
   await using mirror = await Played.start(() =>
     looks++ === 0 ? Promise.reject(new Error("too busy")) : Promise.resolve()

@@ -9,7 +9,7 @@ import { timerTest } from "../../unit/fake_clock.ts";
 const TIMING = { pauseMs: 90, stopMs: 1_000 };
 const signal = new AbortController().signal;
 
-/** A guard on a fake machine, with a lease that lasts as long as `lease.leftMs` says. */
+/** A group's dead man's switch on a fake machine. `lease.leftMs` is the remaining lease. */
 function guarded(os = new FakeOs(), told: Happening[] = [], timing = TIMING) {
   const lease = { leftMs: 500 };
   const contexts = new Contexts(
@@ -24,7 +24,7 @@ function guarded(os = new FakeOs(), told: Happening[] = [], timing = TIMING) {
   return { os, lease, guard, contexts };
 }
 
-timerTest("a switch is told the end of the lease and the pause as soon as it is armed", async () => {
+timerTest("a switch gets the lease's end plus the tolerated stall as soon as it is armed", async () => {
   const { os, guard, contexts } = guarded();
   guard.live();
   assert.deepEqual(os.alive, []);
@@ -34,7 +34,7 @@ timerTest("a switch is told the end of the lease and the pause as soon as it is 
   contexts.close();
 });
 
-timerTest("only a lease that ends noticeably later is news; one that has ended is none", async () => {
+timerTest("a switch is updated only when the lease ends noticeably later, and not by an expired lease", async () => {
   const { os, lease, guard, contexts } = guarded();
   await guard.arm(signal);
   guard.live();
@@ -55,12 +55,12 @@ timerTest("only a lease that ends noticeably later is news; one that has ended i
   contexts.close();
 });
 
-timerTest("a fence keeps the switch off for a pause at a time, and no longer than it lasts", async () => {
+timerTest("self-fencing postpones the switch by one tolerated stall at a time, and only while it lasts", async () => {
   const { os, lease, guard, contexts } = guarded();
   await guard.arm(signal);
   lease.leftMs = -1;
   os.alive.length = 0;
-  // What it was told last is still to come.
+  // The last deadline that the switch was given has not passed yet.
   await sleep(600);
   assert.equal(os.hurried, 0);
   const letGo = guard.hold();
@@ -75,7 +75,7 @@ timerTest("a fence keeps the switch off for a pause at a time, and no longer tha
   contexts.close();
 });
 
-/** A machine whose switches can be ended from outside. */
+/** A machine whose switches can be killed from outside. */
 class Deadly extends FakeOs {
   readonly ends: (() => void)[] = [];
 
@@ -87,7 +87,7 @@ class Deadly extends FakeOs {
   }
 }
 
-timerTest("a switch that somebody killed is armed again while the lease lasts, and no longer", async () => {
+timerTest("a killed switch is re-armed while the lease lasts, and no longer", async () => {
   const os = new Deadly();
   const { lease, guard, contexts } = guarded(os);
   await guard.arm(signal);
@@ -98,7 +98,7 @@ timerTest("a switch that somebody killed is armed again while the lease lasts, a
   os.ends[1]!();
   await sleep(20);
   assert.equal(os.ends.length, 2);
-  // It is gone, so the next activation arms one.
+  // The switch is gone, so the next activation arms a new one.
   lease.leftMs = 500;
   await guard.arm(signal);
   assert.equal(os.ends.length, 3);
@@ -106,7 +106,7 @@ timerTest("a switch that somebody killed is armed again while the lease lasts, a
   contexts.close();
 });
 
-timerTest("a switch that has fired beside the agent is not armed again, although the lease lasts", async () => {
+timerTest("a switch that has fired while the agent runs is not re-armed, although the lease lasts", async () => {
   const os = new Deadly();
   const { guard, contexts } = guarded(os);
   await guard.arm(signal);
@@ -119,7 +119,7 @@ timerTest("a switch that has fired beside the agent is not armed again, although
   contexts.close();
 });
 
-timerTest("a pause keeps a switch that knows of it, and is not resumed once the switch is due", async () => {
+timerTest("a pause keeps the switch armed and informs it, and can't be resumed once the switch is due", async () => {
   const said: string[] = [];
   const os = new class extends Deadly {
     override async deadMansSwitch(plan: SwitchPlan): Promise<DeadMansSwitch> {
@@ -144,7 +144,7 @@ timerTest("a pause keeps a switch that knows of it, and is not resumed once the 
   contexts.close();
 });
 
-/** A machine that has no process left for a while. */
+/** A machine that temporarily can't start processes. */
 class Poor extends Deadly {
   poor = false;
   asked = 0;
@@ -156,7 +156,7 @@ class Poor extends Deadly {
 }
 
 timerTest(
-  "a switch that was killed and can't be started again is told of, once, and tried again until it can",
+  "a killed switch that can't be restarted is reported once, and retried until it starts",
   async () => {
     const os = new Poor();
     const told: Happening[] = [];
@@ -188,7 +188,7 @@ timerTest("a group that is down needs no new switch", async () => {
   contexts.close();
 });
 
-timerTest("the plan has the resources in their stop order, and the time of self-fencing", async () => {
+timerTest("the plan has the resources in their stop order, and the time limit for self-fencing", async () => {
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const off = (name: string, more = {}) =>
@@ -216,7 +216,7 @@ timerTest("the plan has the resources in their stop order, and the time of self-
   contexts.close();
 });
 
-timerTest("a stop time that is too short for the stop commands is refused with the numbers", async () => {
+timerTest("a stop time that is too short for the stop commands is refused, with the figures", async () => {
   const os = new FakeOs();
   const contexts = new Contexts("server1", os as unknown as Os, { callTimeoutMs: 1 }, () => quiet, () => 500);
   const many = Array.from({ length: 9 }, (_, i) => resource(`r${i}`, { guard: () => Promise.resolve([["off"]]) }));
@@ -247,7 +247,7 @@ class Closed extends FakeOs {
   }
 }
 
-timerTest("a switch that ends with the cgroup of the agent is told of, once", async () => {
+timerTest("a switch that would die with the agent's cgroup is reported once", async () => {
   const told: Happening[] = [];
   const { guard, contexts } = guarded(new Closed(), told);
   for (let time = 0; time < 2; time++) {
@@ -258,19 +258,22 @@ timerTest("a switch that ends with the cgroup of the agent is told of, once", as
   contexts.close();
 });
 
-timerTest("a paused group outlasts a stall of the agent, and a resume takes that patience back", async () => {
-  const { os, lease, guard, contexts } = guarded(new FakeOs(), [], { ...TIMING, leaseMs: 8_000 });
-  await guard.arm(signal);
-  lease.leftMs = 0;
-  const letGo = guard.hold();
-  guard.fenced();
-  await sleep(1_000);
-  assert.equal(os.alive.at(-1), 90, "until the freeze is confirmed");
-  guard.paused();
-  letGo();
-  await sleep(3_000);
-  lease.leftMs = 500;
-  assert.deepEqual([guard.resume(), os.alive.slice(-2)], [true, [8_090, 590]]);
-  await guard.disarm();
-  contexts.close();
-});
+timerTest(
+  "a paused group survives a stall of the agent, and a resume restores the switch's short deadline",
+  async () => {
+    const { os, lease, guard, contexts } = guarded(new FakeOs(), [], { ...TIMING, leaseMs: 8_000 });
+    await guard.arm(signal);
+    lease.leftMs = 0;
+    const letGo = guard.hold();
+    guard.fenced();
+    await sleep(1_000);
+    assert.equal(os.alive.at(-1), 90, "until the freeze is confirmed");
+    guard.paused();
+    letGo();
+    await sleep(3_000);
+    lease.leftMs = 500;
+    assert.deepEqual([guard.resume(), os.alive.slice(-2)], [true, [8_090, 590]]);
+    await guard.disarm();
+    contexts.close();
+  },
+);

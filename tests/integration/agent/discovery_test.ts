@@ -15,7 +15,7 @@ function configOf(stateDir: string, host: string): ClusterConfig {
   return { stateDir, servers, groups: [{ resources: [{ options: OPTIONS }] }], monitors: [] } as never;
 }
 
-Deno.test("discovery: remembers the ids for its own address, and for no other", () =>
+Deno.test("discovery: the ENI and VPC IDs are cached for the server's own address, and for no other", () =>
   inFolder(async (folder) => {
     const topology = vipTopology();
     const sandbox = await startSandbox(topology);

@@ -10,7 +10,7 @@ import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { eventually, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
-/** An engine that answers with what it was given, in order. */
+/** A fake engine that returns these outputs in order. */
 function scripted(...outputs: Partial<Output>[]) {
   const events: Event[] = [];
   const engine = {
@@ -22,7 +22,7 @@ function scripted(...outputs: Partial<Output>[]) {
   return { engine: engine as unknown as Engine, events };
 }
 
-/** Ports that write down what happens, with a disk that is answered by hand. */
+/** Driver ports that record their calls. The test completes disk writes by hand. */
 function ports(more: Partial<DriverPorts> = {}) {
   const said: string[] = [];
   const writes: { resolve(): void; reject(error: Error): void }[] = [];
@@ -59,7 +59,7 @@ const exit: Command = { do: "exit", reason: { kind: "leaves", server: "x" } };
 const tick: Event = { type: "tick" };
 const settle = () => sleep(0);
 
-timerTest("nothing waits for the disk: the engine is told when a write has ended", async () => {
+timerTest("nothing waits for the disk: the engine is notified when a write completes", async () => {
   const { engine, events } = scripted(
     {
       persist: write(1),
@@ -91,7 +91,7 @@ timerTest("nothing waits for the disk: the engine is told when a write has ended
   await driver.stop();
 });
 
-timerTest("a step that was due counts as late, whatever has come before its timer", async () => {
+timerTest("an overdue step counts as late, even if another event triggers it before its timer", async () => {
   const { engine } = scripted({ wakeMs: 100 }, { wakeMs: 600 }, { wakeMs: 900 });
   let nowMs = 0;
   const { own } = ports({ clock: { nowMs: () => nowMs, suspendedMs: () => 0 } });
@@ -129,7 +129,7 @@ timerTest(
 );
 
 timerTest(
-  "a write that ends, or fails, after the end of the agent is no news: nothing depends on it any more",
+  "a write that completes or fails after the agent has stopped is ignored",
   async () => {
     for (const end of ["resolve", "reject"] as const) {
       const { engine, events } = scripted({ persist: write(1), heartbeat: heartbeatOf("s", 1) });
@@ -145,7 +145,7 @@ timerTest(
   },
 );
 
-timerTest("a disk that fails is told once, and from then on only what takes groups down goes out", async () => {
+timerTest("a disk failure is reported once, and from then on only commands that stop groups are executed", async () => {
   const { engine } = scripted(
     { persist: write(1), heartbeat: heartbeatOf("s", 1) },
     { persist: write(2), heartbeat: heartbeatOf("s", 3), commands: [activate, power] },
@@ -163,7 +163,7 @@ timerTest("a disk that fails is told once, and from then on only what takes grou
   await driver.stop();
 });
 
-timerTest("a suspension is told to the engine before what came after it", async () => {
+timerTest("the engine learns that the machine slept before it gets any later event", async () => {
   const { engine, events } = scripted({ heartbeat: heartbeatOf("s", 1) }, { heartbeat: heartbeatOf("s", 2) });
   const clock: Clock = { nowMs: () => 0, suspendedMs: () => 5_000 };
   const { said, own } = ports({ clock });
@@ -174,7 +174,7 @@ timerTest("a suspension is told to the engine before what came after it", async 
   await driver.stop();
 });
 
-timerTest("the answer to an operator is handed on, and a stopped driver takes nothing any more", async () => {
+timerTest("the reply to an operator is passed on, and a stopped driver accepts no more events", async () => {
   const { engine, events } = scripted({ refused: { kind: "no-group", group: "g", groups: [] } }, {});
   const { said, own } = ports();
   const driver = new Driver(engine, own);
@@ -187,7 +187,7 @@ timerTest("the answer to an operator is handed on, and a stopped driver takes no
   assert.deepEqual(said, []);
 });
 
-timerTest("wake-ups come by themselves at the time the engine asked for", async () => {
+timerTest("the driver wakes the engine at the time that the engine requested", async () => {
   const times: number[] = [];
   const engine = {
     step(_: Event, nowMs: number): Output {
@@ -208,7 +208,7 @@ timerTest("wake-ups come by themselves at the time the engine asked for", async 
   assert.equal(times.length, count);
 });
 
-/** Drives a real engine of one server whose resources do at once what they are told. */
+/** Drives a real single-server engine whose resources start and stop instantly. */
 function real(more: Partial<DriverPorts> = {}) {
   const engine = new Engine({
     spec: {
@@ -271,40 +271,43 @@ timerTest(
   },
 );
 
-timerTest("a real engine carries on, says so, and fences after a suspension, although its disk hangs", async () => {
-  let suspendedMs = 0;
-  let hangs = false;
-  let heartbeats = 0;
-  let letGo = () => {};
-  const codes: string[] = [];
-  const { engine, driver, done } = real({
-    record: (reasons) => reasons.forEach(({ code }) => codes.push(code)),
-    clock: { nowMs: () => performance.now(), suspendedMs: () => suspendedMs },
-    save: () => hangs ? new Promise((resolve) => letGo = resolve) : Promise.resolve(),
-    send: () => heartbeats += 1,
-  });
-  driver.handle(tick);
-  driver.handle({ type: "swept", group: "g" });
-  await eventually("online", () => engine.view().groups[0]!.status === "online");
-  hangs = true;
-  driver.handle({ type: "operator", request: { op: "start", group: "g", by: "x" } });
-  const before = heartbeats;
-  await eventually("the disk is told to be slow", () => codes.includes("disk-slow"));
-  await eventually("heartbeats", () => heartbeats > before + 3);
-  assert.equal(engine.view().disk.slow?.kind, "disk-waits");
-  assert.deepEqual(done, ["activate"]);
-  suspendedMs = 10_000;
-  driver.handle(tick);
-  suspendedMs = 0;
-  assert.deepEqual(done, ["activate", "emergency-stop"]);
-  await eventually("down", () => codes.includes("emergency-stopped"));
-  hangs = false;
-  const stopped = driver.stop();
-  letGo();
-  await stopped;
-});
+timerTest(
+  "with a hanging disk, a real engine keeps running, reports it, and self-fences after the machine slept",
+  async () => {
+    let suspendedMs = 0;
+    let hangs = false;
+    let heartbeats = 0;
+    let letGo = () => {};
+    const codes: string[] = [];
+    const { engine, driver, done } = real({
+      record: (reasons) => reasons.forEach(({ code }) => codes.push(code)),
+      clock: { nowMs: () => performance.now(), suspendedMs: () => suspendedMs },
+      save: () => hangs ? new Promise((resolve) => letGo = resolve) : Promise.resolve(),
+      send: () => heartbeats += 1,
+    });
+    driver.handle(tick);
+    driver.handle({ type: "swept", group: "g" });
+    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    hangs = true;
+    driver.handle({ type: "operator", request: { op: "start", group: "g", by: "x" } });
+    const before = heartbeats;
+    await eventually("the disk is told to be slow", () => codes.includes("disk-slow"));
+    await eventually("heartbeats", () => heartbeats > before + 3);
+    assert.equal(engine.view().disk.slow?.kind, "disk-waits");
+    assert.deepEqual(done, ["activate"]);
+    suspendedMs = 10_000;
+    driver.handle(tick);
+    suspendedMs = 0;
+    assert.deepEqual(done, ["activate", "emergency-stop"]);
+    await eventually("down", () => codes.includes("emergency-stopped"));
+    hangs = false;
+    const stopped = driver.stop();
+    letGo();
+    await stopped;
+  },
+);
 
-timerTest("a step is due when the ports say so, also where the engine asks for none", async () => {
+timerTest("the ports can schedule a step even if the engine requests none", async () => {
   const { engine, events } = scripted();
   const startedMs = performance.now();
   const { own } = ports({ dueMs: () => startedMs + 50 * events.length });
@@ -316,7 +319,7 @@ timerTest("a step is due when the ports say so, also where the engine asks for n
   await driver.stop();
 });
 
-Deno.test("a wall clock that is set ahead or back neither causes an emergency stop nor lets a lease last longer", async () => {
+Deno.test("a wall clock that is set ahead or back neither causes self-fencing nor extends a lease", async () => {
   const { engine, driver, done } = real({ clock: new SystemClock() });
   driver.handle(tick);
   driver.handle({ type: "swept", group: "g" });
@@ -339,23 +342,26 @@ Deno.test("a wall clock that is set ahead or back neither causes an emergency st
   await driver.stop();
 });
 
-timerTest("a monotonic clock that goes back fences at once: how long it stood still nobody knows", async () => {
-  let setBackMs = 0;
-  const clock = new SystemClock(() => performance.now() - setBackMs, {
-    nowMs: () => performance.now() - setBackMs,
-    noiseMs: 100,
-  });
-  const { engine, driver, done } = real({ clock });
-  driver.handle(tick);
-  driver.handle({ type: "swept", group: "g" });
-  await eventually("online", () => engine.view().groups[0]!.status === "online");
-  setBackMs = 60_000;
-  driver.handle(tick);
-  assert.deepEqual(done, ["activate", "emergency-stop"]);
-  await driver.stop();
-});
+timerTest(
+  "a monotonic clock that goes back causes self-fencing at once, because the elapsed time is unknown",
+  async () => {
+    let setBackMs = 0;
+    const clock = new SystemClock(() => performance.now() - setBackMs, {
+      nowMs: () => performance.now() - setBackMs,
+      noiseMs: 100,
+    });
+    const { engine, driver, done } = real({ clock });
+    driver.handle(tick);
+    driver.handle({ type: "swept", group: "g" });
+    await eventually("online", () => engine.view().groups[0]!.status === "online");
+    setBackMs = 60_000;
+    driver.handle(tick);
+    assert.deepEqual(done, ["activate", "emergency-stop"]);
+    await driver.stop();
+  },
+);
 
-timerTest("an error of the history keeps nothing from the engine, and no command, and is reported", async () => {
+timerTest("an error in the history is reported, and blocks no event and no command", async () => {
   const { engine, events } = scripted({ commands: [activate] });
   const fail = () => {
     throw new Error("no such record");
@@ -401,19 +407,22 @@ timerTest("the progress of self-fencing of all groups reaches the engine in one 
   await driver.stop();
 });
 
-timerTest("a step takes along what waits, but heartbeats count only after a suspension is known", async () => {
-  const steps = [];
-  const step = (event, nowMs, earlier) => {
-    steps.push([...earlier, event].map(({ type }) => type).join(" "));
-    return { commands: [], reasons: [], wakeMs: nowMs + 60_000 };
-  };
-  let suspendedMs = 0;
-  const driver = new Driver({ step }, ports({ clock: { nowMs: () => 0, suspendedMs: () => suspendedMs } }).own);
-  for (suspendedMs of [0, 5_000]) {
-    driver.handle({ type: "heartbeat", heartbeat: heartbeatOf("s", 1) });
-    driver.handle({ type: "self-fenced", group: "a", epoch: 1 });
-    driver.handle(tick);
-  }
-  await driver.stop();
-  assert.deepEqual(steps, ["self-fenced heartbeat tick", "self-fenced suspended", "heartbeat tick"]);
-});
+timerTest(
+  "a step includes the waiting events, but heartbeats come only after the engine knows that the machine slept",
+  async () => {
+    const steps = [];
+    const step = (event, nowMs, earlier) => {
+      steps.push([...earlier, event].map(({ type }) => type).join(" "));
+      return { commands: [], reasons: [], wakeMs: nowMs + 60_000 };
+    };
+    let suspendedMs = 0;
+    const driver = new Driver({ step }, ports({ clock: { nowMs: () => 0, suspendedMs: () => suspendedMs } }).own);
+    for (suspendedMs of [0, 5_000]) {
+      driver.handle({ type: "heartbeat", heartbeat: heartbeatOf("s", 1) });
+      driver.handle({ type: "self-fenced", group: "a", epoch: 1 });
+      driver.handle(tick);
+    }
+    await driver.stop();
+    assert.deepEqual(steps, ["self-fenced heartbeat tick", "self-fenced suspended", "heartbeat tick"]);
+  },
+);

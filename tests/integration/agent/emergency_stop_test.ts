@@ -1,7 +1,7 @@
 /**
- * Emergency stops of real processes, at the standard timing: 2,977 ms for the agent (see
- * `core/cluster/stopping/stop_budget.ts`). The shares are those of every timing, and the scripts get their share on a
- * busy machine too.
+ * Self-fencing of real processes at the standard timing, which gives the agent 2,977 ms (see
+ * `core/cluster/stopping/stop_budget.ts`). The budget is divided in the same proportions at every timing, and at this
+ * one the scripts get their share even on a busy machine.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -21,9 +21,9 @@ import { endLeftovers, running } from "../os/leftover_processes.ts";
 import { programsEnded } from "../os/until.ts";
 import { contextsOn, eventually, type FakeOs, group, resource } from "../../unit/agent/helpers.ts";
 
-/** The share of the time that a later attempt has, on a machine that was late: programs start that much later there. */
+/** Factors that scale the time budget for retries on an overloaded machine, where programs start that much later. */
 const FACTORS = [1, 4, 8] as const;
-/** A machine that was late by that much is no judge of an emergency stop, in milliseconds. */
+/** If the machine stalled for this long, the attempt says nothing about self-fencing. */
 const LATE_MS = 100;
 const TIMING = TIMING_PRESETS.standard;
 const VIP = "10.1.0.20";
@@ -31,15 +31,15 @@ const VIP = "10.1.0.20";
 interface Bench {
   dir: string;
   os: SimulatedOs;
-  /** A resource of the type `script`; `$1` is the folder of the test. */
+  /** A resource of the type `script`. `$1` is the test's directory. */
   script(name: string, start: string, stop: string): ResourceConfig;
   activate(...resources: ResourceConfig[]): Promise<void>;
   /**
-   * Runs an emergency stop. Resolves with the failure, if there is one, and the time that it took in milliseconds,
-   * without the time for which this thread waited for a processor.
+   * Self-fences the group. Resolves with the failure, if any, and the duration, excluding the time that this thread
+   * waited for a processor.
    */
   emergencyStop(): Promise<{ failure?: string; ms: number }>;
-  /** The time limit of an emergency stop. */
+  /** The time limit for self-fencing. */
   budgetMs: number;
   /** The log of the test. */
   log(): Promise<string[]>;
@@ -119,14 +119,14 @@ const eip = resource("eip", {
 const DAEMON = 'setsid sh -c \'trap "" TERM HUP; echo $$ >"$0"; sleep 30 & wait\' "$1/daemon" & ' +
   'until [ -s "$1/daemon" ]; do sleep 0.01; done';
 
-Deno.test("emergency stop: a stop script that hangs, ignores SIGTERM and has left its session is killed, and the emergency stop ends in time", () =>
+Deno.test("self-fencing: a stop script that hangs, ignores SIGTERM and has left its session is killed in time", () =>
   withBench(async ({ dir, os, script, activate, emergencyStop, budgetMs }) => {
     const stop = 'trap "" TERM; setsid sh -c \'trap "" TERM; echo $$ >"$0"; sleep 30 & wait\' "$1/child" & sleep 30';
     await activate(script("app", DAEMON, stop), vip);
     assert.equal((await os.nics(AbortSignal.timeout(1_000)))[0]?.addresses.length, 1);
     let over = false;
     const stopping = emergencyStop().finally(() => over = true);
-    // The address does not wait for anything.
+    // The address is removed without waiting for anything else.
     await eventually("the address is off", async () => {
       return (await os.nics(AbortSignal.timeout(10_000)))[0]?.addresses.length === 0;
     });
@@ -137,14 +137,14 @@ Deno.test("emergency stop: a stop script that hangs, ignores SIGTERM and has lef
     try {
       assert.ok(ms <= budgetMs, `${ms} ms of ${budgetMs}`);
       assert.match(failure!, /^app: no response within [\d.]+ m?s$/);
-      // What it started is gone; what its second attempt started is the final action's.
+      // The first attempt's processes are gone. Those of the second attempt are left to the final action.
       assert.deepEqual((await running(pids)).filter((name) => name === "daemon"), []);
     } finally {
       await endLeftovers(pids);
     }
   }));
 
-Deno.test("emergency stop: a stop script that waits for a process which does not end succeeds once that is killed", () =>
+Deno.test("self-fencing: a stop script that waits for a hung process succeeds once that is killed", () =>
   withBench(async ({ dir, script, activate, emergencyStop, log, budgetMs }) => {
     const stop =
       'echo asked >>"$1/log"; while grep -q "^State:.[RSD]" "/proc/$(cat "$1/daemon")/status"; do sleep 0.02; done';
@@ -158,7 +158,7 @@ Deno.test("emergency stop: a stop script that waits for a process which does not
     assert.deepEqual(await running(pids), []);
   }));
 
-Deno.test("emergency stop: one that hangs leaves the others their time, and an address without network delays nobody for long", () =>
+Deno.test("self-fencing: a hanging stop leaves the others their time, and an address without a network causes only a short delay", () =>
   withBench(async ({ script, activate, emergencyStop, log, budgetMs }) => {
     const said = (name: string, more = "") => `echo "${name}" >>"$1/log"; ${more}`;
     await activate(
@@ -172,7 +172,7 @@ Deno.test("emergency stop: one that hangs leaves the others their time, and an a
     assert.ok(ms <= budgetMs, `${ms} ms of ${budgetMs}`);
   }));
 
-Deno.test("emergency stop: what a well-behaved stop script leaves behind is killed too", () =>
+Deno.test("self-fencing: processes that a well-behaved stop script leaves behind are killed too", () =>
   withBench(async ({ dir, script, activate, emergencyStop, budgetMs }) => {
     await activate(script("app", DAEMON, "true"));
     const { failure, ms } = await emergencyStop();
@@ -181,7 +181,7 @@ Deno.test("emergency stop: what a well-behaved stop script leaves behind is kill
     assert.deepEqual(await running(new Map([["daemon", Number(await Deno.readTextFile(join(dir, "daemon")))]])), []);
   }));
 
-Deno.test("emergency stop: a service whose stop hangs is killed and asked again", async () => {
+Deno.test("self-fencing: a service whose stop hangs is killed and stopped again", async () => {
   const said: string[] = [];
   class Stubborn extends SimulatedOs {
     override async stopService(name: string, signal: AbortSignal): Promise<void> {
@@ -222,7 +222,7 @@ Deno.test("emergency stop: a service whose stop hangs is killed and asked again"
   }
 });
 
-Deno.test("emergency stop: an agent that will hand over to its switch takes half, so that the switch has its own share", () =>
+Deno.test("self-fencing: an agent that will hand over to its switch uses half of the time, and leaves the rest to the switch", () =>
   withBench(async ({ script, activate, emergencyStop, budgetMs }) => {
     await activate(script("app", "true", 'trap "" TERM; sleep 30'));
     const { failure, ms } = await emergencyStop();
@@ -230,7 +230,7 @@ Deno.test("emergency stop: an agent that will hand over to its switch takes half
     assert.ok(ms <= emergencyStopMs(budgetMs, "stop-service") && ms > 250, `${ms} ms`);
   }, { emergencyStop: "stop-service" }));
 
-Deno.test("emergency stop: a process that can't be killed is a failure with its name", () =>
+Deno.test("self-fencing: a process that can't be killed causes a failure that names it", () =>
   withBench(async ({ os, script, activate, emergencyStop }) => {
     await activate(script("app", "true", "true"));
     os.killMarked = () => Promise.resolve(["nfsd (process 77)"]);
@@ -238,7 +238,7 @@ Deno.test("emergency stop: a process that can't be killed is a failure with its 
     assert.equal(failure, "processes were killed but have not exited: nfsd (process 77)");
   }));
 
-Deno.test("emergency stop: marks differ with the folder, the server and the group", () => {
+Deno.test("self-fencing: process marks differ by directory, server and group", () => {
   const marks = [markOf("/a", "s", "g"), markOf("/b", "s", "g"), markOf("/a", "t", "g"), markOf("/a", "s", "h")];
   assert.equal(new Set(marks).size, marks.length);
   assert.match(marks[0]!, /^:[0-9a-f]{32}:$/);

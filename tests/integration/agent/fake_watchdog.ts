@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { WatchdogDevice } from "../../../core/os/watchdog.ts";
 
-/** A watchdog that is a few files: what is written to it can be read, and nothing is ever reset. */
+/** A fake watchdog made of plain files. Tests can read what was written to it, and it never resets the machine. */
 export class FakeWatchdog {
   private constructor(private readonly dir: string) {}
 
-  /** `wdctl` writes its timeout down, in whole seconds; `sets: false` is one that fails. */
+  /** The fake `wdctl` stores the timeout in whole seconds. With `sets: false` it fails instead. */
   static async make(
     dir: string,
     facts: { timeout?: string; state?: string; nowayout?: string },
@@ -32,17 +32,17 @@ export class FakeWatchdog {
     });
   }
 
-  /** The bytes written to the device: a line feed is food, a V its end. */
+  /** The bytes written to the device: a line feed is a keep-alive, and a V disarms it. */
   written(): Promise<string> {
     return Deno.readTextFile(join(this.dir, "dev", "watchdog"));
   }
 
-  /** The questions to `wdctl`. */
+  /** The calls of `wdctl`. */
   async asked(): Promise<string[]> {
     return (await Deno.readTextFile(join(this.dir, "wdctl.log")).catch(() => "")).trim().split("\n").filter(Boolean);
   }
 
-  /** Makes the device a pipe, whose reader sees when something comes. */
+  /** Turns the device into a pipe, so that a reader sees when each write happens. */
   async pipe(): Promise<string> {
     const path = join(this.dir, "dev", "watchdog");
     await Deno.remove(path);

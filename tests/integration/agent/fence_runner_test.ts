@@ -56,28 +56,31 @@ async function withFences(
   assert.deepEqual([answers.length, reasons.length], counts, "nothing is told after the end");
 }
 
-timerTest("fences: one answer for each attempt, with its number, and the options of both servers", async () => {
-  const seen: FenceContext[] = [];
-  const config = fence({
-    stop: (context) => {
-      seen.push(context);
-      return Promise.resolve("i-2 is stopped");
-    },
-  });
-  await withFences(config, async ({ fences, answers }) => {
-    await fences.fenceServer("server2", 7);
-    assert.deepEqual(answers, [{ server: "server2", request: 7, stopped: true, message: "i-2 is stopped" }]);
-    const [{ server, target, options, targetOptions }] = seen as [FenceContext];
-    assert.deepEqual([server, target, options, targetOptions], [
-      "server1",
-      "server2",
-      { instance: "i-1" },
-      { instance: "i-2" },
-    ]);
-  });
-});
+timerTest(
+  "fences: each attempt gets one answer with its number, and the plugin gets the options of both servers",
+  async () => {
+    const seen: FenceContext[] = [];
+    const config = fence({
+      stop: (context) => {
+        seen.push(context);
+        return Promise.resolve("i-2 is stopped");
+      },
+    });
+    await withFences(config, async ({ fences, answers }) => {
+      await fences.fenceServer("server2", 7);
+      assert.deepEqual(answers, [{ server: "server2", request: 7, stopped: true, message: "i-2 is stopped" }]);
+      const [{ server, target, options, targetOptions }] = seen as [FenceContext];
+      assert.deepEqual([server, target, options, targetOptions], [
+        "server1",
+        "server2",
+        { instance: "i-1" },
+        { instance: "i-2" },
+      ]);
+    });
+  },
+);
 
-timerTest("fences: a fault is the answer no, with its number and what to do", () =>
+timerTest("fences: a fault is a negative answer, with its code and remedy", () =>
   withFences(
     fence({ stop: () => Promise.reject(new Fault(5, "not allowed", { remedy: "allow it" })) }),
     async ({ fences, answers }) => {
@@ -101,7 +104,7 @@ timerTest("fences: with --no-power no request stops a server; the fence is still
   }, true);
 });
 
-timerTest("fences: what ends well without saying how it knows is no confirmation", async () => {
+timerTest("fences: a success without evidence is not a confirmation", async () => {
   for (const bad of [undefined, "", true, {}]) {
     await withFences(fence({ stop: () => Promise.resolve(bad as string) }), async ({ fences, answers }) => {
       await fences.fenceServer("server2", 1);
@@ -121,7 +124,7 @@ timerTest("fences: what ends well without saying how it knows is no confirmation
 });
 
 timerTest(
-  "fences: at its deadline an attempt has failed, also one that notices nothing and succeeds later",
+  "fences: an attempt fails at its deadline, even if it ignores its signal and succeeds later",
   async () => {
     const late = Promise.withResolvers<string>();
     await withFences(fence({ stop: () => late.promise }, { timeoutMs: 60 }), async ({ fences, answers }) => {
@@ -134,7 +137,7 @@ timerTest(
   },
 );
 
-timerTest("fences: attempts at one server run one after the other, at two servers side by side", async () => {
+timerTest("fences: attempts on one server run in sequence, and on two servers concurrently", async () => {
   let running = 0;
   let most = 0;
   const ran: string[] = [];
@@ -160,7 +163,7 @@ timerTest("fences: attempts at one server run one after the other, at two server
   });
 });
 
-timerTest("fences: too many attempts at once are answered, not kept", async () => {
+timerTest("fences: excess attempts are refused instead of queued", async () => {
   const gate = Promise.withResolvers<string>();
   let begun = 0;
   const stop = () => {
@@ -171,7 +174,7 @@ timerTest("fences: too many attempts at once are answered, not kept", async () =
     const all = Array.from({ length: 19 }, (_, request) => fences.fenceServer("server2", request));
     await eventually("the surplus is refused", () => answers.length >= 14);
     assert.ok(answers.every(({ stopped }) => !stopped));
-    // Those that were refused have not made room, and have not let one run beside the first.
+    // The refused attempts have neither freed a slot nor let an attempt run concurrently with the first.
     all.push(fences.fenceServer("server2", 19));
     assert.equal(answers.length, 15);
     assert.equal(begun, 1);
@@ -184,7 +187,7 @@ timerTest("fences: too many attempts at once are answered, not kept", async () =
   });
 });
 
-timerTest("fences: nobody, itself, and no fence at all are answered no", async () => {
+timerTest("fences: an unknown server, the server itself and a missing fence get a negative answer", async () => {
   await withFences(fence({}), async ({ fences, answers }) => {
     await fences.fenceServer("server1", 1);
     await fences.fenceServer("nobody", 2);
@@ -199,7 +202,7 @@ timerTest("fences: nobody, itself, and no fence at all are answered no", async (
   });
 });
 
-timerTest("fences: the end calls an attempt off, and answers it", () =>
+timerTest("fences: closing the runner aborts an attempt, and answers it", () =>
   withFences(
     fence({ stop: ({ signal }) => new Promise((_, reject) => signal.onabort = () => reject(signal.reason)) }),
     async ({ fences, answers }) => {
@@ -213,46 +216,49 @@ timerTest("fences: the end calls an attempt off, and answers it", () =>
     },
   ));
 
-timerTest("fences: readiness is looked at again and again, told when it changes, and nothing is stopped", async () => {
-  let allowed = true;
-  let stops = 0;
-  const prepared: string[] = [];
-  const config = fence({
-    prepare: ({ server }) => Promise.resolve(void prepared.push(server)),
-    ready: ({ target }) => {
-      if (target === "server3") return Promise.reject(new Fault(6, "no answer", { uncertain: true }));
-      if (!allowed) return Promise.reject(new Fault(5, "not allowed", { remedy: "allow it" }));
-      return Promise.resolve(normal("would do"));
-    },
-    stop: () => Promise.resolve(String(++stops)),
-  });
-  await withFences(config, async ({ fences, reasons }) => {
-    assert.deepEqual(fences.state!.targets.map(({ ready, checkedAt }) => [ready, checkedAt]), [
-      [null, null],
-      [null, null],
-    ]);
-    fences.start();
-    const readiness = () => fences.state!.targets.map(({ ready, code }) => [ready, code]);
-    await eventually("both were looked at", () => readiness().every(([ready]) => ready !== null));
-    assert.deepEqual(readiness(), [["normal", null], ["unknown", 106]]);
-    allowed = false;
-    await eventually("it is noticed", () => readiness()[0]![0] === "error");
-    const unready = { kind: "fence-unready", fence: "fake" } as const;
-    assert.equal(fences.state!.targets[0]!.message, "not allowed; allow it");
-    await sleep(80);
-    assert.deepEqual(reasons, [
-      info({ kind: "fence-ready", fence: "fake", peer: "server2", found: { message: "would do" } }),
-      warning({ ...unready, peer: "server3", status: "unknown", found: { code: 106, message: "no answer" } }),
-      failure({ ...unready, peer: "server2", status: "error", found: { code: 5, message: "not allowed; allow it" } }),
-    ]);
-    allowed = true;
-    await eventually("that too", () => readiness()[0]![0] === "normal");
-  });
-  assert.deepEqual([stops, prepared], [0, ["server1"]]);
-});
+timerTest(
+  "fences: readiness is checked periodically and reported when it changes, without stopping anything",
+  async () => {
+    let allowed = true;
+    let stops = 0;
+    const prepared: string[] = [];
+    const config = fence({
+      prepare: ({ server }) => Promise.resolve(void prepared.push(server)),
+      ready: ({ target }) => {
+        if (target === "server3") return Promise.reject(new Fault(6, "no answer", { uncertain: true }));
+        if (!allowed) return Promise.reject(new Fault(5, "not allowed", { remedy: "allow it" }));
+        return Promise.resolve(normal("would do"));
+      },
+      stop: () => Promise.resolve(String(++stops)),
+    });
+    await withFences(config, async ({ fences, reasons }) => {
+      assert.deepEqual(fences.state!.targets.map(({ ready, checkedAt }) => [ready, checkedAt]), [
+        [null, null],
+        [null, null],
+      ]);
+      fences.start();
+      const readiness = () => fences.state!.targets.map(({ ready, code }) => [ready, code]);
+      await eventually("both were looked at", () => readiness().every(([ready]) => ready !== null));
+      assert.deepEqual(readiness(), [["normal", null], ["unknown", 106]]);
+      allowed = false;
+      await eventually("it is noticed", () => readiness()[0]![0] === "error");
+      const unready = { kind: "fence-unready", fence: "fake" } as const;
+      assert.equal(fences.state!.targets[0]!.message, "not allowed; allow it");
+      await sleep(80);
+      assert.deepEqual(reasons, [
+        info({ kind: "fence-ready", fence: "fake", peer: "server2", found: { message: "would do" } }),
+        warning({ ...unready, peer: "server3", status: "unknown", found: { code: 106, message: "no answer" } }),
+        failure({ ...unready, peer: "server2", status: "error", found: { code: 5, message: "not allowed; allow it" } }),
+      ]);
+      allowed = true;
+      await eventually("that too", () => readiness()[0]![0] === "normal");
+    });
+    assert.deepEqual([stops, prepared], [0, ["server1"]]);
+  },
+);
 
 timerTest(
-  "fences: a look that hangs, gives no verdict, or a preparation that fails is unknown, not the end",
+  "fences: a readiness check that hangs or gives no verdict, or a failed preparation, yields unknown and is not fatal",
   async () => {
     const bad: FencePlugin["ready"][] = [() => new Promise(() => {}), () => Promise.resolve(undefined as never)];
     for (const ready of bad) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { lockFile } from "../../../core/agent/state/state_folder.ts";
 
-Deno.test("a lock that another lets go of in a moment is waited for, and one that it keeps is not granted", async () => {
+Deno.test("a lock that its holder releases soon is waited for, and one that stays held is not granted", async () => {
   const path = await Deno.makeTempFile({ prefix: "baton-lock-" });
   const options = { read: true, write: true };
   using first = await Deno.open(path, options);

@@ -4,7 +4,7 @@ import { FolderWatch } from "../../../core/agent/state/folder_watch.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 
-/** Watches a folder with a lock in it for as long as `work` takes. */
+/** Watches a directory that contains a lock file while `work` runs. */
 function watching(
   work: (dir: string, watch: FolderWatch, noted: Reason[], base: string) => Promise<void>,
 ): Promise<void> {
@@ -28,7 +28,7 @@ function watching(
   });
 }
 
-Deno.test("folder watch: a folder that is deleted is told once, and when it is back", () =>
+Deno.test("directory watch: a deleted directory is reported once, and so is its return", () =>
   watching(async (dir, watch, noted) => {
     await new Promise((resolve) => setTimeout(resolve, 50));
     assert.deepEqual([watch.problem, noted], [null, []]);
@@ -43,9 +43,9 @@ Deno.test("folder watch: a folder that is deleted is told once, and when it is b
     ]);
   }));
 
-Deno.test("folder watch: another folder in its place is not the one that was", () =>
+Deno.test("directory watch: a replaced directory is detected", () =>
   watching(async (dir, watch) => {
-    // While the first still has its number.
+    // The first directory still exists, so the new one can't reuse its inode number.
     await new Promise((resolve) => setTimeout(resolve, 50));
     await Deno.rename(dir, `${dir}.away`);
     await Deno.mkdir(dir);
@@ -54,10 +54,10 @@ Deno.test("folder watch: another folder in its place is not the one that was", (
     await eventually("what it is", () => watch.problem === "the directory was replaced by another directory");
   }));
 
-Deno.test("folder watch: a folder that takes nothing is told", () =>
+Deno.test("directory watch: a directory that is not writable is reported", () =>
   watching(async (dir, watch, _noted, base) => {
-    // As of a full or read-only disk: the name of the probe is taken by what can't be removed. It comes and goes in one
-    // step, because the watch makes and removes its probe all the while.
+    // Simulates a full or read-only disk by putting something unremovable in place of the probe file. It is moved in
+    // and out atomically, because the watch keeps creating and removing its probe.
     const obstacle = join(base, "obstacle");
     await Deno.mkdir(join(obstacle, "x"), { recursive: true });
     await eventually(
@@ -70,7 +70,7 @@ Deno.test("folder watch: a folder that takes nothing is told", () =>
     await eventually("it is well again", () => watch.problem === null);
   }));
 
-Deno.test("folder watch: the probe that a killed agent has left is no problem", () =>
+Deno.test("directory watch: a probe file left by a killed agent is harmless", () =>
   inFolder(async (dir) => {
     for (const name of ["lock", "probe"]) await Deno.writeTextFile(join(dir, name), "");
     const stop = new AbortController();

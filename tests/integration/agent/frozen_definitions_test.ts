@@ -1,4 +1,4 @@
-/** An agent starts under a frozen group if the user has written the same, whatever the defaults of its version are. */
+/** An agent starts while a group is frozen only if the user's definition of it is unchanged. Defaults may differ. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions.ts";
@@ -16,7 +16,7 @@ const MINE = {
   deactivate() {},
 };
 
-/** Reads a file with these resources. `declare` changes the options of each type of resource. */
+/** Loads a configuration with these resources. `declare` changes the options of each resource type. */
 function read(resources, declare = (options) => options) {
   const text = `cluster: c
 servers: { server1: { interconnect: 10.0.0.1 }, server2: { interconnect: 10.0.0.2 } }
@@ -34,7 +34,7 @@ ${resources.map((resource, index) => `      r${index}: { ${resource} }`).join("\
 
 const nice = (value) => (options) => ({ nice: { type: "integer", default: value, description: "new" }, ...options });
 
-/** A later version: one more option, all of them in another order, and another value for some defaults. */
+/** Simulates a later version: it adds an option, reorders them all, and changes some defaults. */
 function later(options) {
   const turned = Object.entries(nice(0)(options)).reverse()
     .map(([name, spec]) => [name, spec.default === false ? { ...spec, default: true } : spec]);
@@ -63,7 +63,7 @@ async function inFolder(work) {
   }
 }
 
-Deno.test("frozen: an agent does not start with a file that describes the group differently", () =>
+Deno.test("frozen: an agent does not start with a configuration that defines the group differently", () =>
   inFolder(async ({ notes, freeze, starts, refuses }) => {
     const frozen = ["type: mine, port: 1", "type: service, service: web"];
     await starts(await read(frozen));
@@ -78,7 +78,7 @@ Deno.test("frozen: an agent does not start with a file that describes the group 
     await notes.check(await read([frozen[0]]), () => false);
   }));
 
-Deno.test("frozen: a default may come, change and go, unless the file has the option", () =>
+Deno.test("frozen: a default may be added, changed or removed, unless the configuration sets the option", () =>
   inFolder(async ({ freeze, starts, refuses }) => {
     await freeze(await read(["type: mine, port: 1"]));
     await starts(await read(["type: mine, port: 1"], nice(0)));
@@ -152,7 +152,7 @@ const STORED = [
   ["type: 'ocf:me:Mine', user: me, port: 1", "34f132073e22de1ac29271f1ce121124a2ae873f783c7982f4b924dcec5f02bb"],
 ];
 
-Deno.test("frozen: a later version accepts the digests of 0.1.0, and stores the same for the way back", async () => {
+Deno.test("frozen: a later version accepts the digests of 0.1.0, and stores the same ones for a downgrade", async () => {
   for (const [resource, digest] of STORED) {
     await inFolder(async ({ digestPath, freeze, starts, refuses }) => {
       const declare = resource.includes("ocf:") ? nice(0) : later;
@@ -166,7 +166,7 @@ Deno.test("frozen: a later version accepts the digests of 0.1.0, and stores the 
   }
 });
 
-Deno.test("frozen: what 0.1.0 has left behind of an earlier freeze does not count, nor does a torn note", () =>
+Deno.test("frozen: a definition file that 0.1.0 left from an earlier freeze is ignored, and so is a torn one", () =>
   inFolder(async ({ dir, digestPath, freeze, starts, refuses }) => {
     const [resource, digest] = STORED.at(-1);
     await freeze(await read(["type: mine, port: 1"]));
@@ -178,7 +178,7 @@ Deno.test("frozen: what 0.1.0 has left behind of an earlier freeze does not coun
     await starts(await read([resource]));
   }));
 
-Deno.test("frozen: a note is replaced whole, so a full disk or a kill -9 leaves no empty one", () =>
+Deno.test("frozen: a definition file is replaced atomically, so a full disk or a kill -9 leaves no empty one", () =>
   inFolder(async ({ dir, freeze }) => {
     await freeze(await read(["type: mine, port: 1"]));
     const paths = ["digest", "json"].map((ending) => join(dir, `frozen.web.${ending}`));

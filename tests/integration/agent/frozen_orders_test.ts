@@ -1,4 +1,4 @@
-/** The dead man's switch of a group that is frozen and thawed: what the engine believes of it is true. */
+/** While a group is frozen and thawed, the engine's view of its dead man's switch stays accurate. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions.ts";
@@ -9,7 +9,7 @@ import { eventually, FakeOs, inFolder } from "../../unit/agent/helpers.ts";
 
 const GUARDED = { type: "guarded", group: "g" };
 
-Deno.test("a thaw finds the switch off, although the disk still has to note the freeze", async () => {
+Deno.test("a thaw finds the switch disarmed, even if the freeze has not reached the disk yet", async () => {
   const os = new FakeOs();
   os.disarmMs = 20;
   const disk = Promise.withResolvers<void>();
@@ -55,7 +55,7 @@ Deno.test("a switch that is armed without its watchdog is disarmed again, becaus
   );
 });
 
-Deno.test("a stop that ends the arming of a switch goes on under it", async () => {
+Deno.test("a stop that interrupts the arming of a switch proceeds under that switch", async () => {
   const os = new FakeOs();
   const { watchdog, is } = moody();
   await withOrders(
@@ -76,7 +76,7 @@ Deno.test("a stop that ends the arming of a switch goes on under it", async () =
   );
 });
 
-Deno.test("what runs is noted for as long as the group is frozen", () =>
+Deno.test("the group's definition is stored for as long as the group is frozen", () =>
   inFolder(async (dir) => {
     const noted = async () => (await Array.fromAsync(Deno.readDir(dir))).map(({ name }) => name);
     await withOrders(
@@ -96,7 +96,7 @@ Deno.test("what runs is noted for as long as the group is frozen", () =>
     );
   }));
 
-Deno.test("a disk that can't note what runs is told of, and the group is frozen all the same", () =>
+Deno.test("a failure to store the definition is reported, and the group is frozen anyway", () =>
   inFolder(async (dir) => {
     const told: Happening[] = [];
     const extras = {

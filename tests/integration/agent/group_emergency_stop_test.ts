@@ -4,7 +4,7 @@ import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../
 import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
-timerTest("an order that waited for the disk while a later one was given is not carried out", async () => {
+timerTest("a command that was superseded while it waited for the disk is not executed", async () => {
   const said: string[] = [];
   await withOrders(recording(said, ["app"]), async ({ orders, answers }) => {
     const early = orders.ticket();
@@ -17,7 +17,7 @@ timerTest("an order that waited for the disk while a later one was given is not 
 });
 
 timerTest(
-  "an emergency stop drops what is in flight, takes all addresses first and the rest in reverse order",
+  "self-fencing aborts what is in flight, removes all addresses first, and stops the rest in reverse order",
   async () => {
     const said: string[] = [];
     const resources = recording(said, ["ip1", "disk", "ip2", "app"]);
@@ -41,7 +41,7 @@ timerTest(
   },
 );
 
-timerTest("an emergency stop is answered within its budget although everything ignores its signal", async () => {
+timerTest("self-fencing reports within its budget even if everything ignores its signal", async () => {
   for (const budgetMs of [200, 500]) {
     const deaf = ["ip", "disk", "app"].map((name) =>
       resource(name, { address: name === "ip", activate: stubborn(400), deactivate: stubborn(2 * budgetMs) })
@@ -69,7 +69,7 @@ timerTest("an address that hangs does not keep the rest of a group alive", async
   });
 });
 
-timerTest("an emergency stop that leaves something keeps the switch armed", async () => {
+timerTest("incomplete self-fencing keeps the switch armed", async () => {
   const os = new FakeOs();
   const app = resource("app", {
     deactivate: () => Promise.reject(new Fault(1, "it hangs", { remedy: "kill it" })),
@@ -87,7 +87,7 @@ timerTest("an emergency stop that leaves something keeps the switch armed", asyn
 });
 
 timerTest(
-  "the answer to an emergency stop does not wait for the switch, and the next activation has one again",
+  "the result of self-fencing does not wait for the switch, and the next activation arms a new one",
   async () => {
     const os = new FakeOs();
     os.disarmMs = 300;
@@ -104,7 +104,7 @@ timerTest(
   },
 );
 
-timerTest("an activation that is told to end while the switch is being armed never begins", async () => {
+timerTest("an activation that is aborted while the switch is being armed never begins", async () => {
   const os = new FakeOs();
   os.armMs = 150;
   const said: string[] = [];
@@ -118,7 +118,7 @@ timerTest("an activation that is told to end while the switch is being armed nev
 });
 
 timerTest(
-  "what an activation that ignored its end puts up late is taken down again before the emergency stop is answered",
+  "a resource that starts late, because its activation ignored the abort, is stopped before self-fencing reports",
   async () => {
     let on = false;
     const late = resource("app", {
@@ -137,7 +137,7 @@ timerTest(
   },
 );
 
-timerTest("nothing counts as down while an activation of it still runs", async () => {
+timerTest("a resource does not count as stopped while its activation is still running", async () => {
   const late = resource("app", { activate: stubborn(900) }, { activateTimeoutMs: 20, deactivateTimeoutMs: 100 });
   await withOrders([late], async ({ order, answers }) => {
     await order(up("app"));
@@ -151,7 +151,7 @@ timerTest("nothing counts as down while an activation of it still runs", async (
 });
 
 timerTest(
-  "an emergency stop that is ordered once more while the first one hangs is the one that is answered, and the switch is held all the time",
+  "if self-fencing is repeated while the first attempt hangs, the second reports, and the switch is held throughout",
   async () => {
     const os = new FakeOs();
     let hangs = true;

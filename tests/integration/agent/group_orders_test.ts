@@ -6,7 +6,7 @@ import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
-timerTest("orders are carried out one after the other and answered with their epoch", async () => {
+timerTest("commands are executed in sequence and answered with their epoch", async () => {
   const said: string[] = [];
   await withOrders(recording(said, ["disk", "app"]), async ({ order, answers }) => {
     await order(up("disk", 3, "failover"));
@@ -44,7 +44,7 @@ timerTest("the switch is armed before the first activation and disarmed after th
   }, os);
 });
 
-timerTest("a group with nothing for a switch has none", async () => {
+timerTest("a group with nothing for a switch to stop has no switch", async () => {
   const os = new FakeOs();
   await withOrders([resource("app", { guard: () => Promise.resolve([]) }), resource("b", {})], async ({ order }) => {
     await order(up("app"));
@@ -67,7 +67,7 @@ timerTest("nothing is activated when the switch can't be armed", async () => {
   }, os);
 });
 
-timerTest("a failure carries its code, its text and its remedy", async () => {
+timerTest("a failure has its code, its message and its remedy", async () => {
   const thrown: [unknown, { code: number; message: RegExp }][] = [
     [new Fault(5, "refused", { remedy: "allow it" }), { code: 5, message: /^refused; allow it$/ }],
     [new Fault(8, "the route is gone"), { code: 8, message: /^the route is gone$/ }],
@@ -90,7 +90,7 @@ timerTest("a failure carries its code, its text and its remedy", async () => {
   }
 });
 
-timerTest("a drop-in that throws at once, or gives no promise, is a failure or a success like any other", async () => {
+timerTest("a drop-in that throws synchronously, or returns no promise, fails or succeeds like any other", async () => {
   const odd = resource("app", {
     activate: () => {
       throw new Error("at once");
@@ -105,7 +105,7 @@ timerTest("a drop-in that throws at once, or gives no promise, is a failure or a
   });
 });
 
-timerTest("tries of one start or stop have pauses between them that grow, and a later order ends a pause", async () => {
+timerTest("retries of a start or stop have growing delays, and a later command cuts a delay short", async () => {
   assert.deepEqual([1, 2, 3, 4, 7, 99].map(tryPauseMs), [0, 500, 1_000, 2_000, 10_000, 10_000]);
   const calls: string[] = [];
   await withOrders(recording(calls, ["a"]), async ({ order, answers }) => {
@@ -131,7 +131,7 @@ timerTest("an activation that takes too long is a timeout with code 6", async ()
   });
 });
 
-timerTest("a new order ends the one before it, waits for its end, and only the latest is answered", async () => {
+timerTest("a new command aborts the previous one and waits for it, and only the latest is answered", async () => {
   const said: string[] = [];
   const app = resource("app", {
     activate: ({ signal }) =>
@@ -167,18 +167,21 @@ timerTest("two activations in a row never start two switches, however long one t
   }, os);
 });
 
-timerTest("a stop is announced to the history, except of what only a change in a cloud takes away", async () => {
-  const hangs = { address: true, cloudOnly: true, deactivate: stubborn(600) };
-  const resources = [...recording([], ["app"]), resource("eip", hangs)];
-  await withOrders(resources, async ({ order, changes }) => {
-    await order(up("app"));
-    await order(up("eip"));
-    assert.equal(changes.length, 0);
-    const stopping = order(emergencyStop(1_000));
-    await sleep(20);
-    assert.equal(changes.length, 0, "clients still reach the service");
-    await stopping;
-    assert.equal(changes[0], "app");
-    assert.ok(!changes.includes("eip"));
-  });
-});
+timerTest(
+  "a stop is announced to the history, except for resources that only a cloud API call takes away",
+  async () => {
+    const hangs = { address: true, cloudOnly: true, deactivate: stubborn(600) };
+    const resources = [...recording([], ["app"]), resource("eip", hangs)];
+    await withOrders(resources, async ({ order, changes }) => {
+      await order(up("app"));
+      await order(up("eip"));
+      assert.equal(changes.length, 0);
+      const stopping = order(emergencyStop(1_000));
+      await sleep(20);
+      assert.equal(changes.length, 0, "clients still reach the service");
+      await stopping;
+      assert.equal(changes[0], "app");
+      assert.ok(!changes.includes("eip"));
+    });
+  },
+);

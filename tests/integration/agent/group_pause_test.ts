@@ -1,4 +1,4 @@
-/** Pausing and resuming through the orders of a group, on a simulated machine with a real dead man's switch. */
+/** Pausing and resuming a group through `GroupOrders`, on a simulated machine with a real dead man's switch. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
@@ -72,7 +72,7 @@ Deno.test("pause: a second pause that overtakes a resume does not forget the add
     assert.deepEqual(state(), ["running", 1]);
   }));
 
-Deno.test("pause: nothing is thawed without a lease", () =>
+Deno.test("pause: nothing resumes without a lease", () =>
   whilePaused(async ({ order, state, answers, world }) => {
     world.leaseMs = 0;
     await order(RESUME);
@@ -81,7 +81,7 @@ Deno.test("pause: nothing is thawed without a lease", () =>
     ], ["paused", 0]]);
   }));
 
-Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing resumes", () =>
+Deno.test("pause: if another program resumes the service, it is killed, and nothing resumes afterwards", () =>
   whilePaused(async ({ order, state, answers, pause, file }) => {
     await Deno.writeTextFile(file, "running");
     await pause;
@@ -93,14 +93,14 @@ Deno.test("pause: a thaw by somebody else ends in a kill, after which nothing re
     assert.deepEqual(state(), ["stopped", 0]);
   }));
 
-Deno.test("pause: a resource that is in the way of a takeover ends it", () =>
+Deno.test("pause: a resource that blocks a takeover ends the pause", () =>
   whilePaused(async ({ state, answers, world, pause }) => {
     world.obstruction = "another server wants it";
     await pause;
     assert.deepEqual([answers[0], state()], ['pause-failed: resource "disk": another server wants it', ["stopped", 0]]);
   }));
 
-Deno.test("pause: a process that a recovery script has left outside the service ends it", () =>
+Deno.test("pause: a process that a recovery script has left outside the service ends the pause", () =>
   whilePaused(async ({ answers }) => {
     await eventually("it has ended", () => answers.includes("emergency-stopped"));
     assert.match(answers[0], /^pause-failed: .*recovery script.*: pg_ctl \(process 7\)$/);

@@ -1,4 +1,4 @@
-/** Emergency stops under the times of their group, and the ordinary stop that may take their place. */
+/** How self-fencing uses its group's time limits, and the ordinary stop that may replace it. */
 import assert from "node:assert/strict";
 import { pause } from "../../../core/base/deadline.ts";
 import { Contexts } from "../../../core/agent/contexts.ts";
@@ -14,7 +14,7 @@ const FORCED = { leaseMs: 8_300, pauseMs: 1_000, stopMs: 680, stopTimeMs: 0, kil
 const POOLED = { ...FORCED, stopMs: 20_680, stopTimeMs: 20_000 };
 const signal = new AbortController().signal;
 
-/** Resources whose stops take so long, from the first to start. */
+/** Resources whose stops take the given times, in start order. */
 function slow(said: string[], times: Record<string, number>) {
   return Object.entries(times).map(([name, ms]) =>
     resource(name, {
@@ -49,7 +49,7 @@ timerTest("one stop may use all of the stop time, and leaves the others their sh
   }
 });
 
-timerTest("a stop that outlasts the stop time is killed and asked again within the budget", async () => {
+timerTest("a stop that outlasts the stop time is killed and retried within the budget", async () => {
   const said: string[] = [];
   await withOrders(
     slow(said, { db: 30_000 }),
@@ -66,20 +66,23 @@ timerTest("a stop that outlasts the stop time is killed and asked again within t
   );
 });
 
-timerTest("without time to ask, the kill comes at once, and a stop has all that is left to confirm it", async () => {
-  const said: string[] = [];
-  await withOrders(
-    slow(said, { web: 10, db: 400, ip: 300 }),
-    async ({ order, answers }) => {
-      await order(emergencyStop(510));
-      assert.deepEqual(said.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
-      assert.equal(answers[0].failure, undefined);
-    },
-    new FakeOs(),
-    {},
-    FORCED,
-  );
-});
+timerTest(
+  "without time for a graceful stop, the kill comes at once, and the stop gets the remaining time to confirm it",
+  async () => {
+    const said: string[] = [];
+    await withOrders(
+      slow(said, { web: 10, db: 400, ip: 300 }),
+      async ({ order, answers }) => {
+        await order(emergencyStop(510));
+        assert.deepEqual(said.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
+        assert.equal(answers[0].failure, undefined);
+      },
+      new FakeOs(),
+      {},
+      FORCED,
+    );
+  },
+);
 
 timerTest("after a confirmation no stop is cut off, and none runs twice", async () => {
   const said: string[] = [];
@@ -100,7 +103,7 @@ timerTest("after a confirmation no stop is cut off, and none runs twice", async 
   );
 });
 
-timerTest("a stop that was left to finish ends with the next emergency stop", async () => {
+timerTest("a stop that was left to finish is aborted by the next self-fencing", async () => {
   const said: string[] = [];
   await withOrders(slow(said, { db: 10_000, ip: 5_000 }), async ({ order }) => {
     const orders = [order(emergencyStop(3_000))];
@@ -113,7 +116,7 @@ timerTest("a stop that was left to finish ends with the next emergency stop", as
   });
 });
 
-/** Returns an armed switch of a group of two servers, with what it is told about its deadline. */
+/** Returns the armed switch of a group on two servers, and the deadline updates that it receives. */
 async function armed(extras, servers = ["server1", "server2"]) {
   const [told, lease, os] = [[] as string[], { leftMs: 8_000 }, new FakeOs()];
   const machine = {
@@ -182,35 +185,38 @@ timerTest("an inherited switch keeps the time for the last resort of a short lea
   assert.deepEqual(told, [9_000 + POOLED.pauseMs + POOLED.stopMs - powerMs(1_490)]);
 });
 
-timerTest("a successor moves the deadline of a switch while votes confirm it, and believes its word", async () => {
-  for (const isDown of [true, false]) {
-    const [startedMs, deadlines, sweeps] = [performance.now(), [], []];
-    const sinceMs = () => performance.now() - startedMs;
-    const switches = {
-      working: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
-      outlived: (_group, ms) => sleep(ms).then(() => isDown),
-      postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
-      forget: () => Promise.resolve(),
-    };
-    const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void sweeps.push(mayBeUp)), prepare() {} };
-    await startUpGroup("g", orders as never, {
-      switches,
-      timing: () => FORCED,
-      // Confirmed after 1 s and 2 s, and no more.
-      leaseLeftMs: () => sinceMs() < 1_000 ? -Infinity : (sinceMs() < 2_000 ? 9_000 : 10_000) - sinceMs(),
-      holds: () => true,
-      booted: Promise.resolve(false),
-      resources: [],
-      signal,
-      handle() {},
-    } as never);
-    assert.deepEqual([deadlines.map(([pid, ms]) => [pid, Math.round(ms)]), sweeps], [[[7, 10_510], [7, 11_510]], [
-      !isDown,
-    ]]);
-  }
-});
+timerTest(
+  "a new agent extends an inherited switch's deadline while votes confirm it, and trusts the switch's result",
+  async () => {
+    for (const isDown of [true, false]) {
+      const [startedMs, deadlines, sweeps] = [performance.now(), [], []];
+      const sinceMs = () => performance.now() - startedMs;
+      const switches = {
+        working: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
+        outlived: (_group, ms) => sleep(ms).then(() => isDown),
+        postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
+        forget: () => Promise.resolve(),
+      };
+      const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void sweeps.push(mayBeUp)), prepare() {} };
+      await startUpGroup("g", orders as never, {
+        switches,
+        timing: () => FORCED,
+        // Confirmed after 1 s and 2 s, and no more.
+        leaseLeftMs: () => sinceMs() < 1_000 ? -Infinity : (sinceMs() < 2_000 ? 9_000 : 10_000) - sinceMs(),
+        holds: () => true,
+        booted: Promise.resolve(false),
+        resources: [],
+        signal,
+        handle() {},
+      } as never);
+      assert.deepEqual([deadlines.map(([pid, ms]) => [pid, Math.round(ms)]), sweeps], [[[7, 10_510], [7, 11_510]], [
+        !isDown,
+      ]]);
+    }
+  },
+);
 
-timerTest("a successor without votes leaves a switch the lease and the stop time of its predecessor", async () => {
+timerTest("a new agent without votes leaves an inherited switch the previous agent's lease and stop time", async () => {
   const endMs = performance.now() + POOLED.leaseMs + POOLED.pauseMs + POOLED.stopMs;
   let sweptMs = 0;
   const switches = {

@@ -1,9 +1,9 @@
-/** A history whose thread writes to a folder of a test. */
+/** A fixture: a history whose worker thread writes to a test's directory. */
 import { HistoryFile, type HistoryFileParts } from "../../../core/features/history/history_file.ts";
 import type { HistoryTrouble } from "../../../core/cluster/reasons/happening.ts";
 import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 
-/** Returns a record. */
+/** Returns a sample history record. */
 export function line(number: number): HistoryRecord {
   return {
     server: "server1",

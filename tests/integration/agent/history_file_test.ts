@@ -1,6 +1,4 @@
-/**
- * The file of the history, in its own thread: whatever the disk does, the agent never waits, and says what is wrong.
- */
+/** The history file has its own thread, so the agent never waits for the disk. Disk problems are reported. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
@@ -20,7 +18,7 @@ function numbers(dir: string): number[] {
 
 const { signal } = new AbortController();
 
-Deno.test("history file: records are there when the agent has ended, and can be read before", () =>
+Deno.test("history file: records are persisted when the agent stops, and can be read before that", () =>
   inFolder(async (dir) => {
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 1_200; number++) file.add(line(number));
@@ -31,7 +29,7 @@ Deno.test("history file: records are there when the agent has ended, and can be 
     assert.equal(numbers(dir).length, 1_210);
   }));
 
-Deno.test("history file: the thread finds the changes of a group in its records and in those of others", () =>
+Deno.test("history file: the thread finds a group's changes in its own records and in those of other servers", () =>
   inFolder((dir) =>
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
@@ -51,7 +49,7 @@ Deno.test("history file: the thread finds the changes of a group in its records 
     })
   ));
 
-Deno.test("history file: the thread tells the story of records, also without its file", () =>
+Deno.test("history file: the thread builds an outage report from records, even without its file", () =>
   inFolder((dir) =>
     withFile(dir, {}, async ({ file }) => {
       const online = info({ kind: "online", group: "web", epoch: 3, tookMs: 5 });
@@ -75,7 +73,7 @@ Deno.test("history file: a damaged file is set aside, and nothing new is lost", 
     assert.deepEqual(numbers(dir), [1]);
   }));
 
-Deno.test("history file: a file of another version stays, and records wait until that is over", () =>
+Deno.test("history file: a file of another version is left alone, and records are queued until it is gone", () =>
   inFolder(async (dir) => {
     const path = join(dir, HISTORY_FILE);
     Store.open(dir).close();
@@ -96,9 +94,9 @@ Deno.test("history file: a file of another version stays, and records wait until
     assert.deepEqual(numbers(dir), [1]);
   }));
 
-Deno.test("history file: while it can't be written, records wait; what does not fit is counted", () =>
+Deno.test("history file: records are queued while it can't be written, and dropped ones are counted", () =>
   inFolder(async (dir) => {
-    // Something that is no file stands in its place.
+    // Put a directory in its place.
     await Deno.mkdir(join(dir, HISTORY_FILE));
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 6_000; number++) file.add(line(number));
@@ -110,16 +108,16 @@ Deno.test("history file: while it can't be written, records wait; what does not 
       assert.equal(problems[1], null);
       const records = await file.select({ limit: 10_000 }, signal);
       assert.deepEqual(records.flatMap(({ event }) => event.type === "lost" ? [event.count] : []), [1_000]);
-      // A file that is closed has only half a second for the records that still wait.
+      // Closing allows only half a second for queued records.
       await eventually("none waits", async () => (await file.select({ limit: 1 }, signal)).length === 1);
     });
     assert.equal(numbers(dir).length, 5_001);
   }));
 
-Deno.test("history file: without a thread records wait, and the agent goes on and ends", () =>
+Deno.test("history file: without a thread, records are queued, and the agent still runs and stops", () =>
   inFolder(async (dir) => {
     const { Worker } = globalThis;
-    // As at a limit on processes, which does not hold for root.
+    // Simulates a process limit, because a real one does not apply to root.
     globalThis.Worker = class {
       constructor() {
         throw new Error("Resource temporarily unavailable (os error 11)");
@@ -165,7 +163,7 @@ Deno.test("history file: a thread that fails is replaced, and no record is lost"
     assert.deepEqual(numbers(dir), [1, 2]);
   }));
 
-Deno.test("history file: a full disk is told, and the agent goes on", () =>
+Deno.test("history file: a full disk is reported, and the agent keeps running", () =>
   inFolder(async (dir) => {
     const limits = { maxBytes: 1e9, maxAgeMs: 1e12, fullBytes: 60_000 };
     await withFile(dir, { limits }, async ({ file, problems }) => {
@@ -175,7 +173,7 @@ Deno.test("history file: a full disk is told, and the agent goes on", () =>
     });
   }));
 
-Deno.test("history file: kill -9 in the middle leaves a whole file without gaps", () =>
+Deno.test("history file: kill -9 during writing leaves an intact file without gaps", () =>
   inFolder(async (dir) => {
     const program = `
       import { Store } from ${JSON.stringify(new URL("../../../core/features/history/store.ts", import.meta.url).href)};
@@ -211,7 +209,7 @@ Deno.test("history file: kill -9 in the middle leaves a whole file without gaps"
     });
   }));
 
-Deno.test("history file: what happened in the first seconds can be read before it is written, and once it is", () =>
+Deno.test("history file: records of the first seconds can be read both before and after they are written", () =>
   inFolder(async (dir) => {
     await withFile(dir, { firstMs: 200 }, async ({ file }) => {
       const read = async () => (await file.select({ limit: 10 }, signal)).map(({ number }) => number);

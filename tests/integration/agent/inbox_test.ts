@@ -31,7 +31,7 @@ function inbox(): { box: Inbox; taken: string[] } {
   return { box: inboxOf((events) => taken.push(...events.map(nameOf))), taken };
 }
 
-Deno.test("inbox: of the heartbeats that wait the latest of each life is handed over, in the place of the first", async () => {
+Deno.test("inbox: only the latest waiting heartbeat of each incarnation is delivered, in the position of the first", async () => {
   const { box, taken } = inbox();
   const life = (incarnation: string) => ({ incarnation });
   box.put(heard("server2", 1, life("a")));
@@ -47,7 +47,7 @@ Deno.test("inbox: of the heartbeats that wait the latest of each life is handed 
   assert.deepEqual(taken.slice(3), ["server2 a 4"]);
 });
 
-Deno.test("inbox: another step takes what waits, answers first, and it is not handed over again", async () => {
+Deno.test("inbox: another step takes the waiting events, results first, and they are not delivered again", async () => {
   const { box, taken } = inbox();
   box.put(heard("server2", 1, { incarnation: "a" }));
   box.put(ANSWER);
@@ -56,7 +56,7 @@ Deno.test("inbox: another step takes what waits, answers first, and it is not ha
   assert.deepEqual(taken, []);
 });
 
-/** Returns an inbox after a step that has taken `events` along and has lasted `ms`. */
+/** Returns an inbox after a step that included `events` waiting events and lasted `ms`. */
 function afterStep(events: number, ms: number, { intervalMs = HOUR_MS, leaseLeftMs = Infinity } = {}) {
   const taken: string[] = [];
   const box = new Inbox(() => taken.push(...box.take().map(nameOf)), () => leaseLeftMs);
@@ -89,7 +89,7 @@ Deno.test("inbox: the interval and the leases limit a wait, however long a step 
   }
 });
 
-timerTest("inbox: other work waits for the end of an overload, but not for ever", async () => {
+timerTest("inbox: other work waits for the end of an overload, but not forever", async () => {
   const { signal } = new AbortController();
   for (const [overloadMs, fromMs, toMs] of [[0, 0, 0], [10_000, 10_000, 14_000], [HOUR_MS, 60_000, 62_000]]) {
     const { box } = afterStep(0, overloadMs > 0 ? 500 : 0, { intervalMs: 1_000 });
@@ -190,7 +190,7 @@ Deno.test("inbox: of the heartbeats that pile up at the socket a slow server tak
   }
 });
 
-Deno.test("inbox: a heartbeat is unchanged if its news is that of the last one, and the engine has just decided", async () => {
+Deno.test("inbox: a heartbeat is flagged as unchanged if its state equals the last one's, and the engine has just decided", async () => {
   for (const decideMs of [0, 60_000]) {
     const flags: boolean[] = [];
     const box = inboxOf(([event]) => flags.push(event.type === "heartbeat" && event.unchanged === true));

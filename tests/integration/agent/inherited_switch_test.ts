@@ -1,4 +1,4 @@
-/** A real switch between two agents. The second one is too busy to arm its own. */
+/** A real dead man's switch passes from one agent to the next, which is too busy to arm its own. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** The watch of the other servers' instances, through the real SDK against the sandbox. */
+/** Watching the other servers' EC2 instances, through the real SDK against the sandbox. */
 import assert from "node:assert/strict";
 import { InstanceWatch } from "../../../core/agent/power/instance_watch.ts";
 import type { Event } from "../../../core/cluster/events.ts";
@@ -7,7 +7,7 @@ import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
 import { eventually } from "../../unit/agent/helpers.ts";
 
-Deno.test("instances: a forgotten id hides no other, a failure drops old news, and only terminated is passed on", async () => {
+Deno.test("instances: an unknown ID hides no other, a failure drops stale states, and only terminated is passed on", async () => {
   const topology = vipTopology();
   await using bench = await createSandboxBench(topology);
   const [other, own] = topology.servers.map(({ instanceId }) => instanceId);

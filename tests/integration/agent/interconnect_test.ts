@@ -48,7 +48,7 @@ async function open(
   return { wire: await Interconnect.open(settings), heard, troubles };
 }
 
-/** A packet with the head that another process of `from` would give it. */
+/** Returns a packet with the header that another process of `from` would give it. */
 function headed(from: string, to: string, body: Uint8Array, key = KEY): Uint8Array {
   return new PacketFilter("c", from, [to], new KeyRing([key])).wrap(to, body);
 }
@@ -72,14 +72,14 @@ async function pair(work: (one: End, two: End, ports: number[]) => Promise<void>
 async function sendRaw(port: number, packets: Uint8Array[]): Promise<void> {
   const socket = createSocket("udp4");
   for (const [index, packet] of packets.entries()) {
-    // The socket of the receiver holds some 250 packets; what is beyond them the kernel drops.
+    // The receiver's socket buffers about 250 packets, and the kernel drops the rest.
     if (index % 50 === 49) await sleep(5);
     await new Promise<void>((resolve) => socket.send(packet, port, "127.0.0.1", () => resolve()));
   }
   await new Promise<void>((resolve) => socket.close(() => resolve()));
 }
 
-Deno.test("every heartbeat goes over every path, both ways, and each path shows when it was heard", () =>
+Deno.test("every heartbeat goes over every path, both ways, and each path shows when it last received one", () =>
   pair(async (one, two) => {
     assert.deepEqual(one.wire.paths().map(({ heardMs }) => heardMs), [null, null]);
     one.wire.send(heartbeatOf("server1", 1));
@@ -112,7 +112,7 @@ Deno.test("with one path cut heartbeats still arrive, and the status shows which
   }
 });
 
-Deno.test("an address that is taken is named, and nothing of the interconnect stays open", async () => {
+Deno.test("the error for an address in use names it, and no socket stays open", async () => {
   const [free, taken] = freePorts(2) as [number, number];
   const holder = createSocket("udp4");
   await new Promise<void>((resolve) => holder.bind(taken, "127.0.0.1", () => resolve()));
@@ -124,7 +124,7 @@ Deno.test("an address that is taken is named, and nothing of the interconnect st
         error.message.startsWith(`the interconnect address 127.0.0.1:${taken} of server1 can't be bound`) &&
         error.message.includes("the port must be free"),
     );
-    // The path that could be bound was let go.
+    // The path that could be bound was released.
     const again = await open("server1", [at(free)], "server2", [at(9)]);
     await again.wire.close();
   } finally {
@@ -136,26 +136,28 @@ Deno.test("an address of another machine can't be bound", async () => {
   await assert.rejects(open("server1", [{ host: "192.0.2.1", port: 7710 }], "server2", [at(9)]), /192\.0\.2\.1:7710/);
 });
 
-/** The trouble with the first packet that was refused because of `why`. */
+/** Returns the journal event for the first packet that was refused because of `why`. */
 function refused(why: Refusal): Happening {
   return { kind: "traffic-refused", what: "packet", why, from: "127.0.0.1", times: 1 };
 }
 
-Deno.test("a flood of garbage is told once for each kind and stops nothing", () =>
+Deno.test("a flood of garbage is reported once for each kind and disrupts nothing", () =>
   pair(async (one, two, ports) => {
     const otherKey = new TextEncoder().encode("x".repeat(64));
     const garbage = Array.from({ length: 300 }, (_, index) => new Uint8Array(1 + index % 90).fill(index));
-    const foreign = Array.from({ length: 50 }, (_, index) =>
-      headed("server1", "server2", pack(otherKey, "c", "server2", heartbeatOf("server1", index)), otherKey));
+    const foreign = Array.from(
+      { length: 50 },
+      (_, index) =>
+        headed("server1", "server2", pack(otherKey, "c", "server2", heartbeatOf("server1", index)), otherKey),
+    );
     await sendRaw(ports[2]!, [...garbage, ...foreign]);
-    await eventually("both kinds of trouble", () =>
-      two.troubles.length >= 2);
+    await eventually("both kinds of trouble", () => two.troubles.length >= 2);
     one.wire.send(heartbeatOf("server1", 1));
     await eventually("the heartbeat", () => two.heard.length === 2);
     assert.deepEqual(two.troubles, [refused({ kind: "other-version" }), refused({ kind: "no-key" })]);
   }));
 
-Deno.test("recorded heartbeats that are sent again reach nobody, and nothing is said of them", () =>
+Deno.test("replayed heartbeats are dropped silently", () =>
   pair(async (one, two, ports) => {
     // Both prove that they are alive.
     const recorded: Uint8Array[] = [];
@@ -180,7 +182,7 @@ Deno.test("recorded heartbeats that are sent again reach nobody, and nothing is 
     }
   }));
 
-Deno.test("a server that is not in cluster.yaml is not listened to, whatever key it has", () =>
+Deno.test("a server that is not in cluster.yaml is ignored, whatever key it has", () =>
   pair(async (_one, two, ports) => {
     await sendRaw(ports[2]!, [
       headed("server7", "server2", pack(KEY, "c", "server2", heartbeatOf("server7"))),
@@ -190,7 +192,7 @@ Deno.test("a server that is not in cluster.yaml is not listened to, whatever key
     assert.deepEqual(two.heard, []);
   }));
 
-Deno.test("a heartbeat that acknowledges what was not sent yet is the engine's to refuse, and proves nothing of its sender", () =>
+Deno.test("a heartbeat that acknowledges an unsent one is left to the engine to reject, and does not prove its sender alive", () =>
   pair(async (one, two) => {
     const heardMs = () => two.wire.paths()[0]!.heardMs;
     two.wire.send(heartbeatOf("server2", 5));
@@ -198,7 +200,7 @@ Deno.test("a heartbeat that acknowledges what was not sent yet is the engine's t
     one.wire.send(heartbeatOf("server1", 1, { acks: ack(5.001) }));
     await eventually("the heartbeat", () => two.heard.length > 0);
     assert.equal(heardMs(), null);
-    // Of an earlier life nothing is known here.
+    // Nothing is known here about an earlier incarnation.
     one.wire.send(heartbeatOf("server1", 2, { acks: ack(1e9, "server2-0") }));
     await eventually("the next heartbeat", () => two.heard.at(-1)?.sequence === 2);
     assert.notEqual(heardMs(), null);
@@ -206,7 +208,7 @@ Deno.test("a heartbeat that acknowledges what was not sent yet is the engine's t
 
 Deno.test("a heartbeat that is not acknowledged is sent again within its interval, unless overloaded", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
-  // Hears what goes to server2, and every copy of it.
+  // Receives every packet for server2, including retransmissions.
   const tap = createSocket("udp4");
   let packets = 0;
   tap.on("message", () => packets++);
@@ -236,7 +238,7 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
   }
 });
 
-Deno.test("an isolated server sends nothing, takes nothing in, and answers nobody; then it is there again", async () => {
+Deno.test("an isolated server sends nothing, receives nothing and answers no RPC, until the isolation ends", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const handlers = [handler(question, (text: string) => text)];
@@ -265,7 +267,7 @@ Deno.test("an isolated server sends nothing, takes nothing in, and answers nobod
   }
 });
 
-Deno.test("questions go beside the heartbeats, at the same addresses; who answers none says so", async () => {
+Deno.test("RPCs use the same addresses as heartbeats; a server without a handler reports that", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const one = await open("server1", [a], "server2", [b], KEY, { handlers: [handler(question, (text) => text)] });
@@ -280,7 +282,7 @@ Deno.test("questions go beside the heartbeats, at the same addresses; who answer
   }
 });
 
-Deno.test("a heartbeat that is too large is not sent and told once, however its size changes", () =>
+Deno.test("an oversized heartbeat is not sent, and is reported once however its size changes", () =>
   pair(async (one, two) => {
     for (let more = 0; more < 5; more++) {
       one.wire.send(heartbeatOf("server1", 1, { incarnation: "x".repeat(300_000 + more) }));
@@ -290,7 +292,7 @@ Deno.test("a heartbeat that is too large is not sent and told once, however its 
     assert.deepEqual(one.troubles, [{ kind: "heartbeat-too-large", maxBytes: 60_000, times: 1 }]);
   }));
 
-Deno.test("a peer that does not run is no trouble, and a closed interconnect sends nothing", async () => {
+Deno.test("a peer that is not running causes no report, and a closed interconnect sends nothing", async () => {
   const [a, dead] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const one = await open("server1", [a], "server2", [dead]);
   for (let sequence = 1; sequence <= 3; sequence++) {
@@ -302,7 +304,7 @@ Deno.test("a peer that does not run is no trouble, and a closed interconnect sen
   one.wire.send(heartbeatOf("server1", 4));
 });
 
-Deno.test("where the other has more paths than this server, the last own socket stands in, and ranks keep to their own", async () => {
+Deno.test("each path uses the local socket of the same index, and a peer's extra paths use the last one", async () => {
   const [a, b, ...theirs] = freePorts(5).map(at) as [Endpoint, Endpoint, Endpoint, Endpoint, Endpoint];
   const from = new Map<number, number>();
   const receivers = await Promise.all(theirs.map(async ({ port }) => {
@@ -322,7 +324,7 @@ Deno.test("where the other has more paths than this server, the last own socket 
   }
 });
 
-Deno.test("a path goes out of a socket that speaks its kind of address", async () => {
+Deno.test("a path uses a socket of its own address family", async () => {
   const [a, b] = freePorts(2) as [number, number];
   const one = await open("server1", [at(a)], "server2", [{ host: "::1", port: 9 }, at(b)]);
   const two = await open("server2", [at(b)], "server1", [at(a)]);
@@ -336,10 +338,10 @@ Deno.test("a path goes out of a socket that speaks its kind of address", async (
   }
 });
 
-Deno.test("long news is left out for a server that has it, and one that has restarted gets it again", async () => {
+Deno.test("a large state is omitted for a server that has it, and sent again after that server restarts", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const groups = manyGroups(100);
-  // No copy is due within the test.
+  // No retransmission is due within the test.
   const intervalMs = 60_000;
   const one = await open("server1", [a], "server2", [b], KEY, { intervalMs });
   let two = await open("server2", [b], "server1", [a]);

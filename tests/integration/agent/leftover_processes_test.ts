@@ -12,7 +12,7 @@ import { contextsOn, eventually, FakeOs, group, inFolder, resource, sleep } from
 
 const RELEASED = { group: "g", server: "server1", mark: ":m:" };
 
-/** The processes that are told when the looks find these, one after the other. */
+/** Returns the processes that are reported if consecutive scans find these lists. */
 async function told(...looks: string[][]): Promise<string | null> {
   const os = new FakeOs();
   os.leftovers = looks;
@@ -23,7 +23,7 @@ async function told(...looks: string[][]): Promise<string | null> {
   return processes;
 }
 
-Deno.test("leftover processes: what runs at both looks is told by name; what was about to end, and what began meanwhile, is not", async () => {
+Deno.test("leftover processes: only those found by both scans are reported, by name", async () => {
   assert.equal(await told([]), null);
   assert.equal(await told(["db (process 7)"], []), null);
   assert.equal(await told(["db (process 7)"], ["db (process 8)"]), null);
@@ -33,7 +33,7 @@ Deno.test("leftover processes: what runs at both looks is told by name; what was
   assert.match((await told(many(5)))!, /w \(process 4\)$/);
 });
 
-Deno.test("leftover processes: nothing is told once the group is being started again, or where the machine shows no processes", async () => {
+Deno.test("leftover processes: nothing is reported once the group is restarting, or if the machine can't list processes", async () => {
   const os = new FakeOs();
   os.leftovers = [["db (process 7)"]];
   const started = new AbortController();
@@ -45,8 +45,8 @@ Deno.test("leftover processes: nothing is told once the group is being started a
 });
 
 /**
- * A resource whose start fails after it has started something in a session of its own, and that process. Its type has
- * no members.
+ * Runs a test with a resource whose start fails after spawning a process in its own session. Its type does not track
+ * its processes.
  */
 async function halfStarted(
   stop: string,
@@ -86,7 +86,7 @@ async function halfStarted(
   });
 }
 
-Deno.test("leftover processes: a start that failed and a stop that works leave a process, which is named and not killed", () =>
+Deno.test("leftover processes: a process that survives a failed start and a successful stop is reported and not killed", () =>
   halfStarted("true", async (_orders, told, pids) => {
     await eventually("it is told", () => told.length > 0);
     const processes = `sleep (process ${pids.get("stray")})`;
@@ -94,7 +94,7 @@ Deno.test("leftover processes: a start that failed and a stop that works leave a
     assert.deepEqual(await running(pids), ["stray"]);
   }));
 
-Deno.test("leftover processes: a sweep tells of what a predecessor has left, and a stop script that ends everything of nothing", async () => {
+Deno.test("leftover processes: startup cleanup reports what a previous agent left, and nothing after a complete stop", async () => {
   await halfStarted("true", async (orders, told) => {
     await eventually("it is told", () => told.length === 1);
     assert.equal(await orders.sweep(AbortSignal.timeout(5_000)), undefined);

@@ -1,4 +1,4 @@
-/** The largest cluster there may be: 32 servers, 8 groups, long names, real engines and real packets. */
+/** The largest supported cluster: 32 servers, 8 groups, long names, real engines and real packets. */
 import assert from "node:assert/strict";
 import type { Happening } from "../../../core/cluster/reasons/happening.ts";
 import { toldView } from "../../../core/sentences/view.ts";
@@ -21,7 +21,7 @@ import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 const GROUPS = 8;
-/** Names may have 63 characters; those of EC2 instances have about as many as these. */
+/** Names may have 63 characters. These are about as long as EC2 host names. */
 const SERVERS = Array.from({ length: MAX_SERVERS }, (_, n) => `ip-10-0-${n}-10.ap-northeast-1.compute.internal`);
 /** The capacity of two frames of 1500 bytes. */
 const TWO_FRAMES = 2 * (1_500 - 28);
@@ -62,9 +62,9 @@ interface Run {
   latest: Map<string, Heartbeat>;
 }
 
-/** Runs `up` of the servers for `forMs`; every heartbeat goes through the real packets. Resources take no time. */
+/** Runs the servers in `up` for `forMs`. Every heartbeat is encoded as a real packet. Resources take no time. */
 function run(up: readonly string[], forMs: number): Run {
-  // Readings of a clock with all their digits, as in an agent.
+  // A clock reading with full precision, as in an agent.
   const startMs = 86_400_000.123456;
   const engines = new Map(up.map((me, index) => [
     me,
@@ -79,7 +79,7 @@ function run(up: readonly string[], forMs: number): Run {
     }),
   ]));
   const result: Run = { engines, packetBytes: 0, jsonBytes: 0, latest: new Map() };
-  // What comes next, a millisecond later; ticks and the tie-breaker each 400 ms.
+  // The events for the next millisecond. Ticks and the tie-breaker come every 400 ms.
   let next: Step[] = up.flatMap((me) => SPEC.groups.map(({ name }) => ({ me, event: { type: "swept", group: name } })));
   let tickMs = startMs;
   for (let nowMs = startMs; nowMs < startMs + forMs; nowMs = next.length > 0 ? nowMs + 1.0731 : tickMs) {
@@ -95,7 +95,7 @@ function run(up: readonly string[], forMs: number): Run {
         due.push({ me, event: { type: "tick" } });
       }
     }
-    // The latest heartbeat of a server says all that the ones before it said.
+    // A server's latest heartbeat supersedes its earlier ones.
     const sent = new Map<string, Heartbeat>();
     for (const { me, event } of due) {
       const { heartbeat, commands } = step(engines.get(me)!, event, nowMs);
@@ -115,7 +115,7 @@ function run(up: readonly string[], forMs: number): Run {
   return result;
 }
 
-/** A heartbeat on its way. Each server gets a pulse of its own, and the same news. */
+/** Encodes and decodes a heartbeat. Each receiver gets its own header and the same state. */
 function through(heartbeat: Heartbeat, others: readonly string[], result: Run): Step[] {
   const [news, reader] = [writeNews(heartbeat), new NewsReader()];
   return others.map((me) => {
@@ -132,7 +132,7 @@ let whole: Run | undefined;
 /** All servers, until the groups are up. */
 const runWhole = () => whole ??= run(SERVERS, 3_000);
 
-/** Where the groups are online, by the engines themselves. */
+/** Returns each group's active server, as the engines report it. */
 function carriers({ engines }: Run): (string | null)[] {
   return SPEC.groups.map(({ name }) => {
     const online = [...engines].filter(([, engine]) =>
@@ -190,7 +190,7 @@ Deno.test("32 servers: with the tie-breaker half of them are a majority, one few
   for (const { packetBytes } of [half, fewer]) assert.ok(packetBytes <= TWO_FRAMES, `${packetBytes} bytes`);
 });
 
-Deno.test("32 servers: heartbeats that all come at once are all heard", async () => {
+Deno.test("32 servers: heartbeats that all arrive at once are all received", async () => {
   const heartbeats = runWhole().latest;
   const ports = freePorts(MAX_SERVERS);
   const at = (index: number) => [{ host: "127.0.0.1", port: ports[index]! }];
@@ -212,7 +212,7 @@ Deno.test("32 servers: heartbeats that all come at once are all heard", async ()
         }),
       );
     }
-    // In one go, so that nobody reads before the last has sent.
+    // Send synchronously, so that no server reads before the last has sent.
     for (const [index, wire] of wires.entries()) wire.send(heartbeats.get(SERVERS[index]!)!);
     await eventually("all are heard", () => [...heard.values()].every(({ size }) => size === MAX_SERVERS - 1));
     assert.deepEqual(troubles, []);

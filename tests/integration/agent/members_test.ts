@@ -1,4 +1,4 @@
-/** The processes of resources: where they are born, and how they end with their resource. */
+/** Process tracking: which cgroup a resource's processes start in, and how they are ended with their resource. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -16,10 +16,10 @@ import { eventually, FakeOs, inFolder, resource } from "../../unit/agent/helpers
 const signal = new AbortController().signal;
 const ignore = lacks("the members of resources", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
 
-/** Real programs, and switches that only remember. */
+/** A machine with real programs and fake switches. */
 const machine = () => Object.assign(new FakeOs(), { exec, marked, killMarked, cgroups: CGROUPS });
 
-/** Starts `body` as `su -` does: without variables, session and parent. It finds its folder in `$0`. */
+/** Starts `body` as `su -` does: without variables, session and parent. `$0` is its directory. */
 const daemon = (body = "") =>
   `rm -f "$1/up"; env -i PATH="$PATH" setsid -f sh -c '${body} echo $$ >"$0/up"; while :; do sleep 0.05; done' "$1" ` +
   '>/dev/null 2>&1; until [ -s "$1/up" ]; do sleep 0.02; done';
@@ -76,7 +76,7 @@ test("a resource is down only when its daemon has ended, and the others are left
   await eventually("the cgroups are removed", () => !existsSync(cgroupOf(mark)!));
 });
 
-test("one that ignores SIGTERM is killed", [
+test("a daemon that ignores SIGTERM is killed", [
   { name: "db", start: daemon('trap "" TERM;'), deactivateTimeoutMs: 4_000 },
 ], async ({ order, told, left }) => {
   await order(up("db"));
@@ -85,14 +85,14 @@ test("one that ignores SIGTERM is killed", [
   assert.deepEqual(ofMembers(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
-test("one that got SIGSTOP still reacts to its stop command", [
+test("a daemon that got SIGSTOP still reacts to its stop command", [
   { name: "db", start: daemon('trap "exit" USR1;') + '; kill -STOP $(cat "$1/up")', stop: 'kill -USR1 $(cat "$1/up")' },
 ], async ({ order, told, left }) => {
   for (const one of [up("db"), down("db")]) await order(one);
   assert.deepEqual([await left(), told.filter(({ kind }) => kind === "members-ended")], [[], []]);
 });
 
-test("with `leftovers: keep` they outlive a stop and a sweep", [
+test("with `leftovers: keep`, daemons survive a stop and the startup cleanup", [
   { name: "base", start: "true" },
   { name: "cache", start: daemon(), keepsLeftovers: true },
 ], async ({ order, orders, answers, told, left }) => {
@@ -102,7 +102,7 @@ test("with `leftovers: keep` they outlive a stop and a sweep", [
   assert.notDeepEqual(await left("cache"), []);
 });
 
-test("a switch may release what is in its cgroup, and says so once", [
+test("a switch may release a group whose processes are in its cgroup, which is reported once", [
   { name: "db", start: daemon(), stop: 'kill $(cat "$1/up")' },
 ], async ({ order, orders, os, told }) => {
   for (const one of [up("db"), down("db"), up("db")]) await order(one);
@@ -124,7 +124,7 @@ test("a kill without a scan ends one resource, or the group", [
   await eventually("all are gone", async () => (await left()).length === 0);
 });
 
-Deno.test("members: a login without a tag belongs to a resource only by its label", () =>
+Deno.test("process tracking: a login session without a tag belongs to a resource only by its label", () =>
   inFolder(async (dir) => {
     for (const [id, label] of [["c1", "DESKTOP=baton:m:db\n"], ["c2", ""], ["3", "DESKTOP=gnome\n"]]) {
       await Deno.writeTextFile(join(dir, id), `UID=105\nSCOPE=session-${id}.scope\n${label}`);
@@ -152,7 +152,7 @@ for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev
   );
 }
 
-test("a sweep ends what a stop that fails has left, and what an earlier release has started", [
+test("startup cleanup kills what a failed stop has left, and what an earlier release has started", [
   {
     name: "db",
     start: daemon(),
@@ -167,7 +167,7 @@ test("a sweep ends what a stop that fails has left, and what an earlier release 
 });
 
 Deno.test({
-  name: "members: a program is born in its cgroup with all its variables",
+  name: "process tracking: a program starts in its cgroup with all its variables",
   ignore,
   async fn() {
     const env = { BATON_MARK: `:${crypto.randomUUID()}:`, BATON_RESOURCE: "db", "OCF_RESKEY_a-b": "c" };
@@ -180,7 +180,7 @@ Deno.test({
   },
 });
 
-Deno.test("members: only the logins in which something runs count", () =>
+Deno.test("process tracking: only login sessions with running processes count", () =>
   inFolder(async (dir) => {
     for (const [name, populated] of [["session-c1.scope", 1], ["session-c2.scope", 0], ["user@105.service", 1]]) {
       const folder = join(dir, "user.slice", "user-105.slice", name as string);

@@ -1,4 +1,4 @@
-/** The program that DRBD starts, with the real shell, and the agent that answers it. */
+/** The handler script that DRBD runs to ask the agent whether writes may continue, tested with a real shell. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Questions } from "../../../core/features/mirror/questions.ts";
@@ -7,7 +7,7 @@ import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
 
 const { signal } = new AbortController();
 
-/** A folder of a mirror with the program in it. */
+/** Runs `work` with a mirror's directory that contains the handler. */
 async function withFolder(work: (folder: string, questions: Questions) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-mirror-" });
   try {
@@ -18,7 +18,7 @@ async function withFolder(work: (folder: string, questions: Questions) => Promis
   }
 }
 
-/** Asks whether writes may go on. Resolves with the exit status. */
+/** Runs the handler to ask whether writes may continue. Resolves with its exit status. */
 async function ask(folder: string, seconds: number): Promise<number> {
   const { code } = await new Deno.Command("/bin/sh", {
     args: [join(folder, "handler"), "fence-peer", String(seconds)],
@@ -37,7 +37,7 @@ async function firstQuestion(questions: Questions): Promise<string> {
   }
 }
 
-Deno.test("mirror: the program says yes only after the agent did", async () => {
+Deno.test("mirror: the handler approves only after the agent has", async () => {
   await withFolder(async (folder, questions) => {
     await questions.open();
     const asked = ask(folder, 60);
@@ -51,14 +51,14 @@ Deno.test("mirror: the program says yes only after the agent did", async () => {
   });
 });
 
-Deno.test("mirror: the program refuses when the agent is dead, silent, or gone, and when the data is taken away", async () => {
+Deno.test("mirror: the handler refuses when the agent is dead, silent or gone, and when the data is being taken away", async () => {
   await withFolder(async (folder, questions) => {
     assert.equal(await ask(folder, 60), 1, "there was never an agent");
     await questions.open();
     assert.equal(await ask(folder, 1), 1, "nobody answers");
     const agent = join(folder, "agent");
     const alive = await Deno.readTextFile(agent);
-    // Another process may have the number of a dead agent.
+    // Another process may have reused a dead agent's PID.
     await Deno.writeTextFile(agent, alive.replace(/\d+\n$/, "1\n"));
     assert.equal(await ask(folder, 60), 1, "another process has its number");
     await Deno.writeTextFile(agent, alive);
@@ -85,7 +85,7 @@ Deno.test("mirror: a primary that holds its writes keeps asking past the timeout
   });
 });
 
-Deno.test("mirror: an answer for a program that has given up is no answer for the next one", async () => {
+Deno.test("mirror: the answer for a handler that has timed out does not apply to the next one", async () => {
   await withFolder(async (folder, questions) => {
     await questions.open();
     const first = ask(folder, 1);
@@ -96,7 +96,7 @@ Deno.test("mirror: an answer for a program that has given up is no answer for th
   });
 });
 
-Deno.test("mirror: a disk that was taken from the mirror on purpose has not failed", async () => {
+Deno.test("mirror: a disk that was detached on purpose does not count as failed", async () => {
   await withFolder(async (folder) => {
     await Deno.writeTextFile(join(folder, LEAVING_FILE), "");
     const { code } = await new Deno.Command("/bin/sh", { args: [join(folder, "handler"), "local-io-error"] }).output();
@@ -105,7 +105,7 @@ Deno.test("mirror: a disk that was taken from the mirror on purpose has not fail
   });
 });
 
-Deno.test("mirror: a failed disk and two histories leave a mark", async () => {
+Deno.test("mirror: a disk failure and a split brain each leave a marker file", async () => {
   await withFolder(async (folder) => {
     for (const event of ["split-brain", "local-io-error", "after-resync-target"]) {
       const { code } = await new Deno.Command("/bin/sh", { args: [join(folder, "handler"), event] }).output();
@@ -116,7 +116,7 @@ Deno.test("mirror: a failed disk and two histories leave a mark", async () => {
   });
 });
 
-Deno.test("questions: those of an earlier agent are gone before this one answers any", async () => {
+Deno.test("handler requests: those to an earlier agent are removed before this one answers any", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-questions-" });
   try {
     const questions = new Questions(folder);
@@ -131,10 +131,10 @@ Deno.test("questions: those of an earlier agent are gone before this one answers
   }
 });
 
-Deno.test("questions: they are found without a watch of the system, until the agent stops", async () => {
+Deno.test("handler requests: they are found without a file system watch, until the agent stops", async () => {
   const parent = await Deno.makeTempDir({ prefix: "baton-questions-" });
   try {
-    // A folder that does not exist can't be watched.
+    // A directory that does not exist can't be watched.
     const questions = new Questions(join(parent, "md"));
     const found = new AbortController();
     const watching = questions.watch(() => {
@@ -150,7 +150,7 @@ Deno.test("questions: they are found without a watch of the system, until the ag
   }
 });
 
-Deno.test("mirror: the program works where it may see no other process and no random id, as under SELinux", async () => {
+Deno.test("mirror: the handler works without access to other processes or a random ID, as under SELinux", async () => {
   await withFolder(async (folder, questions) => {
     const blind = HANDLER.replace(/\/proc\/(?!uptime)/g, `${folder}/denied/`);
     await Deno.writeTextFile(join(folder, "handler"), blind);

@@ -35,7 +35,7 @@ timerTest("a check begins each interval, however long the one before took", asyn
   assert.deepEqual(starts.slice(0, 6).map((ms) => ms - starts[0]!), [0, 60, 120, 180, 240, 300]);
 });
 
-timerTest("checks never run beside each other and do not pile up behind a slow one", async () => {
+timerTest("checks never overlap, and do not pile up behind a slow one", async () => {
   let running = 0;
   let count = 0;
   const startedMs = performance.now();
@@ -86,7 +86,7 @@ timerTest("a check that throws is unknown with code 99, a fault with its own cod
   assert.deepEqual([third!.status, third!.code], ["unknown", 99]);
 });
 
-timerTest("what is no verdict never reaches the engine", async () => {
+timerTest("an invalid verdict never reaches the engine", async () => {
   for (const value of [undefined, null, 7, {}, { status: "fine", message: "" }, { status: "normal" }]) {
     const [verdict] = await verdictsOf(monitor(() => Promise.resolve(value as unknown as Verdict)), 1);
     assert.deepEqual([verdict!.status, verdict!.code], ["unknown", 99]);
@@ -132,7 +132,7 @@ timerTest("a monitor stops promptly in the middle of a check, reports nothing mo
   contexts.close();
 });
 
-timerTest("closing waits for the check of a monitor that was told to stop right before", async () => {
+timerTest("closing waits for the check of a monitor that was stopped just before", async () => {
   const contexts = contextsOn(new FakeOs());
   let ended = false;
   let begun = false;
@@ -181,7 +181,7 @@ timerTest("the engine is told how long a check took, and whether it ended in tim
   assert.ok(quick.took.ms < late.took.ms);
 });
 
-timerTest("what is on this machine is looked at between the checks, also while one waits for a cloud", async () => {
+timerTest("the local probe runs between the checks, even while a check waits for a cloud API", async () => {
   const said: Verdict[] = [];
   const contexts = contextsOn(new FakeOs());
   let [here, checks] = [true, 0];
@@ -189,7 +189,7 @@ timerTest("what is on this machine is looked at between the checks, also while o
     Promise.resolve(here ? normal("it is here") : { status: "error", code: 7, message: "it is gone" });
   const check = async ({ signal }: { signal: AbortSignal }): Promise<Verdict> => {
     checks++;
-    // The second one waits for the cloud, for as long as it may.
+    // The second check waits for the cloud until its timeout.
     if (checks === 2) await new Promise((resolve) => signal.addEventListener("abort", resolve));
     return normal(`check ${checks}`);
   };
@@ -211,7 +211,7 @@ timerTest("what is on this machine is looked at between the checks, also while o
   assert.ok(said.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
 });
 
-timerTest("after a bad look the next good one is followed by a check, which says how everything is", async () => {
+timerTest("when the local probe passes after a failure, a full check follows", async () => {
   const said: string[] = [];
   const contexts = contextsOn(new FakeOs());
   let here = false;
@@ -233,7 +233,7 @@ timerTest("after a bad look the next good one is followed by a check, which says
   contexts.close();
 });
 
-timerTest("what a monitor of the cloud sees on this machine, it sees within seconds, not at its interval", async () => {
+timerTest("a cloud monitor's local probe runs within seconds, not at the monitor's interval", async () => {
   const contexts = contextsOn(new FakeOs());
   const config = monitor(() => Promise.resolve(normal("well")), { intervalMs: 30_000 });
   let looks = 0;
@@ -248,22 +248,25 @@ timerTest("what a monitor of the cloud sees on this machine, it sees within seco
   assert.ok(passedMs >= 5_000 && passedMs <= 5_005, `it took ${passedMs} ms`);
 });
 
-timerTest("while a start waits for a monitor its checks come quickly, and then in each interval again", async () => {
-  const starts: number[] = [];
-  const contexts = contextsOn(new FakeOs());
-  const config = monitor(() => (starts.push(performance.now()), Promise.resolve(normal("well"))), {
-    intervalMs: 60_000,
-  });
-  const runner = new MonitorRunner(config, contexts, () => starts.length === 60 && runner.run(true));
-  runner.run(true, true);
-  await sleep(100_000);
-  await runner.close();
-  contexts.close();
-  const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
-  assert.deepEqual([pauses[0], pauses[58], ...pauses.slice(59)], [25, 1_000, 60_000]);
-});
+timerTest(
+  "checks are frequent while a start waits for the monitor, and then return to the normal interval",
+  async () => {
+    const starts: number[] = [];
+    const contexts = contextsOn(new FakeOs());
+    const config = monitor(() => (starts.push(performance.now()), Promise.resolve(normal("well"))), {
+      intervalMs: 60_000,
+    });
+    const runner = new MonitorRunner(config, contexts, () => starts.length === 60 && runner.run(true));
+    runner.run(true, true);
+    await sleep(100_000);
+    await runner.close();
+    contexts.close();
+    const pauses = starts.slice(1).map((ms, index) => Math.round(ms - starts[index]!));
+    assert.deepEqual([pauses[0], pauses[58], ...pauses.slice(59)], [25, 1_000, 60_000]);
+  },
+);
 
-timerTest("an event brings the checks up to the first error forward, and no later one", async () => {
+timerTest("an event brings forward the checks up to the first error, and no later one", async () => {
   const [contexts, statuses] = [contextsOn(new FakeOs()), []];
   let isWell = true;
   const config = monitor(() => Promise.resolve(isWell ? normal("well") : { status: "error", message: "gone" }), {

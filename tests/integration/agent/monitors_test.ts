@@ -1,5 +1,6 @@
 /**
- * The monitors of one agent as they come, change and go: never two checks of one at once, and none that nobody wants.
+ * Adding, changing and removing an agent's monitors. Checks of one monitor never overlap, and an inactive monitor is
+ * not checked.
  */
 import assert from "node:assert/strict";
 import { Monitors } from "../../../core/agent/monitors/monitors.ts";
@@ -9,7 +10,7 @@ import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, monitor, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
-/** Checks that take a moment to end when they are called off, and what was seen of them. */
+/** Returns checks that take a moment to end after an abort, and a record of their runs. */
 function slowChecks() {
   const seen = { begun: 0, running: 0, most: 0 };
   const config = monitor(({ signal }) => {
@@ -43,7 +44,7 @@ async function withMonitors(
   }
 }
 
-timerTest("the end or removal of a monitor waits for the check that is in flight", async () => {
+timerTest("stopping or removing a monitor waits for the check that is in flight", async () => {
   for (const end of [(all: Monitors) => all.close(), (all: Monitors) => all.remove("m")]) {
     const { seen, config } = slowChecks();
     await withMonitors(config, async (monitors) => {
@@ -56,7 +57,7 @@ timerTest("the end or removal of a monitor waits for the check that is in flight
 });
 
 timerTest(
-  "a monitor that is changed is checked in the new way when the check before is over, and keeps what it last said",
+  "a changed monitor uses its new settings once the previous check is over, and keeps its last verdict",
   async () => {
     const { seen, config } = slowChecks();
     await withMonitors(monitor(() => Promise.resolve(normal("as before"))), async (monitors, told) => {
@@ -77,7 +78,7 @@ timerTest(
 );
 
 timerTest(
-  "a monitor that is changed, or comes, while nobody wants it is not checked; one that is wanted is",
+  "a changed or added monitor is checked only if it is active",
   async () => {
     const { seen, config } = slowChecks();
     await withMonitors(monitor(() => Promise.resolve(normal("well"))), async (monitors, told) => {
@@ -99,7 +100,7 @@ timerTest(
 );
 
 timerTest(
-  "of two changes that overlap the later one counts, and a monitor that goes meanwhile is not checked again",
+  "of two overlapping changes the later one counts, and a monitor that is removed meanwhile is not checked again",
   async () => {
     const { seen, config } = slowChecks();
     await withMonitors(config, async (monitors, told) => {
@@ -122,7 +123,7 @@ timerTest(
   },
 );
 
-timerTest("a monitor whose change is in flight at the end is not checked after it", async () => {
+timerTest("a monitor whose change is in flight at shutdown is not checked afterwards", async () => {
   const { seen, config } = slowChecks();
   await withMonitors(config, async (monitors, told) => {
     monitors.run("m", true);

@@ -57,7 +57,7 @@ Deno.test("new resources: another server counts only if it has the resource onli
     await list.saved();
   }));
 
-Deno.test("new resources: a server that has lost its state learns from the others while it sweeps", () =>
+Deno.test("new resources: a server that has lost its state learns from the others during startup cleanup", () =>
   inFolder(async (dir) => {
     const list = await NewResources.open(configOf(dir, DB), {});
     assert.ok(list.observe(seen({ phase: "sweeping" }, {})));

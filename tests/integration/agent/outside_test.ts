@@ -1,4 +1,4 @@
-/** Requests of an agent to others than the servers, and what is left of them while a drill isolates the server. */
+/** While a drill isolates a server, its requests to anything outside the cluster are blocked too. */
 import assert from "node:assert/strict";
 import { Isolation } from "../../../core/agent/interconnect/isolation.ts";
 import { Arbiters } from "../../../core/agent/arbiters.ts";
@@ -9,7 +9,7 @@ import { contextsOn, eventually, FakeOs, tieBreaker } from "../../unit/agent/hel
 
 const DETECTION_MS = 8_000;
 
-Deno.test("an isolated server reaches nothing, and stops no other server before it could hear it again", async () => {
+Deno.test("an isolated server reaches nothing, and fences no other server before that one's heartbeats could arrive again", async () => {
   const contexts = contextsOn(new FakeOs());
   let nowMs = 0;
   const clock = { nowMs: () => nowMs };
@@ -55,7 +55,7 @@ Deno.test("an isolated server reaches nothing, and stops no other server before 
     handle: (event) => void events.push(event),
     record: () => {},
   });
-  /** Asks all three. Returns which of them were reached. */
+  /** Calls all three targets. Returns which of them were reached. */
   const reached = async () => {
     events.length = 0;
     outside.witness!.ask({ do: "witness-read", group: "g", request: 1 });

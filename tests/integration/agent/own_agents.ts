@@ -1,4 +1,4 @@
-/** Agents that run in the process of a test. However the test ends, nothing of them is left for the next one. */
+/** Runs agents inside the test process, and cleans them up however the test ends. */
 import { Agent, type AgentParts } from "../../../core/agent/agent.ts";
 import { EXTENSIONS } from "../../../core/features/registry.ts";
 import { marked } from "../../../core/os/marked_processes.ts";
@@ -16,7 +16,7 @@ export class Machine extends SimulatedOs {
   }
 }
 
-/** The parts of an agent that may be silent. */
+/** `AgentParts` with optional journal and log callbacks. */
 export type Parts = Omit<AgentParts, "onJournal" | "log"> & Partial<AgentParts>;
 
 const started: Agent[] = [];
@@ -28,7 +28,9 @@ export async function startOwnAgent(parts: Parts): Promise<Agent> {
   return agent;
 }
 
-/** Runs `work` in a new folder and ends the agents that it has started. Its error gets their latest journal lines. */
+/**
+ * Runs `work` in a new directory, then stops the agents that it started. Adds their last journal lines to any error.
+ */
 export function withAgents(work: (dir: string) => Promise<void>): Promise<void> {
   return inFolder(async (dir) => {
     try {
@@ -39,7 +41,7 @@ export function withAgents(work: (dir: string) => Promise<void>): Promise<void> 
       const agents = started.splice(0);
       for (const agent of agents) agent.abandon("the test is over");
       await Promise.all(agents.map((agent) => agent.settled()));
-      // On a busy machine an agent abandons its scan of the processes. This one begins later, and outlasts it.
+      // On a busy machine an agent abandons its process scan. This scan begins later, so awaiting it outlasts that one.
       await marked("no such mark", new AbortController().signal);
     }
   });

@@ -6,7 +6,7 @@ import { Stopwatch } from "../../unit/stopwatch.ts";
 
 const asked = (by: string) => ({ kind: "asked-to-leave", by }) as const;
 
-Deno.test("power log: what was done within the hour is remembered over a restart, and forgotten after it", async () => {
+Deno.test("power log: actions of the last hour survive a restart, and expire after the hour", async () => {
   await inFolder(async (dir) => {
     let nowMs = Date.parse("2026-01-01T00:00:00Z");
     const wall = () => nowMs;
@@ -24,7 +24,7 @@ Deno.test("power log: what was done within the hour is remembered over a restart
   });
 });
 
-Deno.test("power log: a clock that was set back makes nobody wait for longer than an hour", async () => {
+Deno.test("power log: a clock that was set back causes no wait of more than an hour", async () => {
   await inFolder(async (dir) => {
     let nowMs = Date.parse("2030-01-01T00:00:00Z");
     const wall = () => nowMs;
@@ -37,7 +37,7 @@ Deno.test("power log: a clock that was set back makes nobody wait for longer tha
   });
 });
 
-Deno.test("power log: a torn file counts as none, and can be written again", async () => {
+Deno.test("power log: a torn file counts as empty, and can be written again", async () => {
   await inFolder(async (dir) => {
     for (const text of ['[{"time":"2026-', '[{"time":"yesterday","action":"reboot"}]', "7"]) {
       await Deno.writeTextFile(join(dir, "power.json"), text);
@@ -49,7 +49,7 @@ Deno.test("power log: a torn file counts as none, and can be written again", asy
   });
 });
 
-Deno.test("power log: who waits hears of each one that is over", async () => {
+Deno.test("power log: a watcher is notified when actions expire", async () => {
   await inFolder(async (dir) => {
     let nowMs = Date.parse("2026-01-01T00:00:00Z");
     const log = await PowerLog.open(dir, () => nowMs);
@@ -70,7 +70,7 @@ Deno.test("power log: who waits hears of each one that is over", async () => {
   });
 });
 
-Deno.test("the end of the machine: what counts is on disk first, what does not is not, and a sick disk holds nothing up", async () => {
+Deno.test("power action: a counted one is persisted first, an uncounted one is not, and a hanging disk delays nothing", async () => {
   await inFolder(async (dir) => {
     const log = await PowerLog.open(dir);
     const done: string[] = [];

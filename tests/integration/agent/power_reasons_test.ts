@@ -19,7 +19,7 @@ async function reported(dir: string, signal = new AbortController().signal): Pro
   return lines;
 }
 
-Deno.test("power reasons: the agent's is kept until an agent has had time to store it", () =>
+Deno.test("power reasons: an agent's reason is kept until the next agent has had time to store it", () =>
   inFolder(async (dir) => {
     await new PowerReasons(dir, "server1").save("reboot", WHY);
     const lines = await reported(dir, AbortSignal.abort());
@@ -28,7 +28,7 @@ Deno.test("power reasons: the agent's is kept until an agent has had time to sto
     assert.deepEqual(await reported(dir), []);
   }));
 
-Deno.test("power reasons: that of a switch is read as far as it was written, beside unreadable ones", () =>
+Deno.test("power reasons: a switch's reason is read even if it is incomplete, or others are unreadable", () =>
   inFolder(async (dir) => {
     const files = new SwitchPidFiles(dir);
     const text =

@@ -1,4 +1,4 @@
-/** Two agents that look, each at itself, and tell each other over the interconnect. */
+/** Two agents each run their own preflight, and exchange the results over the interconnect. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Agent } from "../../../core/agent/agent.ts";
@@ -59,7 +59,7 @@ const stop = async (...agents: { agent: Agent }[]) => {
   await Promise.all(agents.map(({ agent }) => agent.ended));
 };
 
-Deno.test("an operator asks one agent about all servers: what would fail there is told here", () =>
+Deno.test("an operator's preflight of all servers through one agent shows what would fail on the other", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(freePorts(2));
     const one = await startAgent(dir, "server1", yaml);
@@ -86,7 +86,7 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
         false,
       ]]);
 
-      // It stands in the status, and in the journal once.
+      // It appears in the status, and once in the journal.
       assert.match(
         one.agent.view().preflight!.readiness[1]!.message,
         /server2 would fail to take over failover1: db \(5 : the service db is not installed/,
@@ -95,14 +95,14 @@ Deno.test("an operator asks one agent about all servers: what would fail there i
       assert.deepEqual(lines().map(({ code, group }) => [code, group]), [["preflight-unready", "failover1"]]);
       await one.agent.api.preflight(true);
       assert.equal(lines().length, 1);
-      // It only tells: nobody is kept from carrying.
+      // It is only informational: no server becomes ineligible.
       assert.ok(one.agent.view().view.groups[0]!.servers.every(({ ready }) => ready));
     } finally {
       await stop(one, two);
     }
   }));
 
-Deno.test("servers with different files say so, and one that does not run is not taken for well", () =>
+Deno.test("differing configurations are reported, and a server that is not running does not count as healthy", () =>
   withAgents(async (dir) => {
     const ports = freePorts(2);
     const one = await startAgent(dir, "server1", yamlOf(ports));
@@ -149,7 +149,7 @@ Deno.test("the status endpoint runs a preflight for the operator only", async ()
   assert.deepEqual(asked, [true]);
 });
 
-Deno.test("an answer is believed only when it is one, and what is too long is cut", async () => {
+Deno.test("a peer's malformed response is rejected, and overlong text is truncated", async () => {
   const long = "x".repeat(5_000);
   const finding = { status: "error" as const, code: 5, subject: "a", message: long, remedy: long, group: null };
   const report = {

@@ -1,4 +1,4 @@
-/** When a preflight of an agent is over, and after how much silence it calls a path dead. */
+/** When an agent's preflight finishes, and after how much silence it reports a path as dead. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../../core/agent/contexts.ts";
@@ -66,7 +66,7 @@ groups:
   });
 }
 
-Deno.test("a path is dead after ten heartbeats that did not come, and with short intervals not before three seconds", async () => {
+Deno.test("a path is dead after ten missed heartbeats, but never before three seconds", async () => {
   const silentFor = (silentMs: number) => ({ digest }: ClusterConfig) => ({
     ask: () => Promise.resolve(preflightAnswer({ version: "1.0.0", digest, paths: [], report: null })),
     paths: () => [{ server: "server2", path: 0, address: "127.0.0.1:7002", silentMs }],
@@ -86,7 +86,7 @@ Deno.test("a path is dead after ten heartbeats that did not come, and with short
   }
 });
 
-Deno.test("the end waits for the preflight that is in flight", async () => {
+Deno.test("closing waits for the preflight that is in flight", async () => {
   let [begun, over] = [false, false];
   const ask: PreflightRunnerParts["ask"] = (_server, _question, signal) => {
     begun = true;
@@ -107,7 +107,7 @@ Deno.test("the end waits for the preflight that is in flight", async () => {
   });
 });
 
-Deno.test("what a preflight of the schedule finds is in the journal right after it, and not only with the next one", async () => {
+Deno.test("the findings of a scheduled preflight are journaled right after it, and not only with the next one", async () => {
   const found: string[] = [];
   let [asked, before] = [0, 0];
   const parts = (config: ClusterConfig): Partial<PreflightRunnerParts> => ({
@@ -126,6 +126,6 @@ Deno.test("what a preflight of the schedule finds is in the journal right after 
     await eventually("it is told", () => found.length > 0);
   });
   assert.deepEqual(found, ["preflight-unready"]);
-  // Once for the preflight, and once for their own ones.
+  // One RPC for the preflight, and one for the peers' own results.
   assert.equal(before, 2);
 });

@@ -1,4 +1,4 @@
-/** The two state files of the preview, in all conditions in which it could leave them. */
+/** Reading the two state files of Baton's preview release, in every condition in which it could leave them. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { join } from "node:path";
@@ -44,7 +44,7 @@ const translated = (epoch: number) => ({
 const put = (dir: string, name: string, text: string) => Deno.writeTextFile(join(dir, name), text, { mode: 0o600 });
 const textIn = (dir: string, name: string) => Deno.readTextFile(join(dir, name));
 
-Deno.test("the preview's first file is the memory, with or without a second, and reading changes neither", () =>
+Deno.test("the preview's first file is the saved state, with or without a second, and reading changes neither", () =>
   inFolder(async (dir) => {
     const whole = { state: translated(3), remembers: true, complaints: [] };
     await put(dir, LATEST, previewText(3));
@@ -55,7 +55,7 @@ Deno.test("the preview's first file is the memory, with or without a second, and
     assert.deepEqual([await textIn(dir, LATEST), await textIn(dir, BEFORE)], [previewText(3), previewText(2)]);
   }));
 
-Deno.test("the preview's second file may lack a vote, so it is no memory, also at the next start", () =>
+Deno.test("the preview's second file may lack a vote, so it is not trusted, even at the next start", () =>
   inFolder(async (dir) => {
     await put(dir, LATEST, previewText(3).replace('"epoch":3', '"epoch":4'));
     await put(dir, BEFORE, previewText(2));
@@ -66,7 +66,7 @@ Deno.test("the preview's second file may lack a vote, so it is no memory, also a
     }
   }));
 
-Deno.test("the first write replaces the file that the preview would believe, and ends a link between the two", () =>
+Deno.test("the first write replaces the file that the preview would read, and breaks a link between the two", () =>
   inFolder(async (dir) => {
     await put(dir, LATEST, previewText(3));
     await Deno.link(join(dir, LATEST), join(dir, BEFORE));
@@ -84,7 +84,7 @@ Deno.test("the first write replaces the file that the preview would believe, and
     assert.deepEqual(await recall(dir), { state: stateOf(5), remembers: true, complaints: [] });
   }));
 
-Deno.test("a state that the preview wrote on another instance is no memory", () =>
+Deno.test("a state that the preview wrote on another instance is not trusted", () =>
   inFolder(async (dir) => {
     await put(dir, LATEST, previewText(3, {}, "i-0000000a"));
     for (const [instance, remembers] of [["i-0000000a", true], ["i-0000000b", false]] as const) {
@@ -101,7 +101,7 @@ Deno.test("the preview's state is refused if it is another server's, or has an u
     await assert.rejects(recall(dir), /does not know the field `oaths`/);
   }));
 
-Deno.test("a group that the preview stopped by itself does not pass for one that an operator stopped", () =>
+Deno.test("a group that the preview stopped by itself is not mistaken for one that an operator stopped", () =>
   inFolder(async (dir) => {
     const authors = {
       "Zoë": "Zoë",

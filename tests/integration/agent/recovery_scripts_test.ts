@@ -29,7 +29,7 @@ const sh = (text: string, ...args: string[]) => ({
   timeoutMs: 5_000,
 });
 
-Deno.test("recovery scripts: a script knows what it is for, by Baton's names and the guide's", async () => {
+Deno.test("recovery scripts: a script gets its context in variables, under Baton's names and the guide's", async () => {
   await inFolder(async (dir) => {
     const out = join(dir, "out");
     const dump = sh('env | grep -E "^(BATON|CLP)_" | sort >"$0"', out);
@@ -60,7 +60,7 @@ Deno.test("recovery scripts: a script knows what it is for, by Baton's names and
   });
 });
 
-Deno.test("recovery scripts: a failure names the program and what it said last; a program that is not there too", async () => {
+Deno.test("recovery scripts: a failure names the program and its last output, or that the program is missing", async () => {
   const { answers, order } = bench({
     script: sh("echo first; echo no licence >&2; exit 3"),
     failover: { command: ["/nowhere/script"], timeoutMs: 1_000 },
@@ -92,7 +92,7 @@ Deno.test("recovery scripts: one that takes too long is killed with its children
   });
 });
 
-Deno.test("recovery scripts: an emergency stop of their group ends them, also one that has yet to begin", async () => {
+Deno.test("recovery scripts: self-fencing of their group aborts them, even one that has yet to begin", async () => {
   await inFolder(async (dir) => {
     const pids = join(dir, "pids");
     const script = sh('sleep 30 & echo $! $$ >"$0"; wait', pids);
@@ -118,7 +118,7 @@ Deno.test("recovery scripts: an emergency stop of their group ends them, also on
   assert.deepEqual(other.answers, [{ type: "script-done", monitor: "m", request: 1 }]);
 });
 
-Deno.test("recovery scripts: nothing is answered once the agent stops", async () => {
+Deno.test("recovery scripts: no result is reported once the agent stops", async () => {
   const { runner, answers, order } = bench({ script: sh("sleep 30") });
   const running = order("script")();
   await sleep(30);
@@ -131,7 +131,7 @@ async function exists(path: string): Promise<boolean> {
   return await Deno.readTextFile(path).then((text) => text.trim() !== "", () => false);
 }
 
-/** None of the processes is alive any more; one that nobody has waited for yet is dead as well. */
+/** Returns whether all listed processes are dead. A zombie counts as dead. */
 async function gone(path: string): Promise<boolean> {
   const pids = (await Deno.readTextFile(path)).trim().split(" ");
   const states = await Promise.all(

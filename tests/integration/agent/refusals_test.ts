@@ -15,14 +15,14 @@ const unreadable = (message: string): Trouble => ({
   why: { kind: "unreadable", message },
 });
 
-Deno.test("refusals: the same is said once, then counted, and the count said once a minute", () => {
+Deno.test("refusals: a repeated one is reported once, then counted, and the count is reported once a minute", () => {
   const { said, at, refusals } = listening();
   for (; at.ms < 120_000; at.ms += 10) refusals.count(unreadable("no epoch"), `10.0.0.${at.ms % 250}`);
   const first = { ...unreadable("no epoch"), from: "10.0.0.0", times: 1 };
   assert.deepEqual(said, [first, { ...first, times: 6_000 }]);
 });
 
-Deno.test("refusals: who invents ever new kinds fills nothing: a million of them are fewer than 100 lines in an hour", () => {
+Deno.test("refusals: a million distinct ones produce fewer than 100 journal lines in an hour", () => {
   const { said, at, refusals } = listening();
   for (let kind = 0; kind < 1_000_000; kind++) {
     at.ms += 3.6;
@@ -31,13 +31,13 @@ Deno.test("refusals: who invents ever new kinds fills nothing: a million of them
   assert.ok(said.length > 20 && said.length < 100, `${said.length} lines`);
   const last = said.at(-1)!;
   assert.ok(last.kind === "more-trouble" && last.times > 1, JSON.stringify(last));
-  // What stops is forgotten, and what comes then has its own line again.
+  // Refusals that stop are forgotten, so a new one gets its own line again.
   at.ms += 120_000;
   refusals.count(unreadable("a later one"));
   assert.deepEqual(said.at(-1), { ...unreadable("a later one"), times: 1 });
 });
 
-Deno.test("an allowance is so many at once and so many a second, whatever was asked for meanwhile", () => {
+Deno.test("the token bucket enforces its burst size and its rate, however much was requested meanwhile", () => {
   const allowance = new TokenBucket(10, 5);
   const taken = (nowMs: number) => Array.from({ length: 100 }, () => allowance.take(nowMs)).filter(Boolean).length;
   assert.deepEqual([0, 0, 100, 450, 60_000].map(taken), [5, 0, 1, 3, 5]);

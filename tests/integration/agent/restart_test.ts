@@ -71,7 +71,7 @@ function isSwitch(pid: number) {
 }
 
 Deno.test(
-  "restart: no script runs, and each agent replaces the switch of the one before",
+  "restart: no script runs, and each agent replaces its predecessor's switch",
   ON_LINUX,
   () =>
     withAgents(async (dir) => {

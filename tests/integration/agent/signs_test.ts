@@ -1,4 +1,8 @@
-/** Three ways not to be understood, each told from silence and from the others, over real sockets. */
+/**
+ * Over real sockets, three causes of unusable packets are told apart from each other and from silence: a different key,
+ * a duplicate server name, and a path that drops large packets. A "sign" is a small liveness packet that is sent along
+ * with heartbeats that go unanswered.
+ */
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
@@ -20,7 +24,7 @@ import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
 
 const KEY = new TextEncoder().encode("k".repeat(64));
 const OTHER = new TextEncoder().encode("x".repeat(64));
-/** Packets beyond that get lost on a narrow path. In bytes. */
+/** The largest packet that a low-MTU path delivers, in bytes. */
 const NARROW = 548;
 const REASON = Array.from({ length: 60 }, (_, n) => `reason ${n * 7919}`).join(" ");
 
@@ -45,7 +49,7 @@ async function open(me: string, own: Endpoint, peer: string, theirs: Endpoint, k
   return { wire, heard, unclear };
 }
 
-/** A heartbeat that no narrow path carries. */
+/** Returns a heartbeat that is too large for a low-MTU path. */
 function large(from: string, sequence: number, acks: Heartbeat["acks"] = {}): Heartbeat {
   const voteRecord = { epoch: 1, holder: null, won: false, released: true };
   const intent = { version: 0, run: true, by: "cluster.yaml" };
@@ -75,7 +79,7 @@ async function closing(ends: readonly { close(): Promise<void> }[], work: () => 
   }
 }
 
-Deno.test("another key: both are told of each other that they are there, and why", async () => {
+Deno.test("different keys: each server reports that the other is present but unreadable, and why", async () => {
   const [a, b] = freePorts(2).map((port) => ({ host: "127.0.0.1", port })) as [Endpoint, Endpoint];
   const one = await open("server1", a, "server2", b);
   const two = await open("server2", b, "server1", a, OTHER);
@@ -92,7 +96,7 @@ Deno.test("another key: both are told of each other that they are there, and why
   });
 });
 
-Deno.test("what looks like a heartbeat and comes from no server of the file says of nobody that it is there", async () => {
+Deno.test("a heartbeat-like packet from outside the configured servers marks no server as present", async () => {
   const [port] = freePorts(1) as [number];
   const one = await open("server1", { host: "127.0.0.1", port }, "server2", { host: "127.0.0.2", port });
   const stranger = createSocket("udp4");
@@ -111,7 +115,7 @@ Deno.test("what looks like a heartbeat and comes from no server of the file says
   });
 });
 
-Deno.test("a second server of a name is told of, with its address, and tells itself", async () => {
+Deno.test("a second machine with a server's name is reported with its address, and reports the conflict itself", async () => {
   const [port] = freePorts(1) as [number];
   const at = (last: number): Endpoint => ({ host: `127.0.0.${last}`, port });
   const one = await open("server1", at(1), "server2", at(2));
@@ -142,7 +146,7 @@ Deno.test("a second server of a name is told of, with its address, and tells its
   });
 });
 
-Deno.test("a path that loses large packets: small signs of life pass, prove themselves, and end when it is wide again", async () => {
+Deno.test("a path that drops large packets: signs pass and are verified, and stop once heartbeats pass again", async () => {
   const [a, b] = freePorts(2).map((port) => ({ host: "127.0.0.1", port })) as [Endpoint, Endpoint];
   let most = NARROW;
   const path = await narrowPath(a, b, () => most);
@@ -183,12 +187,12 @@ Deno.test("a path that loses large packets: small signs of life pass, prove them
   });
 });
 
-Deno.test("a server that starts after the other one hears its heartbeats, and nothing that says that those are lost", async () => {
+Deno.test("a server that starts after its peer receives the peer's heartbeats, and does not report them as lost", async () => {
   const [a, b] = freePorts(2).map((port) => ({ host: "127.0.0.1", port })) as [Endpoint, Endpoint];
   const one = await open("server1", a, "server2", b);
   let sequence = 0;
   await closing([one.wire], async () => {
-    // Nobody answers, so signs go with them.
+    // The heartbeats go unanswered, so signs are sent with them.
     for (let early = 0; early < 6; early++) {
       one.wire.send(large("server1", ++sequence));
       await sleep(5);
@@ -207,7 +211,7 @@ Deno.test("a server that starts after the other one hears its heartbeats, and no
   });
 });
 
-Deno.test("a sign is for one server of one cluster with one key, and is small", () => {
+Deno.test("a sign is small, and valid only for one server of one cluster with one key", () => {
   const moment = { incarnation: crypto.randomUUID(), sentMs: 1.5 };
   const sign: BeaconPacket = {
     cluster: "c",
@@ -235,6 +239,6 @@ Deno.test("a sign is for one server of one cluster with one key, and is small", 
   }
 });
 
-Deno.test("the engine and the catalogue have one number for it", () => {
+Deno.test("the engine and the fault catalogue use the same code for unusable packets", () => {
   assert.equal(UNCLEAR_CODE, FAULT_CODES.unclear);
 });

@@ -6,7 +6,7 @@ import { renderDetails } from "../../../core/cli/status/details.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { createBench } from "../../conformance/bench.ts";
 
-Deno.test("the last lines of a start are kept until the next one, without what would move a cursor", async () => {
+Deno.test("the last output lines of a start are kept until the next one, without cursor control sequences", async () => {
   await using bench = await createBench();
   const starts = new StartOutputs();
   const context = starts.watching("db1", bench.context({}));
@@ -18,7 +18,7 @@ Deno.test("the last lines of a start are kept until the next one, without what w
   assert.deepEqual(starts.view, {});
 });
 
-Deno.test("status: what a start printed last stands below its resource", () => {
+Deno.test("status: the last output of a start appears below its resource", () => {
   const resource = (name: string) => ({ name, status: "online", failure: null });
   const group = {
     ...{

@@ -11,7 +11,7 @@ import { lacks } from "../../needs.ts";
 import { FILES, OWNER, recall, saveThree, stateOf, using } from "./state_files.ts";
 import "../../property_seed.ts";
 
-/** As if the power had failed right after a state was synced, before the other file got it. */
+/** Simulates a power failure right after a state was synced to one file, but before it reached the other. */
 async function saveUneven(dir: string): Promise<{ latest: string; before: string }> {
   await using(dir, async (file) => {
     await file.save(stateOf(2));
@@ -22,7 +22,7 @@ async function saveUneven(dir: string): Promise<{ latest: string; before: string
   return { latest, before };
 }
 
-Deno.test("a first start has no memory and nothing to complain about", () =>
+Deno.test("a first start has no saved state and reports no problem", () =>
   inFolder(async (dir) => {
     assert.deepEqual(await recall(join(dir, "deep", "new")), {
       state: emptyDurableState(),
@@ -49,13 +49,13 @@ Deno.test("a state that is shorter than those before leaves nothing of them in i
     for (const name of FILES) JSON.parse(await Deno.readTextFile(join(dir, name)));
   }));
 
-Deno.test("of two files that differ the later one is the memory", () =>
+Deno.test("if the two files differ, the later state is used", () =>
   inFolder(async (dir) => {
     await saveUneven(dir);
     assert.deepEqual(await recall(dir), { state: stateOf(3), remembers: true, complaints: [] });
   }));
 
-Deno.test("a state goes into the file that does not have the latest, so an interrupted write costs nothing", async () => {
+Deno.test("a state is written to the file that does not have the latest, so an interrupted write loses nothing", async () => {
   await fc.assert(
     fc.asyncProperty(fc.double({ min: 0, max: 0.999, noNaN: true }), (part) =>
       inFolder(async (dir) => {
@@ -75,7 +75,7 @@ Deno.test("a state goes into the file that does not have the latest, so an inter
   );
 });
 
-Deno.test("a byte that has changed anywhere in either file never passes for the state that was saved", async () => {
+Deno.test("a changed byte anywhere in either file is never mistaken for the saved state", async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.constantFrom(...FILES),
@@ -100,7 +100,7 @@ Deno.test("a byte that has changed anywhere in either file never passes for the 
   );
 });
 
-Deno.test("what no interrupted write explains may have been a later state: there is a state, but no memory", () =>
+Deno.test("damage that no interrupted write explains may hide a later state, so the state is loaded but not trusted", () =>
   inFolder(async (dir) => {
     for (const text of ["null", "7", "[]", "{}", '{"format":"2"}']) {
       await saveThree(dir);
@@ -117,7 +117,7 @@ Deno.test("what no interrupted write explains may have been a later state: there
     assert.deepEqual(complaints, [{ kind: "state-missing", path: join(dir, "state.before.json") }]);
   }));
 
-Deno.test("with both files torn there is no memory, and both are named", () =>
+Deno.test("with both files torn no state is trusted, and both files are named", () =>
   inFolder(async (dir) => {
     await saveThree(dir);
     for (const name of FILES) await Deno.writeTextFile(join(dir, name), "{");
@@ -127,14 +127,14 @@ Deno.test("with both files torn there is no memory, and both are named", () =>
     assert.equal(complaints.length, 2);
   }));
 
-Deno.test("a crash right after the very first state was synced leaves a memory", () =>
+Deno.test("the very first state survives a crash right after it was synced", () =>
   inFolder(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     assert.deepEqual([...Deno.readDirSync(dir)].map(({ name }) => name).sort(), ["lock", "state.json"]);
     assert.deepEqual(await recall(dir), { state: stateOf(1), remembers: true, complaints: [] });
   }));
 
-Deno.test("a state that can't be written leaves the one before, and is said", () =>
+Deno.test("a failed write keeps the previous state, and is reported", () =>
   inFolder(async (dir) => {
     const { latest, before } = await saveUneven(dir);
     await using(dir, async (file) => {
@@ -148,7 +148,7 @@ Deno.test("a state that can't be written leaves the one before, and is said", ()
     assert.deepEqual((await recall(dir)).state, stateOf(3));
   }));
 
-Deno.test("the memory of another server, or of another cluster, is refused with both names", () =>
+Deno.test("the state of another server, or of another cluster, is refused with both names", () =>
   inFolder(async (dir) => {
     await saveThree(dir);
     for (const owner of [{ cluster: "c", server: "server2" }, { cluster: "d", server: "server1" }]) {
@@ -161,7 +161,7 @@ Deno.test("the memory of another server, or of another cluster, is refused with 
     }
   }));
 
-Deno.test("a state is saved when the disk has it, and the first one when its folder has it too", () =>
+Deno.test("a state counts as saved once its file is synced, and the first one once the directory is synced too", () =>
   inFolder((dir) =>
     withSlowSyncs((ended) =>
       using(dir, async (file) => {
@@ -173,7 +173,7 @@ Deno.test("a state is saved when the disk has it, and the first one when its fol
     )
   ));
 
-Deno.test("a second agent with the same folder is refused while the first lives", () =>
+Deno.test("a second agent with the same directory is refused while the first runs", () =>
   inFolder(async (dir) => {
     const first = await StateFile.open(dir, OWNER);
     await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
@@ -181,7 +181,7 @@ Deno.test("a second agent with the same folder is refused while the first lives"
     (await StateFile.open(dir, OWNER)).close();
   }));
 
-Deno.test("an agent of another process holds its folder until it dies, however it dies", () =>
+Deno.test("an agent in another process locks its directory until it dies, however it dies", () =>
   inFolder(async (dir) => {
     const module = new URL("../../../core/agent/state/state_file.ts", import.meta.url).href;
     const child = new Deno.Command(Deno.execPath(), {
@@ -222,7 +222,7 @@ Deno.test({
     }),
 });
 
-Deno.test("a folder that can't be made is named together with what would be right", () =>
+Deno.test("the error for a directory that can't be created names it and the remedy", () =>
   inFolder(async (dir) => {
     await Deno.writeTextFile(join(dir, "file"), "");
     await assert.rejects(
@@ -242,7 +242,7 @@ Deno.test({
       await eventually("the other file", () => Deno.stat(join(dir, FILES[1])).then(() => true, () => false));
       const next = join(dir, FILES[1]);
       await Deno.remove(next);
-      // Opening a pipe takes until somebody reads it.
+      // Opening a pipe blocks until a reader opens it.
       assert.ok((await new Deno.Command("mkfifo", { args: [next] }).output()).success);
       const held = assert.rejects(first.save(stateOf(2)), /Invalid argument/);
       void first.close();
@@ -263,7 +263,7 @@ Deno.test({
     }),
 });
 
-Deno.test("a state that came here with an image, a snapshot or a replaced volume is no memory, until one was written here", () =>
+Deno.test("a state that came with an image, a snapshot or a replaced volume is not trusted until one is written here", () =>
   inFolder(async (dir) => {
     const on = async <T>(facts: MachineFacts, work: (file: StateFile) => Promise<T>): Promise<T> => {
       const file = await StateFile.open(dir, OWNER, () => facts);
@@ -278,7 +278,7 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
     await on(old, (file) => file.save(stateOf(1)));
     const same: MachineFacts[] = [
       old,
-      // A weaker sign changes nothing where a stronger one is the same.
+      // A weaker identifier may differ if a stronger one matches.
       { ...old, uuid: "u2", installation: "m2" },
       { ...old, volumes: ["v2", "v3"] },
       { uuid: "u1", installation: "m2", volumes: ["v1"] },
@@ -307,7 +307,7 @@ Deno.test("a state that came here with an image, a snapshot or a replaced volume
     assert.deepEqual(await recallOn(here), { state: stateOf(2), remembers: true, complaints: [] });
   }));
 
-Deno.test("where nothing could be told when a state was written nothing is concluded from it", () =>
+Deno.test("a state that was written without machine identifiers is trusted on any machine", () =>
   inFolder(async (dir) => {
     await using(dir, (file) => file.save(stateOf(1)));
     const file = await StateFile.open(dir, OWNER, () => ({ instance: "i-0aaaaaaaa", volumes: ["v1"] }));
@@ -316,7 +316,7 @@ Deno.test("where nothing could be told when a state was written nothing is concl
   }));
 
 Deno.test({
-  name: "a folder that others may write into is refused, with its owner, its mode and what mends it",
+  name: "a directory that others may write to is refused, with its owner, its mode and the fix",
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {
@@ -338,7 +338,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a link that somebody has prepared in the folder is followed by nobody",
+  name: "a symbolic link that was planted in the directory is never followed",
   ignore: Deno.build.os === "windows",
   fn: () =>
     inFolder(async (dir) => {

@@ -1,4 +1,4 @@
-/** States in a folder, as agents leave them. */
+/** Helpers that write and read an agent's state files. */
 import { join } from "node:path";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
@@ -7,7 +7,7 @@ import { eventually } from "../../unit/agent/helpers.ts";
 /** The owner of the state. */
 export const OWNER = { cluster: "c", server: "server1" };
 
-/** A state that can be told from others by its epoch. */
+/** Returns a state that is identifiable by its epoch. */
 export function stateOf(epoch: number): DurableState {
   return {
     ...emptyDurableState(),
@@ -16,7 +16,7 @@ export function stateOf(epoch: number): DurableState {
   };
 }
 
-/** Opens, works, closes. */
+/** Runs `work` with the state file open. */
 export async function using<T>(dir: string, work: (file: StateFile) => Promise<T>, owner = OWNER): Promise<T> {
   const file = await StateFile.open(dir, owner);
   try {
@@ -32,11 +32,11 @@ export const recall = (dir: string) => using(dir, (file) => file.recall());
 /** The two files. */
 export const FILES = ["state.json", "state.before.json"] as const;
 
-/** Three states, one after the other. */
+/** Saves three states in sequence. */
 export async function saveThree(dir: string): Promise<void> {
   await using(dir, async (file) => {
     for (const epoch of [1, 2, 3]) await file.save(stateOf(epoch));
-    // The second file is made the same by nobody who is waited for.
+    // The second file is updated in the background.
     await eventually("both files the same", async () => {
       const [one, two] = await Promise.all(FILES.map((name) => Deno.readTextFile(join(dir, name))));
       return one === two;

@@ -6,13 +6,13 @@ import { StateError } from "../../../core/agent/state/state_folder.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { FILES, recall, saveThree, stateOf } from "./state_files.ts";
 
-/** Returns what is in the folder, apart from the lock. */
+/** Returns the contents of the directory, apart from the lock. */
 function contentOf(dir: string): Record<string, string> {
   const names = [...Deno.readDirSync(dir)].map(({ name }) => name).filter((name) => name !== "lock");
   return Object.fromEntries(names.map((name) => [name, Deno.readTextFileSync(join(dir, name))]));
 }
 
-/** Writes a file again as another version would: with another state, under a checksum that is right. */
+/** Rewrites a file as another version would: with a changed state and a valid checksum. */
 async function rewrite(path: string, change: (state: Record<string, unknown>) => void): Promise<void> {
   const envelope = JSON.parse(await Deno.readTextFile(path));
   change(envelope.state);
@@ -42,7 +42,7 @@ Deno.test("the state of another version is refused with both versions, and nothi
       await anew();
       const text = await Deno.readTextFile(path);
       await Deno.writeTextFile(path, text.replace('"format":1', '"format":99,"baton":"9.1.0"'));
-      // The other one is torn, which would otherwise set it aside.
+      // Tear the other file, which would normally get it set aside.
       await Deno.writeTextFile(path === first ? second : first, "{");
       await refused(
         /written by Baton 9\.1\.0: the file has format version 99, but this Baton release reads only versions up to/,

@@ -25,7 +25,7 @@ function switchFor(seconds: number): Deno.ChildProcess {
 
 const never = new AbortController().signal;
 
-Deno.test("a successor waits until the switch of its predecessor has ended", () =>
+Deno.test("a new agent waits until the previous agent's switch has exited", () =>
   withFiles(async (files) => {
     const child = switchFor(0.4);
     await files.add("failover1", child.pid);
@@ -37,7 +37,7 @@ Deno.test("a successor waits until the switch of its predecessor has ended", () 
     assert.ok(passedMs > 250 && ownMs < 8_000, `${passedMs} ms, ${ownMs} ms its own`);
   }));
 
-Deno.test("it waits no longer than it is told", () =>
+Deno.test("the wait for a switch ends at its time limit", () =>
   withFiles(async (files) => {
     const child = switchFor(30);
     await files.add("failover1", child.pid);
@@ -48,7 +48,7 @@ Deno.test("it waits no longer than it is told", () =>
     await child.status;
   }));
 
-Deno.test("a process with the same number that is no switch is not waited for, nor is a switch that was disarmed", () =>
+Deno.test("neither an unrelated process with the same PID nor a disarmed switch is waited for", () =>
   withFiles(async (files, dir) => {
     await files.add("group / with a slash", Deno.pid);
     const watch = new Stopwatch();
@@ -64,7 +64,7 @@ Deno.test("a process with the same number that is no switch is not waited for, n
     assert.deepEqual([...Deno.readDirSync(dir)], []);
   }));
 
-Deno.test("a successor also waits for a switch of the preview", () =>
+Deno.test("a new agent also waits for a switch of the preview release", () =>
   withFiles(async (files) => {
     const child = new Deno.Command("sh", {
       args: ["-c", "echo; read _", "baton-guard"],
@@ -72,7 +72,7 @@ Deno.test("a successor also waits for a switch of the preview", () =>
       stdout: "piped",
     })
       .spawn();
-    // It has its command line when it speaks.
+    // Once it prints something, its command line is set.
     const output = child.stdout.getReader();
     await output.read();
     await output.cancel();

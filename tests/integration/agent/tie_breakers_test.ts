@@ -47,7 +47,7 @@ const reached = () => Promise.resolve(normal("answers"));
 const silent = () => Promise.resolve({ status: "error", message: "is silent" } as const);
 
 timerTest(
-  "any tie-breaker that answers is an answer, and the silence of another is not reported",
+  "any: one responding tie-breaker is enough, and the silence of another is not reported",
   () =>
     ask([tieBreaker("nat", silent), tieBreaker("endpoint", reached)], async ({ answers, states }) => {
       await eventually("answers", () => answers.length >= 5);
@@ -57,7 +57,7 @@ timerTest(
 );
 
 timerTest(
-  "only a tie-breaker that is normal has answered: a warning, an unknown and an error are no vote",
+  "only a normal verdict gives the vote: a warning, an unknown and an error do not",
   async () => {
     for (const status of ["warning", "unknown", "error"] as const) {
       const doubtful = () => Promise.resolve({ status, code: 6, message: "half of it answers" });
@@ -71,21 +71,21 @@ timerTest(
   },
 );
 
-timerTest("a tie-breaker that answers at once is asked again at its interval, not sooner", () => {
+timerTest("a tie-breaker that responds at once is probed again at its interval, not sooner", () => {
   const intervalMs = 40;
   return ask([{ ...tieBreaker("nat", reached), intervalMs }], async ({ answers }) => {
     await eventually("answers", () => answers.length >= 4);
     const tookMs = answers[3]!.startedMs - answers[0]!.startedMs;
-    // Less by what a timer may come early, three times.
+    // Each of the three timers may fire a millisecond early.
     assert.ok(tookMs >= 3 * intervalMs - 3, `four questions within ${tookMs} ms`);
   });
 });
 
 timerTest(
-  "answers count on the engine's clock, which goes on where it was when the system's has gone back",
+  "responses are timed on the engine's clock, which stays monotonic when the system's goes back",
   async () => {
     let backMs = 0;
-    // Another clock than the one of `performance.now()`, as it is after it has gone back once.
+    // A clock that differs from `performance.now()`, as it does after that has gone back once.
     const clock = new SystemClock(() => performance.now() + 1_000_000 - backMs, { nowMs: () => NaN, noiseMs: 0 });
     const contexts = contextsOn(new FakeOs());
     const agesMs: number[] = [];
@@ -108,7 +108,7 @@ timerTest(
 );
 
 timerTest(
-  "when all are silent, that is reported with what the last one said",
+  "when all are silent, that is reported with the last one's message",
   () =>
     ask([tieBreaker("nat", silent), tieBreaker("endpoint", silent)], async ({ answers }) => {
       await eventually("answers", () => answers.length >= 3);
@@ -117,7 +117,7 @@ timerTest(
     }),
 );
 
-timerTest("all: one silent tie-breaker is silence, by its name; each answers again and all do", async () => {
+timerTest("all: one silent tie-breaker loses the vote and is named; the vote returns when all respond", async () => {
   let answers = true;
   const flaky = tieBreaker("endpoint", () => answers ? reached() : silent());
   await ask([tieBreaker("nat", reached), flaky], async ({ answers: told, states }) => {
@@ -135,7 +135,7 @@ timerTest("all: one silent tie-breaker is silence, by its name; each answers aga
   }, "all");
 });
 
-timerTest("several tie-breakers: each that changes is a line in the journal, before it is needed", async () => {
+timerTest("several tie-breakers: each one's change is journaled, even before it matters", async () => {
   let answers = true;
   const flaky = tieBreaker("nat", () => answers ? reached() : silent());
   await ask([flaky, tieBreaker("endpoint", reached)], async ({ answers: told, notes }) => {
@@ -154,7 +154,7 @@ timerTest("several tie-breakers: each that changes is a line in the journal, bef
 });
 
 timerTest(
-  "a single tie-breaker is told of by the engine alone",
+  "changes of a single tie-breaker are journaled only by the engine",
   () =>
     ask([tieBreaker("nat", silent)], async ({ answers, notes }) => {
       await eventually("answers", () => answers.length >= 3);
@@ -173,7 +173,7 @@ timerTest("a tie-breaker that is lost and found is reported as it changes", asyn
   });
 });
 
-timerTest("the time that counts is when the question began, not when the answer came", () => {
+timerTest("a vote counts from when the probe began, not from when the response came", () => {
   const begun: number[] = [];
   const slow = tieBreaker("nat", async () => {
     begun.push(performance.now());
@@ -186,7 +186,7 @@ timerTest("the time that counts is when the question began, not when the answer 
   });
 });
 
-timerTest("no answer in time, an exception, and anything that is no verdict are silence", async () => {
+timerTest("a timeout, an exception and an invalid verdict count as silence", async () => {
   const bad: QuorumConfig["plugin"]["probe"][] = [
     () => new Promise(() => {}),
     () => Promise.reject(new Error("oh no")),
@@ -205,11 +205,11 @@ timerTest("no answer in time, an exception, and anything that is no verdict are 
 });
 
 timerTest(
-  "no tie-breaker at all says nothing",
+  "without tie-breakers nothing is reported",
   () => ask([], ({ answers }) => Promise.resolve(assert.deepEqual(answers, []))),
 );
 
-timerTest("other tie-breakers are asked beside those that count until they answer, then in their place", async () => {
+timerTest("new tie-breakers are probed alongside the current ones until they respond, then replace them", async () => {
   const contexts = contextsOn(new FakeOs());
   const said: string[] = [];
   const named = (message: string) => () => Promise.resolve(normal(message));
@@ -235,7 +235,7 @@ timerTest("other tie-breakers are asked beside those that count until they answe
   }
 });
 
-timerTest("other tie-breakers that don't answer take nobody's place, and why is told", async () => {
+timerTest("new tie-breakers that don't respond replace nothing, and the reason is reported", async () => {
   const contexts = contextsOn(new FakeOs());
   const said: boolean[] = [];
   const asked = new TieBreakers({ quorum: [tieBreaker("old", reached)], tieBreaker: "any" }, contexts, {
@@ -259,7 +259,7 @@ timerTest("other tie-breakers that don't answer take nobody's place, and why is 
   }
 });
 
-timerTest("when it is told that other tie-breakers don't answer, the last question to them is over", async () => {
+timerTest("the last probe of new tie-breakers has finished when their failure is reported", async () => {
   const contexts = contextsOn(new FakeOs());
   let [begun, over] = [0, 0];
   const slow: Parameters<typeof tieBreaker>[1] = ({ signal }) => {
@@ -291,7 +291,7 @@ timerTest("when it is told that other tie-breakers don't answer, the last questi
 });
 
 timerTest(
-  "the end waits for the question that is in flight, also of tie-breakers whose place others have taken",
+  "closing waits for the probe in flight, even of tie-breakers that have been replaced",
   async () => {
     const contexts = contextsOn(new FakeOs());
     const over: string[] = [];

@@ -7,21 +7,22 @@ import { Trials } from "../../../core/agent/interconnect/unproven_incarnations.t
 const PLACES = 4;
 const TURN_MS = 5_000;
 const MAX_LIVES = 64;
-/** The limit for one life: 25 a second and 50 at once. */
+/** The packet limit for one incarnation: 25 a second, and a burst of 50. */
 const inSeconds = (seconds: number) => 25 * seconds + 50;
 
-/** The life of the process `number`: random bytes, but the same ones each time. */
+/** Returns a deterministic pseudo-random incarnation ID. */
 const lifeOf = (number: number) => createHash("sha256").update(`life ${number}`).digest().toString("latin1", 0, 8);
 
-/** The same numbers each time. */
+/** Returns a seeded random number generator. */
 function drawn(seed: number): (below: number) => number {
   let times = 0;
   return (below) => createHash("sha256").update(`${seed} ${++times}`).digest().readUInt32BE() % below;
 }
 
 /**
- * `recorded` lives are sent again, each `perSecond` times a second, from 0 on. At `startsMs` a server starts that sends
- * each `everyMs`. How long until it is let in, at most `forMs`; and how many were let in of the others.
+ * Replays `recorded` old incarnations, each `perSecond` times a second, from time 0. At `startsMs` a real server starts
+ * and sends every `everyMs`. Returns how long it waits to be admitted (giving up after `forMs`), and how many replayed
+ * packets were admitted.
  */
 function replayed(
   trials: Trials,
@@ -39,7 +40,7 @@ function replayed(
   let most = 0;
   for (let nowMs = 0; nowMs <= startsMs + forMs; nowMs += stepMs) {
     for (const life of lives) if (trials.takeTurn(life, nowMs)) came++;
-    // After the others, so that they are the first wherever a place is free.
+    // After the replayed packets, so that those take any free slot first.
     const speaks = nowMs >= startsMs && (nowMs - startsMs) % everyMs < stepMs;
     if (speaks && trials.takeTurn(lifeOf(-1), nowMs)) {
       return { waitedMs: nowMs - startsMs, came, most, seconds: nowMs / 1_000 };
@@ -51,10 +52,10 @@ function replayed(
 
 for (const recorded of [3, 4, 12, 60, 63]) {
   const boundMs = Math.floor(recorded / PLACES) * TURN_MS;
-  Deno.test(`trials: with ${recorded} recorded lives sent again without end a new one has its turn within ${boundMs} ms`, () => {
+  Deno.test(`trials: with ${recorded} old incarnations replayed endlessly, a new one has its turn within ${boundMs} ms`, () => {
     for (const startsMs of [0, 2_300, 61_700]) {
       const { waitedMs, came, most, seconds } = replayed(new Trials(), { recorded, startsMs, forMs: 200_000 });
-      // It speaks each 200 ms, and each turn begins with a packet.
+      // It sends every 200 ms, and each turn begins with a packet.
       const lateMs = 400 + 20 * Math.ceil(boundMs / TURN_MS);
       assert.ok(waitedMs <= boundMs + lateMs, `${waitedMs} ms after ${startsMs} ms`);
       assert.ok(came <= PLACES * inSeconds(seconds), `${came} in ${seconds} s`);
@@ -63,7 +64,7 @@ for (const recorded of [3, 4, 12, 60, 63]) {
   });
 }
 
-Deno.test("trials: a life that is alone keeps its turn, and one that has fallen silent gives its place up", () => {
+Deno.test("trials: a lone incarnation keeps its turn, and one that has fallen silent gives up its slot", () => {
   const trials = new Trials();
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
   for (let at = 1; at < MAX_LIVES; at++) trials.takeTurn(lifeOf(at), 60_000);
@@ -72,7 +73,7 @@ Deno.test("trials: a life that is alone keeps its turn, and one that has fallen 
   assert.equal(trials.size, 1);
 });
 
-Deno.test("trials: a life that speaks goes on while one beside it falls silent and is forgotten", () => {
+Deno.test("trials: an incarnation that keeps sending is unaffected when another falls silent and is forgotten", () => {
   const trials = new Trials();
   assert.ok(trials.takeTurn(lifeOf(1), 0));
   for (let nowMs = 0; nowMs < 60_000; nowMs += 100) assert.ok(trials.takeTurn(lifeOf(0), nowMs), `${nowMs} ms`);
@@ -80,7 +81,7 @@ Deno.test("trials: a life that speaks goes on while one beside it falls silent a
   assert.ok(trials.takeTurn(lifeOf(1), 60_000), "it comes back");
 });
 
-Deno.test("trials: turns go round evenly, even if one sends more", () => {
+Deno.test("trials: turns rotate evenly, even if some send more", () => {
   const trials = new Trials();
   const turns = new Map<number, number>();
   const lives = Array.from({ length: 20 }, (_, at) => lifeOf(at));
@@ -92,11 +93,11 @@ Deno.test("trials: turns go round evenly, even if one sends more", () => {
       }
     }
   }
-  // 80 s of turns for each, with what is allowed in them.
+  // Each gets 80 s of turns, at the allowed packet rate.
   for (let at = 10; at < 20; at++) assert.ok(turns.get(at)! > 700, `${at}: ${turns.get(at)} of 800`);
 });
 
-Deno.test("trials: more lives than are remembered take no more memory, let in no more, and keep a new one out only by luck", () => {
+Deno.test("trials: excess incarnations use no more memory, get no more packets in, and lock a new one out only by chance", () => {
   let turns = 0;
   for (let seed = 0; seed < 10; seed++) {
     const recorded = 128;
@@ -107,11 +108,11 @@ Deno.test("trials: more lives than are remembered take no more memory, let in no
     assert.ok(came <= PLACES * inSeconds(seconds), `${came} in ${seconds} s`);
     if (waitedMs < forMs) turns++;
   }
-  // About half of those that ask are remembered in each of the four rounds.
+  // About half of the senders are remembered in each of the four rounds.
   assert.ok(turns >= 8, `${turns} of 10`);
 });
 
-Deno.test("trials: a life for each packet takes no more memory, and lets in no more", () => {
+Deno.test("trials: a new incarnation in every packet uses no more memory, and gets no more packets in", () => {
   const trials = new Trials();
   let came = 0;
   for (let number = 0; number < 20_000; number++) if (trials.takeTurn(lifeOf(number), number / 2)) came++;
@@ -119,7 +120,7 @@ Deno.test("trials: a life for each packet takes no more memory, and lets in no m
   assert.ok(came <= PLACES * inSeconds(10), `${came}`);
 });
 
-Deno.test("trials: at the door a server that starts again proves itself while 12 of its earlier lives are sent again", () => {
+Deno.test("trials: the packet filter verifies a restarted server while 12 of its earlier incarnations are replayed", () => {
   const ring = new KeyRing([new TextEncoder().encode("k".repeat(64))]);
   const made = (me: string, peer: string) => new PacketFilter("c", me, [peer], ring);
   const body = new Uint8Array([1]);

@@ -11,7 +11,7 @@ import type { Endpoint } from "../../../core/plugin/options.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
 
-/** A path between two servers, as each of them sees the other: what is larger than `most` bytes gets lost. */
+/** A low-MTU path between two servers, which drops packets larger than `most` bytes. */
 export async function narrowPath(one: Endpoint, two: Endpoint, most: () => number) {
   const bind = () =>
     new Promise<ReturnType<typeof createSocket>>((resolve) => {
@@ -58,7 +58,7 @@ async function start(dir: string, server: string, yaml: string, keys: readonly s
 }
 
 /**
- * Two servers and a tie-breaker that both reach. With `most` what is larger gets lost between them, in bytes.
+ * Starts two servers and a tie-breaker that both reach. Their path drops packets larger than `most` bytes, if given.
  */
 export async function pair(
   keys: readonly [string, string],

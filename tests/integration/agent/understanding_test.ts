@@ -1,6 +1,5 @@
 /**
- * Servers that do not understand each other, with a tie-breaker that both reach; and the change of a key, which is none
- * of that.
+ * Two servers with a tie-breaker that can't read each other's packets run no group. A key rotation does not cause that.
  */
 import { problemsOf } from "../../../core/problems/problems.ts";
 import { tellProblem } from "../../../core/sentences/problems/tell.ts";
@@ -10,19 +9,19 @@ import { UNCLEAR_CODE } from "../../../core/cluster/protocol/presence.ts";
 import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
 
-/** Looks, 100 ms apart, for longer than both would need to take the other one for silent. */
+/** Enough polls, 100 ms apart, to outlast the detection time. */
 const LOOKS = 1.5 * DETECTION_MS / 100;
 
 const groupOf = ({ agent }: Server) => agent.view().view.groups[0]!;
 const keysOf = ({ agent }: Server) => agent.view().keys!;
 
-Deno.test("the key is changed over a cluster that runs: server after server, in two steps, and no group moves", async () => {
+Deno.test("the key is rotated in a running cluster, server by server and in two steps, and no group moves", async () => {
   const [old, next] = [newKey(), newKey()];
   await pair([old, old], async (one, two) => {
     await eventually("server1 carries", () => groupOf(one).status === "online");
     const { epoch } = groupOf(one);
     const lines = () => [one, two].flatMap(({ agent }) => agent.view().reasons);
-    // On a busy machine the second server may start so late that the first one takes it for silent.
+    // On a busy machine the second server may start so late that the first one reports it as unreachable.
     const earlier = new Set(lines().map((line) => JSON.stringify(line)));
     await one.write(next, old);
     await eventually("it waits for server2", () => keysOf(one).accepted === 2 && keysOf(one).waiting.length === 1);
@@ -33,7 +32,7 @@ Deno.test("the key is changed over a cluster that runs: server after server, in 
     await eventually("server1 has the new one alone", () => keysOf(one).accepted === 1);
     await two.write(next);
     await eventually("server2 as well", () => keysOf(two).accepted === 1);
-    // Also the hard way: out of the file on one before the other has the next one.
+    // The hard way too: one server drops a key from its file before the other has the next one.
     const third = newKey();
     await one.write(third);
     await eventually("the former one stays for server2", () => keysOf(one).accepted === 2);
@@ -53,7 +52,7 @@ function toldBy({ agent }: Server): string {
   );
 }
 
-Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say why, and one key ends it", async () => {
+Deno.test("two servers with different keys and a tie-breaker: neither runs the group and both report why, until the keys match", async () => {
   const [ours, theirs] = [newKey(), newKey()];
   await pair([ours, theirs], async (one, two) => {
     const unclear = ({ agent }: Server) => agent.view().view.servers.find(({ unclear }) => unclear)?.unclear;
@@ -66,7 +65,7 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
     assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
-    // An operator who asks about all servers is told the same, and not that one does not answer.
+    // A preflight of all servers gives the same cause, and does not just say that a server is not responding.
     const { own } = await one.agent.api.preflight(true);
     const found = own!.findings.filter(({ subject, status }) => subject === "server2" && status === "error");
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
@@ -77,7 +76,7 @@ Deno.test("two servers with two keys and a tie-breaker: nobody carries, both say
   });
 });
 
-Deno.test("a path that loses large packets, and a tie-breaker: nobody carries, both name the cause, and a wide path ends it", async () => {
+Deno.test("a path that drops large packets, and a tie-breaker: neither runs the group and both report why, until it is fixed", async () => {
   const key = newKey();
   let most = 548;
   await pair([key, key], async (one, two) => {
@@ -91,7 +90,7 @@ Deno.test("a path that loses large packets, and a tie-breaker: nobody carries, b
     assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
     most = Infinity;
     await eventually("server1 carries", () => groupOf(one).status === "online");
-    // From now on they have understood each other: the carrier goes on, the other one does not begin.
+    // Now that they have communicated, the active server keeps the group, and the standby does not start it.
     const { epoch } = groupOf(one);
     most = 548;
     await eventually("both know it again", () => unclear(one)?.cause === "size" && unclear(two)?.cause === "size");

@@ -49,7 +49,7 @@ async function withWatchdog(
   });
 }
 
-Deno.test("watchdog: its timeout is set and read back before anything runs, and nothing runs then", () =>
+Deno.test("watchdog: its timeout is set and read back before any group runs, without starting the device", () =>
   withWatchdog({}, async ({ fake, watchdog, told }) => {
     await watchdog.prepare();
     const asked = await fake.asked();
@@ -79,7 +79,7 @@ Deno.test("watchdog: opened and fed with the first group, stopped after the last
     assert.equal(watchdog.dueMs(), 5_500);
   }));
 
-Deno.test("watchdog: a group whose order has ended meanwhile does not keep it running", () =>
+Deno.test("watchdog: a group whose command was aborted meanwhile does not keep it running", () =>
   withWatchdog({}, async ({ fake, watchdog, leases }) => {
     await watchdog.prepare();
     for (const name of ["g", "h"]) leases.set(name, 60_000);
@@ -106,19 +106,19 @@ Deno.test("watchdog: with one lease of two ended, it is fed only as long as the 
     await Promise.all([watchdog.hold("g", signal), watchdog.hold("h", signal)]);
     run(2_500);
     const before = (await fake.written()).length;
-    // Another server may begin 4,980 after the fence of h has begun: a reset that takes 4,000 may be put off until
-    // 3,480.
+    // Another server may start h 4,980 ms after self-fencing began, so a reset that takes 4,000 ms can be put off until
+    // the clock shows 3,480.
     watchdog.emergencyStop("h");
     run(9_000);
     assert.equal((await fake.written()).length - before, 1, "at 3,000");
     assert.deepEqual(told, [{ kind: "watchdog-starves", device: "/dev/watchdog", resetMs: 4_000 }]);
-    // The fence has ended after all.
+    // Self-fencing has finished after all.
     watchdog.release("h");
     run(9_600);
     assert.equal((await fake.written()).length - before, 2);
   }));
 
-Deno.test("watchdog: an emergency stop that is tried again, because a majority has confirmed since, is no reason for a reset while the new lease lasts", () =>
+Deno.test("watchdog: self-fencing that is retried under a renewed lease causes no reset while that lease lasts", () =>
   withWatchdog({}, async ({ fake, watchdog, told, leases, run }) => {
     await watchdog.prepare();
     leases.set("g", 3_000);
@@ -127,17 +127,17 @@ Deno.test("watchdog: an emergency stop that is tried again, because a majority h
     watchdog.emergencyStop("g");
     run(5_500);
     const before = (await fake.written()).length;
-    // The votes are back, and the engine says so with the order for the next try.
+    // Quorum is back, and the engine passes the new lease with the command for the next attempt.
     leases.set("g", 9_000);
     watchdog.confirmed("g");
     run(9_000);
     assert.ok((await fake.written()).length >= before + 6, "it is fed again");
-    // And over: as after any lease.
+    // The new lease expires like any other.
     run(14_000);
     assert.equal(told.at(-1)?.kind, "watchdog-starves");
   }));
 
-Deno.test("watchdog: a server that wakes up counts from when the emergency stop began, whatever the stale lease says", () =>
+Deno.test("watchdog: a server that wakes up counts from when self-fencing began, whatever the stale lease says", () =>
   withWatchdog({}, async ({ fake, watchdog, leases, run }) => {
     await watchdog.prepare();
     leases.set("g", 60_000);
@@ -149,7 +149,7 @@ Deno.test("watchdog: a server that wakes up counts from when the emergency stop 
     assert.equal((await fake.written()).length - before, 1, "at 1,500");
   }));
 
-Deno.test("watchdog: one that never lets go is fed for as long as the agent runs, and its timeout is not touched", () =>
+Deno.test("watchdog: a nowayout device is fed for as long as the agent runs, and its timeout is not touched", () =>
   withWatchdog({ nowayout: "1", timeout: "3" }, async ({ fake, watchdog, told, leases, run }) => {
     await watchdog.prepare();
     assert.deepEqual(await fake.asked(), []);
@@ -177,7 +177,7 @@ for (
     ["has no timeout", { timeout: "" }, /the timeout of \/dev\/watchdog can't be read from .*CONFIG_WATCHDOG_SYSFS/],
   ] as const
 ) {
-  Deno.test(`watchdog: a device that ${name} is refused with what to do`, () =>
+  Deno.test(`watchdog: a device that ${name} is refused with a remedy`, () =>
     withWatchdog(facts, async ({ watchdog, fake }) => {
       await assert.rejects(
         watchdog.prepare(),
@@ -187,7 +187,7 @@ for (
     }));
 }
 
-Deno.test("watchdog: a timeout that could not be set is judged as it is", () =>
+Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is validated", () =>
   inFolder(async (dir) => {
     const ports = {
       nowMs: () => 0,
@@ -202,12 +202,12 @@ Deno.test("watchdog: a timeout that could not be set is judged as it is", () =>
     );
     assert.equal(told[0]!.kind, "watchdog-not-set");
     assert.match(JSON.stringify(told[0]), /no ioctl/);
-    // Shorter than asked for, and still sound: that is what counts then.
+    // A timeout that is shorter than requested, but still safe, is used as it is.
     const quick = await FakeWatchdog.make(dir, { timeout: "2" }, false);
     await new Watchdog(CONFIG, TIMING, quick.device(), ports).prepare();
   }));
 
-Deno.test("watchdog: without the device the agent does not start, or only warns, as it is written", () =>
+Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", () =>
   inFolder(async (dir) => {
     const told: Happening[] = [];
     const ports = {
@@ -228,7 +228,7 @@ Deno.test("watchdog: without the device the agent does not start, or only warns,
     assert.equal(await openWatchdog({ config: { timing: TIMING }, os }, ports), undefined);
   }));
 
-Deno.test("watchdog: with --no-power it is not even looked at, and that is said", async () => {
+Deno.test("watchdog: with --no-power the device is not even inspected, and that is reported", async () => {
   const told: Happening[] = [];
   const ports = {
     nowMs: () => 0,
@@ -264,7 +264,7 @@ Deno.test("watchdog: a device that was taken meanwhile keeps a group from going 
 
 const AGENT = fileURLToPath(new URL("./watched_agent.ts", import.meta.url));
 
-Deno.test("watchdog: a real agent process feeds by its own wake-ups; it feeds nothing when it hangs or is dead, in order it stops it", () =>
+Deno.test("watchdog: a real agent feeds it on its own wake-ups, not while hung or dead, and stops it on a graceful exit", () =>
   inFolder(async (dir) => {
     const fake = await FakeWatchdog.make(dir, { timeout: "1" });
     const path = await fake.pipe();
@@ -276,7 +276,7 @@ Deno.test("watchdog: a real agent process feeds by its own wake-ups; it feeds no
     }).spawn();
     const fed: number[] = [];
     let stopped = false;
-    // Somebody holds the other end, so that it outlives a writer who closes it and opens it anew; "." ends the reading.
+    // Hold the pipe's other end open, so that it survives a writer that closes and reopens it. "." ends the reading.
     using holder = await Deno.open(path, { read: true, write: true });
     using device = await Deno.open(path, { read: true });
     const reading = (async () => {
@@ -292,7 +292,7 @@ Deno.test("watchdog: a real agent process feeds by its own wake-ups; it feeds no
       await eventually("it is fed", () => fed.length >= 8);
       lateness.look([agent.pid]);
       const gaps = fed.slice(1).map((ms, index) => ms - fed[index]!);
-      // Every 150 ms by the fast timing, and not by a timeout later.
+      // It is fed every 150 ms at the fast timing, and never a whole timeout later.
       const lateMs = lateness.totalMs;
       assert.ok(
         Math.max(...gaps) < 700 + lateMs,
@@ -312,7 +312,7 @@ Deno.test("watchdog: a real agent process feeds by its own wake-ups; it feeds no
       try {
         agent.kill("SIGKILL");
       } catch {
-        // It has ended, as it should.
+        // It has already exited, as it should.
       }
       await agent.status;
       await holder.write(new TextEncoder().encode("."));
@@ -361,7 +361,7 @@ Deno.test("watchdog: a lease that becomes shorter does not starve it", () =>
     watchdog.close();
   }));
 
-Deno.test("watchdog: it is fed at once when a group is fenced, and goes by the lease again after a resume", () =>
+Deno.test("watchdog: it is fed at once when a group is fenced, and follows the lease again after a resume", () =>
   withWatchdog({}, async ({ fake, watchdog, leases, run }) => {
     const feeds = async (work) => -(await fake.written()).length + (work(), (await fake.written()).length);
     await watchdog.prepare();

@@ -1,6 +1,6 @@
 /**
- * Stands for an agent in `watchdog_test.ts`: a real engine of one server with a real driver, whose group is up, and a
- * watchdog whose files are in the folder of the first argument. SIGTERM takes the group down.
+ * A minimal agent for `watchdog_test.ts`: a real single-server engine and driver with a running group, and a fake
+ * watchdog whose files are in the directory given as the first argument. SIGTERM stops the group.
  */
 import { SystemClock } from "../../../core/agent/clock.ts";
 import { Driver } from "../../../core/agent/driver.ts";

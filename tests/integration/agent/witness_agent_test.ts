@@ -44,7 +44,7 @@ class MemoryStore {
   }
 }
 
-Deno.test("of two servers and a witness, the one that is left takes over; the status shows the witness", () =>
+Deno.test("with two servers and a witness, the survivor takes over, and the status shows the witness", () =>
   withAgents(async (dir) => {
     const store = new MemoryStore();
     const memory = () => Promise.resolve({ default: store.plugin });

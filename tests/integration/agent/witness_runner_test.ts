@@ -22,7 +22,7 @@ const RECORD: WitnessRecord = {
   write: 7,
 };
 const TEXT = '{"epoch":3,"holder":"server1","won":true,"released":false,"detectionMs":2998,"writer":"w-1","write":7}';
-/** Of one call, in milliseconds. */
+/** The timeout of one call. */
 const TIMEOUT_MS = 100;
 
 interface Bench {
@@ -78,7 +78,7 @@ async function on(
   }
 }
 
-timerTest("a record is one line of JSON and comes back as it was", () => {
+timerTest("a record is one line of JSON and survives a round trip", () => {
   assert.equal(recordText(RECORD), TEXT);
   const name = fc.string({ minLength: 1, maxLength: 40 });
   const record = fc.record({
@@ -98,7 +98,7 @@ timerTest("a record is one line of JSON and comes back as it was", () => {
 });
 
 timerTest(
-  "a read asks for CLUSTER/GROUP with the options of this server, and copies the number of the request",
+  "a read requests CLUSTER/GROUP with this server's options, and echoes the request number",
   async () => {
     const asked: unknown[] = [];
     const read: WitnessPlugin["read"] = ({ options, name, group }, key) => {
@@ -124,7 +124,7 @@ timerTest(
   },
 );
 
-timerTest("every way a call can end is an outcome", async () => {
+timerTest("every kind of call result maps to an outcome", async () => {
   const fault = new Fault(5, "it was denied", { uncertain: true, remedy: "allow it" });
   const failure = { code: 5, message: "it was denied; allow it" };
   const denied: WitnessOutcome = { kind: "unreached", message: "(5 : it was denied; allow it)", failure };
@@ -154,7 +154,7 @@ timerTest("every way a call can end is an outcome", async () => {
   }
 });
 
-timerTest("a write hands on what it expects and the record as text", async () => {
+timerTest("a write passes the expected version and the record as text", async () => {
   const asked: unknown[] = [];
   const write: WitnessPlugin["write"] = (_, ...parts) => {
     asked.push(parts);
@@ -169,7 +169,7 @@ timerTest("a write hands on what it expects and the record as text", async () =>
   });
 });
 
-timerTest("a record that can't be understood is unreached, and says which one it is", async () => {
+timerTest("an unparsable record counts as unreached, and is named", async () => {
   const texts = [
     "",
     "no JSON",
@@ -218,7 +218,7 @@ timerTest(
   },
 );
 
-timerTest("a drop-in that gives nonsense is unreached", async () => {
+timerTest("an invalid result from a drop-in counts as unreached", async () => {
   for (const nonsense of [undefined, 7, "conflict", {}, { version: "" }, { version: 1, text: TEXT }]) {
     const read = (() => Promise.resolve(nonsense)) as unknown as WitnessPlugin["read"];
     await on({ read }, async ({ read, next }) => {
@@ -321,7 +321,7 @@ timerTest(
   },
 );
 
-timerTest("more questions than can wait are answered too, each once", async () => {
+timerTest("requests that overflow the queue are answered too, each once", async () => {
   const door = Promise.withResolvers<null>();
   await on({ read: () => door.promise }, async ({ read, answers }) => {
     for (let question = 0; question < 12; question++) read();
@@ -338,7 +338,7 @@ timerTest("more questions than can wait are answered too, each once", async () =
   });
 });
 
-timerTest("after the end nothing is answered, and nothing that waits is begun", async () => {
+timerTest("after closing nothing is answered, and no queued call begins", async () => {
   let calls = 0;
   const read: WitnessPlugin["read"] = ({ signal }) => {
     calls++;
@@ -356,7 +356,7 @@ timerTest("after the end nothing is answered, and nothing that waits is begun", 
   });
 });
 
-timerTest("the end waits for what is in flight: nothing of it comes after", async () => {
+timerTest("closing waits for calls in flight, so none completes afterwards", async () => {
   let [begun, over] = [false, false];
   const read: WitnessPlugin["read"] = ({ signal }) => {
     begun = true;
@@ -376,7 +376,7 @@ timerTest("the end waits for what is in flight: nothing of it comes after", asyn
   });
 });
 
-timerTest("what could not be prepared is told, and calls work all the same", async () => {
+timerTest("a failed preparation is reported, and calls still work", async () => {
   const prepare = () => Promise.reject(new Fault(5, "no credentials", { remedy: "attach a role" }));
   await on({ prepare }, async ({ runner, read, next }) => {
     assert.deepEqual(await runner.prepare(), {

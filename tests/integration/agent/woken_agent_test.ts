@@ -1,4 +1,4 @@
-/** The emergency stop of an agent that has stood still while its dead man's switch was at work. */
+/** Self-fencing by an agent that wakes from a stall during which its dead man's switch fired. */
 import assert from "node:assert/strict";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
@@ -6,7 +6,7 @@ import { DOWN } from "../../../core/os/switch_lines.ts";
 import { emergencyStop, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, inFolder } from "../../unit/agent/helpers.ts";
 
-/** Returns whether an emergency stop succeeds whose stop commands never end, after these steps. */
+/** Returns whether, after these steps, self-fencing succeeds although the stop commands hang. */
 async function succeeds(
   steps: readonly ("start" | "fire" | "down")[],
   more: Partial<ResourceConfig["plugin"]> = {},
@@ -39,11 +39,11 @@ async function succeeds(
   return succeeded;
 }
 
-Deno.test("woken agent: a group that its switch has seen down is down, however slow its stop commands are", async () => {
+Deno.test("woken agent: a group that its switch has confirmed as stopped counts as stopped, however slow its stop commands are", async () => {
   assert.equal(await succeeds(["start", "fire", "down"]), true);
 });
 
-Deno.test("woken agent: not if the switch is not done, or can't have stopped everything", async () => {
+Deno.test("woken agent: the group does not count as stopped if the switch is not done, or can't have stopped everything", async () => {
   const all = await Promise.all([
     succeeds(["start", "fire"]),
     succeeds(["fire", "start", "down"]),

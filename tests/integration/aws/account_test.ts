@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { readAccount } from "../../../core/aws/account.ts";
 import { withBench } from "./helpers.ts";
 
-Deno.test("account: what a new cluster can be made of, with names, tables and addresses", () =>
+Deno.test("account: lists the resources available for a new cluster, with names, tables and addresses", () =>
   withBench(async ({ sandbox, sdk, signal }) => {
     const { region: stored } = sandbox;
     const [nat, , server1] = stored.instances;
@@ -64,7 +64,7 @@ Deno.test("account: what a new cluster can be made of, with names, tables and ad
     ]);
   }));
 
-Deno.test("account: things that are gone are no part of it", () =>
+Deno.test("account: deleted resources are not listed", () =>
   withBench(async ({ sandbox, sdk, signal }) => {
     sandbox.region.instances[0]!.state = "terminated";
     const { instances } = await readAccount(sdk, { signal });

@@ -6,10 +6,10 @@ import { MAX_ANSWER_BYTES, withAnswerLimit } from "../../../core/aws/answer_limi
 import { faultOf, withBench } from "./helpers.ts";
 
 const CHUNK = "x".repeat(1024 * 1024);
-/** The behaviour of the endpoint of the report. */
+/** The size of an oversized response, in MiB. */
 const MIB = 300;
 
-/** An endpoint that answers everything with `answer`, and how much of it was taken, in MiB. */
+/** Runs a test with an endpoint that always responds with `answer`, and counts how many MiB the client read. */
 async function withEndpoint(
   answer: (response: ServerResponse) => void,
   work: (url: string) => Promise<void>,
@@ -29,7 +29,7 @@ async function withEndpoint(
   }
 }
 
-Deno.test("an answer of EC2 that is too long is refused, and read no further", async () => {
+Deno.test("an oversized EC2 response is rejected, and read no further", async () => {
   let sent = 0;
   const flood = (response: ServerResponse) => {
     response.writeHead(200, { "content-type": "text/xml" });
@@ -49,7 +49,7 @@ Deno.test("an answer of EC2 that is too long is refused, and read no further", a
   assert.ok(sent < MIB, `${sent} MiB were sent`);
 });
 
-Deno.test("an answer of EC2 that says that it is too long is not read at all", async () => {
+Deno.test("an EC2 response that declares an oversized length is not read at all", async () => {
   const announce = (response: ServerResponse) => {
     response.writeHead(200, { "content-type": "text/xml", "content-length": String(MAX_ANSWER_BYTES + 1) });
     response.write("<");
@@ -61,7 +61,7 @@ Deno.test("an answer of EC2 that says that it is too long is not read at all", a
     }, { instead: { endpoints: { ec2: url, sts: url, route53: url, s3: url } } }));
 });
 
-Deno.test("a read of EC2 whose answer breaks off is repeated; when all do, the connection is named as the cause", async () => {
+Deno.test("an EC2 read with a truncated response is retried; if all attempts are truncated, the fault blames the connection", async () => {
   const body = `<DescribeVpcsResponse><vpcSet><item><vpcId>vpc-1234abcd</vpcId><cidrBlock>10.0.0.0/16</cidrBlock>
     </item></vpcSet></DescribeVpcsResponse>`;
   let breaking = 1;

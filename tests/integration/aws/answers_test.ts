@@ -1,4 +1,4 @@
-/** Things that AWS asks for, or says, only in some accounts. */
+/** AWS requirements and responses that occur only in some accounts. */
 import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { S3Objects } from "../../../core/aws/s3_client.ts";

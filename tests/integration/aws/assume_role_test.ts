@@ -17,7 +17,7 @@ function sharedTopology() {
 
 const roles = { [ROLE]: { allow: ["ec2:DescribeRouteTables", "ec2:ReplaceRoute"] } };
 
-Deno.test("a role sees and changes the tables of its account, and those of ours are not its business", () =>
+Deno.test("an assumed role sees and changes the route tables of its own account only", () =>
   withBench(async ({ sandbox, ec2, leased, signal }) => {
     const ids = async (one = ec2) =>
       (await one.routeTables({ vpcId: VPC, destination: VIP }, { signal })).map(({ id }) => id);
@@ -52,7 +52,7 @@ Deno.test("a role that may not be assumed is a fault of its own, and a throttled
     await ec2.assuming(ROLE).routeTables({ vpcId: VPC }, { signal });
   }, { topology: sharedTopology(), options: { roles }, sdk: { callTimeoutMs: 30_000 } }));
 
-Deno.test("an STS that does not answer is a fault at the deadline of the call", () =>
+Deno.test("an STS that does not respond causes a fault at the call's deadline", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     const elsewhere = "arn:aws:iam::555566667777:role/baton";
     sandbox.faults.add({ kind: "hang", action: "AssumeRole" });

@@ -12,7 +12,7 @@ function target({ sandbox }: Bench): string | undefined {
   return table?.routes.find((one) => one.destination === "10.1.0.20/32")?.eniId;
 }
 
-/** How long it took a call to fail, with and without what the machine was late, in milliseconds; and its fault. */
+/** Returns a failing call's fault and duration. `ownMs` excludes the time for which the machine stalled. */
 async function timed(call: () => Promise<unknown>): Promise<{ ms: number; ownMs: number; fault: Fault }> {
   const watch = new Stopwatch();
   const fault = await faultOf(call());
@@ -38,7 +38,7 @@ Deno.test("a read whose connection went dead gets its answer on a second one", (
     assert.equal(sandbox.calls.list().length, 2);
   }, { sdk: { callTimeoutMs: 1_600 } }));
 
-Deno.test("a read that AWS failed, and that got no answer when it was repeated, tells what AWS said", () =>
+Deno.test("a read that fails in AWS, and whose retry times out, reports AWS's error", () =>
   withBench(async ({ sandbox, sdk, ec2, signal }) => {
     await sdk.prepare(signal);
     sandbox.faults.add({ kind: "error", code: "InternalError", message: "said AWS", status: 500, count: 1 });
@@ -47,12 +47,12 @@ Deno.test("a read that AWS failed, and that got no answer when it was repeated, 
     assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd failed with an AWS server error: said AWS/);
   }, { sdk: { callTimeoutMs: 700 } }));
 
-Deno.test("a slow answer within the deadline is an answer", () =>
+Deno.test("a slow response within the deadline succeeds", () =>
   withBench(async ({ sandbox, sdk, ec2, signal }) => {
     await sdk.prepare(signal);
     sandbox.faults.add({ kind: "latency", ms: 700 });
     assert.equal((await ec2.vpcCidrs("vpc-1234abcd", { signal })).length, 1);
-    // On a busy machine a connection may break off, and the read is repeated; it must not be given up for its slowness.
+    // On a busy machine a connection may break and the read be retried, but it must not be aborted for being slow.
     const [first] = sandbox.calls.list();
     assert.deepEqual([first?.action, first?.outcome], ["DescribeVpcs", "ok"]);
     assert.ok(first!.latencyMs >= 690, `${first!.latencyMs} ms`);
@@ -77,13 +77,13 @@ Deno.test("an abort by the caller ends a call at once, also while credentials or
     await bench.sdk.load();
     bench.sandbox.imds("server1").mode = "silent";
     await abortSoon(bench);
-    // The SDK goes on waiting for credentials by itself, which takes no signal; without the service it gives up.
+    // The SDK's credential lookup can't be aborted. It gives up once the service is closed.
     await bench.sandbox.close();
     await pause(50, bench.signal);
   });
 });
 
-Deno.test("a signal that is aborted already: nothing is sent", () =>
+Deno.test("nothing is sent if the signal is already aborted", () =>
   withBench(async ({ sandbox, ec2 }) => {
     const fault = await faultOf(
       ec2.vpcCidrs("vpc-1234abcd", { signal: AbortSignal.abort(new Fault(99, "no lease")) }),
@@ -92,7 +92,7 @@ Deno.test("a signal that is aborted already: nothing is sent", () =>
     assert.equal(sandbox.calls.list().length, 0);
   }));
 
-Deno.test("without 50 ms of lease nothing that changes EC2 is sent, reads are", () =>
+Deno.test("with less than 50 ms of lease left, reads are sent but changes are not", () =>
   withBench(async ({ sandbox, leased, signal }) => {
     for (const leftMs of [49.9, 0, -5, NaN]) {
       const ec2 = leased(() => leftMs);
@@ -112,7 +112,7 @@ Deno.test("without 50 ms of lease nothing that changes EC2 is sent, reads are", 
     assert.deepEqual(new Set(sandbox.calls.list().map((call) => call.action)), new Set(["DescribeVpcs"]));
   }));
 
-Deno.test("a change ends with the lease, however long the call may take otherwise", () =>
+Deno.test("a change is aborted when the lease ends, however long its timeout is", () =>
   withBench(async (bench) => {
     await bench.sdk.prepare(bench.signal);
     bench.sandbox.faults.add({ kind: "hang" });
@@ -141,7 +141,7 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
     assert.equal(target(bench), "eni-4bc00502");
   }));
 
-Deno.test("a lease that ends while the request is made ready stops it right before the socket", () =>
+Deno.test("a lease that ends while the request is prepared stops it right before the socket write", () =>
   withBench(async (bench) => {
     await bench.sdk.prepare(bench.signal);
     let asked = 0;

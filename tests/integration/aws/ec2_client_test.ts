@@ -4,7 +4,7 @@ import { faultOf, withBench } from "./helpers.ts";
 
 const VIP = "10.1.0.20/32";
 
-Deno.test("reads arrive in our shapes", () =>
+Deno.test("responses are converted to Baton's types", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     sandbox.region.vpcs[0]!.cidrBlocks.push("10.9.0.0/16");
     sandbox.region.vpcs[0]!.ipv6CidrBlocks.push("fd00:1::/56");
@@ -66,7 +66,7 @@ Deno.test("routes are created and replaced, IPv6 as well", () =>
     assert.match(again.message, /already exists.*CreateRoute.*RouteAlreadyExists/);
   }));
 
-Deno.test("an Elastic IP is moved, read and released; a release that comes too late hits nobody", () =>
+Deno.test("an Elastic IP is moved, read and released; a late release does not affect the new holder", () =>
   withBench(async ({ ec2, signal }) => {
     const allocationId = "eipalloc-1234abcd";
     const before = await ec2.elasticIp(allocationId, { signal });

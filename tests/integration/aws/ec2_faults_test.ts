@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { eipTopology } from "../../../sandbox/mod.ts";
 import { faultOf, withBench } from "./helpers.ts";
 
-Deno.test("what doesn't exist is certain, in AWS's own words, with the call and the request id", () =>
+Deno.test("a missing resource is a certain fault, with AWS's message, the call and the request ID", () =>
   withBench(async ({ ec2, leased, signal }) => {
     const check = async (call: Promise<unknown>, message: RegExp) => {
       const fault = await faultOf(call);
@@ -32,7 +32,7 @@ Deno.test("what doesn't exist is certain, in AWS's own words, with the call and 
     );
   }, { topology: eipTopology() }));
 
-Deno.test("a route that isn't in the table is certain, and the remedy is to add it", () =>
+Deno.test("a missing route is a certain fault, and the remedy is to add it", () =>
   withBench(async ({ ec2, signal }) => {
     const route = { tableId: "rtb-0000a002", destination: "10.1.0.99/32", eniId: "eni-4bc00502" };
     const fault = await faultOf(ec2.replaceRoute(route, { signal }));
@@ -52,7 +52,7 @@ Deno.test("a denied call is uncertain and names the IAM action", () =>
     assert.match(fault.remedy, /ec2:DescribeVpcs/);
   }, { options: { allow: { server1: ["ec2:DescribeRouteTables"] } } }));
 
-Deno.test("missing credentials are a denial whose remedy is the role", () =>
+Deno.test("missing credentials count as a denial, and the remedy is an IAM role", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     for (const instance of sandbox.region.instances) instance.role = "";
     const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
@@ -61,7 +61,7 @@ Deno.test("missing credentials are a denial whose remedy is the role", () =>
     assert.match(fault.remedy, /IAM role/);
   }));
 
-Deno.test("a throttled read is tried again; when it stays throttled the fault says so, not that it timed out", () =>
+Deno.test("a throttled read is retried; persistent throttling is reported as such, not as a timeout", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     sandbox.faults.add({ kind: "throttle", count: 1 });
     assert.equal((await ec2.vpcCidrs("vpc-1234abcd", { signal })).length, 1);
@@ -72,7 +72,7 @@ Deno.test("a throttled read is tried again; when it stays throttled the fault sa
     assert(sandbox.calls.list().length >= 4);
   }, { sdk: { callTimeoutMs: 1_500 } }));
 
-Deno.test("an error inside AWS is tried again for reads, is uncertain, and is not repeated for a change", () =>
+Deno.test("an internal AWS error is uncertain, and is retried for reads but not for changes", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     sandbox.faults.add({ kind: "error", code: "InternalError", count: 1 });
     assert.equal((await ec2.vpcCidrs("vpc-1234abcd", { signal })).length, 1);
@@ -95,7 +95,7 @@ Deno.test("a throttled change is tried again, because it has surely changed noth
     ]);
   }));
 
-Deno.test("an endpoint that resets, and one where nobody listens, are unreachable", () =>
+Deno.test("an endpoint that resets or refuses connections is unreachable", () =>
   withBench(async ({ sandbox, ec2, signal }) => {
     await ec2.vpcCidrs("vpc-1234abcd", { signal });
     const check = async () => {

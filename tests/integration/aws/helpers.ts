@@ -1,6 +1,8 @@
-/** Our client against a sandbox: reached explicitly, or by the SDK's standard environment, as an agent reaches EC2. */
+/**
+ * A fixture for Baton's EC2 client against the sandbox, configured explicitly or, as in an agent, by the environment.
+ */
 import assert from "node:assert/strict";
-// Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
+// Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../../core/aws/sdk.ts";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import type { Ec2 } from "../../../core/aws/ec2.ts";
@@ -15,7 +17,7 @@ import { type Sandbox, type SandboxOptions, startSandbox, type Topology, vipTopo
 export interface Bench {
   sandbox: Sandbox;
   sdk: Ec2Sdk;
-  /** Without a lease to mind. */
+  /** A client that is not bound to a lease. */
   ec2: Ec2;
   /** Bound to a lease with this many milliseconds left. */
   leased(remainingMs: () => number): Ec2;
@@ -23,16 +25,16 @@ export interface Bench {
   signal: AbortSignal;
 }
 
-/** Runs `test` with a sandbox and one shared client of server1; ends both. */
+/** Runs `test` with a sandbox and one shared client of server1, then closes both. */
 export async function withBench(
   test: (bench: Bench) => Promise<void>,
   settings: {
     topology?: Topology;
     options?: SandboxOptions;
     sdk?: Partial<Ec2SdkSettings>;
-    /** The endpoints that are not the sandbox's. */
+    /** Overrides for the sandbox's endpoints. */
     instead?: Partial<AwsInstead>;
-    /** The sandbox is found by the environment, and these variables are in it besides (null: unset). */
+    /** If set, the client finds the sandbox through the environment, with these extra variables (null unsets one). */
     env?: Record<string, string | null>;
   } = {},
 ): Promise<void> {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { askImds, createImds } from "../../../core/aws/imds_client.ts";
 
-Deno.test("a value of the metadata service is taken up to 1,024 characters; a longer answer is none of it", async () => {
+Deno.test("a metadata value may have up to 1,024 characters; a longer response is rejected", async () => {
   let length = 0;
   const server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
@@ -24,7 +24,7 @@ Deno.test("a value of the metadata service is taken up to 1,024 characters; a lo
   }
 });
 
-Deno.test("only a metadata service that knows of no role says that there is none", async () => {
+Deno.test("a missing role is reported only if the metadata service says that there is none", async () => {
   let status = 404;
   const server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
@@ -41,7 +41,7 @@ Deno.test("only a metadata service that knows of no role says that there is none
   }
 });
 
-Deno.test("a metadata service that can't answer now is asked again, and not at once", async () => {
+Deno.test("a temporary failure of the metadata service is retried after a delay", async () => {
   const askedAt: number[] = [];
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, ({ method }) => {
     if (method === "PUT") return new Response("token");

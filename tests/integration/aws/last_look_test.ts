@@ -19,11 +19,11 @@ const CHANGED =
   "<ChangeResourceRecordSetsResponse><ChangeInfo><Id>/change/C1</Id><Status>PENDING</Status></ChangeInfo></ChangeResourceRecordSetsResponse>";
 const ROUTE = { tableId: "rtb-0000a002", destination: "10.1.0.20/32", eniId: "eni-5a3a7902" };
 
-/** The ways to the endpoint, and what each waits for before it is up. */
+/** The transports to the endpoint. Each has different steps before its connection is ready. */
 const WAYS = ["plain", "TLS", "proxy"] as const;
 type Way = typeof WAYS[number];
 
-/** An agent as the clients of AWS have it, and how one request is sent with it. */
+/** Returns an HTTP agent like that of the AWS clients, and a function that sends one request with it. */
 function agentOf(endpoint: SlowEndpoint, way: Way, maxSockets = 16) {
   const proxy = way === "proxy" ? endpoint.proxy : "none";
   const options = { connectMs: 2_000, keepAlive: true, maxSockets };
@@ -62,7 +62,7 @@ const refused = (send: Promise<void>, refusal: Fault) => assert.rejects(send, (e
 
 for (const way of ["TLS", "proxy"] as const) {
   for (const stage of way === "TLS" ? ["beforeTls"] as const : ["beforeConnected", "beforeTls"] as const) {
-    Deno.test(`last look: nothing is sent when the lease ends while ${way} comes up (${stage})`, async () => {
+    Deno.test(`final lease check: nothing is sent if the lease ends while ${way} is connecting (${stage})`, async () => {
       await using endpoint = await slowEndpoint(REPLACED);
       const { agent, send } = agentOf(endpoint, way);
       const { state, refusal, look } = lease();
@@ -73,7 +73,7 @@ for (const way of ["TLS", "proxy"] as const) {
       };
       await refused(send(look, "/one"), refusal);
       assert.deepEqual([state.looked, endpoint.heard], [1, ""]);
-      // In time it passes, however late the connection is.
+      // With a valid lease the request is sent, however slow the connection is.
       endpoint[stage] = () => new Promise((resolve) => setTimeout(resolve, 100));
       state.over = false;
       await send(look, "/two");
@@ -84,7 +84,7 @@ for (const way of ["TLS", "proxy"] as const) {
 }
 
 for (const way of WAYS) {
-  Deno.test(`last look: a new and a kept connection (${way}) get nothing of a request that is refused`, async () => {
+  Deno.test(`final lease check: no byte of a refused request reaches a new or a reused connection (${way})`, async () => {
     await using endpoint = await slowEndpoint(REPLACED);
     const { agent, send } = agentOf(endpoint, way);
     const { state, refusal, look } = lease();
@@ -93,7 +93,7 @@ for (const way of WAYS) {
     assert.equal(endpoint.heard, "");
     state.over = false;
     await send(look, "/two");
-    // It is kept from the next turn on.
+    // The connection returns to the pool in the next turn of the event loop.
     await new Promise((resolve) => setTimeout(resolve, 20));
     const heard = endpoint.heard;
     assert.match(heard, /^POST \/two /);
@@ -104,7 +104,7 @@ for (const way of WAYS) {
     agent.destroy();
   });
 
-  Deno.test(`last look: who waits for a busy connection (${way}) is looked at when its turn comes`, async () => {
+  Deno.test(`final lease check: a request that waits for a busy connection (${way}) is checked when its turn comes`, async () => {
     await using endpoint = await slowEndpoint(REPLACED);
     const { agent, send } = agentOf(endpoint, way, 1);
     const first = lease();
@@ -125,13 +125,13 @@ for (const way of WAYS) {
     await Promise.all([one, two]);
     assert.match(endpoint.heard, /^POST \/one /);
     assert.doesNotMatch(endpoint.heard, /two/);
-    // The place of the one that was refused is free again.
+    // The refused request has freed its connection slot.
     await send(first.look, "/three");
     agent.destroy();
   });
 }
 
-Deno.test("last look: a connection that does not come up in time, and one that breaks off, are errors of the request", async () => {
+Deno.test("final lease check: a connection timeout and a broken connection fail the request", async () => {
   await using endpoint = await slowEndpoint(REPLACED);
   const { send, agent } = agentOf(endpoint, "TLS");
   const { state, look } = lease();
@@ -144,7 +144,7 @@ Deno.test("last look: a connection that does not come up in time, and one that b
   assert.deepEqual([state.looked, endpoint.heard], [0, ""]);
 });
 
-/** The way of a client to the endpoint over TLS. */
+/** Returns the settings with which a client reaches the endpoint over TLS. */
 function wayTo({ tlsPort, ca }: SlowEndpoint): AwsWay {
   const url = `https://localhost:${tlsPort}`;
   return {
@@ -159,7 +159,7 @@ function wayTo({ tlsPort, ca }: SlowEndpoint): AwsWay {
   };
 }
 
-/** Runs `change` while TLS comes up with the lease over, and again with it in time. */
+/** Runs `change` twice: with the lease expiring during the TLS handshake, and with a valid lease. */
 async function throughTls(
   answer: string,
   change: (way: AwsWay, leaseRemainingMs: () => number) => Promise<unknown>,
@@ -180,7 +180,7 @@ async function throughTls(
   assert.match(endpoint.heard, /^POST /);
 }
 
-Deno.test("last look: a change of EC2 whose lease ends while TLS comes up is not sent, one in time is", () =>
+Deno.test("final lease check: an EC2 change is not sent if its lease ends during the TLS handshake, and is sent otherwise", () =>
   throughTls(REPLACED, async (way, leaseRemainingMs) => {
     const sdk = new Ec2Sdk({ callTimeoutMs: 3_000, way });
     try {
@@ -190,7 +190,7 @@ Deno.test("last look: a change of EC2 whose lease ends while TLS comes up is not
     }
   }));
 
-Deno.test("last look: a change of Route 53 whose lease ends while TLS comes up is not sent, one in time is", () =>
+Deno.test("final lease check: a Route 53 change is not sent if its lease ends during the TLS handshake, and is sent otherwise", () =>
   throughTls(CHANGED, async (way, leaseRemainingMs) => {
     const records = new Route53Records("Z0000000000000000001", { imds: createImds(), way });
     const record = { name: "db.example.com.", type: "A" as const, ttlSeconds: 5, values: ["10.0.0.1"] };

@@ -3,12 +3,12 @@ import { vipTopology } from "../../../sandbox/mod.ts";
 import { type Bench, faultOf, withBench } from "./helpers.ts";
 
 const VPC = "vpc-1234abcd";
-/** Two servers that lie in one subnet. */
+/** The ENIs of two servers in one subnet. */
 const [ENI, PEER] = ["eni-4bc00502", "eni-6d1f8803"];
 const FOUR = "10.0.110.50";
 const SIX = "fd00:1::50";
 
-/** The guide's system with a third server beside the first, and an IPv6 block for their subnet. */
+/** The guide's topology, plus a third server in the first one's subnet and an IPv6 block for that subnet. */
 function sixTopology() {
   const topology = vipTopology({ servers: ["server1", "server2", "server3"] });
   topology.region.subnets.find((one) => one.id === "subnet-0000002a")!.ipv6CidrBlocks = ["fd00:1::/64"];
@@ -21,7 +21,7 @@ function holders({ sandbox }: Bench, ip: string): string[] {
 }
 
 for (const ip of [FOUR, SIX]) {
-  Deno.test(`${ip} moves from one network interface to the other, and a removal hits only the one it names`, () =>
+  Deno.test(`${ip} moves between network interfaces, and a removal affects only the interface that it names`, () =>
     withBench(async (bench) => {
       const { ec2, signal } = bench;
       await ec2.assignAddress({ eniId: PEER, vpcId: VPC, ip }, { signal });
@@ -37,7 +37,7 @@ for (const ip of [FOUR, SIX]) {
       assert.equal(await ec2.interfaceWithAddress({ vpcId: VPC, ip }, { signal }), null);
     }, { topology: sixTopology() }));
 
-  Deno.test(`${ip} is not moved without a lease, but taken off without one`, () =>
+  Deno.test(`${ip} can't be moved without a lease, but can be removed without one`, () =>
     withBench(async (bench) => {
       const { ec2, leased, signal } = bench;
       await ec2.assignAddress({ eniId: PEER, vpcId: VPC, ip }, { signal });
@@ -49,7 +49,7 @@ for (const ip of [FOUR, SIX]) {
     }, { topology: sixTopology() }));
 }
 
-Deno.test("an address of another subnet, an unknown interface and a first address are refused in EC2's words", () =>
+Deno.test("an address of another subnet, an unknown interface and a primary address are refused with EC2's message", () =>
   withBench(async ({ ec2, signal }) => {
     const assign = (eniId: string, ip: string) => faultOf(ec2.assignAddress({ eniId, vpcId: VPC, ip }, { signal }));
     const outside = await assign(ENI, "10.0.120.50");
@@ -75,7 +75,7 @@ Deno.test("the source/destination check is switched under the lease, and blocks 
     );
   }, { topology: sixTopology() }));
 
-Deno.test("an Elastic IP can stand for another private address than the first", () =>
+Deno.test("an Elastic IP can be associated with a secondary private address", () =>
   withBench(async (bench) => {
     const { sandbox, ec2, signal } = bench;
     sandbox.region.addresses.push({ allocationId: "eipalloc-1234abcd", publicIp: "203.0.113.10", tags: {} });
@@ -84,7 +84,7 @@ Deno.test("an Elastic IP can stand for another private address than the first", 
     assert.equal((await ec2.elasticIp("eipalloc-1234abcd", { signal })).privateIp, FOUR);
   }, { topology: sixTopology() }));
 
-Deno.test("tables can be asked for by their ids, and one that does not exist is only missing", () =>
+Deno.test("route tables can be read by ID, and one that does not exist is just omitted", () =>
   withBench(async ({ ec2, signal }) => {
     const tables = await ec2.routeTables({ vpcId: VPC, tableIds: ["rtb-0000a002", "rtb-0000dead"] }, { signal });
     assert.deepEqual(tables.map(({ id }) => id), ["rtb-0000a002"]);

@@ -54,7 +54,7 @@ async function withZone(
 
 const recordOf = (sandbox: Sandbox) => sandbox.zones[0]!.records.find(({ name }) => name === NAME);
 
-Deno.test("Route 53: a record is written, read, in sync after a while, and taken away only as it is", () =>
+Deno.test("Route 53: a record is written, read, eventually in sync, and deleted only with its current value", () =>
   withZone(async (records, sandbox, signal) => {
     assert.equal(await records.find(NAME, "A", signal), null);
     const change = await records.upsert(OURS, { signal });
@@ -67,11 +67,11 @@ Deno.test("Route 53: a record is written, read, in sync after a while, and taken
     assert.equal(await records.remove({ ...OURS, values: ["10.0.120.100"] }, signal), true);
     assert.equal(await records.remove({ ...OURS, values: ["10.0.120.100"] }, signal), false);
     assert.equal(recordOf(sandbox), undefined);
-    // What is not in sync at first is so in the end.
+    // The change becomes INSYNC eventually.
     while (!await records.isInSync(change, signal)) await new Promise((resolve) => setTimeout(resolve, 20));
   }));
 
-Deno.test("Route 53: nothing is written without a lease, also when it ends on the way", () =>
+Deno.test("Route 53: nothing is written without a lease, even if the lease ends during the call", () =>
   withZone(async (records, sandbox, signal) => {
     const none = await faultOf(records.upsert(OURS, { signal, leaseRemainingMs: () => 0 }));
     assert.match(none.message, /ChangeResourceRecordSets of A db\.example\.com\. in Z0+1 was not sent: .*no lease/);
@@ -92,13 +92,13 @@ Deno.test("Route 53: a change waits no longer than the lease lasts", () =>
     assert.match(fault.message, /within (?:1 s|\d{1,3} ms) /);
   }));
 
-Deno.test("Route 53: aliases and routing policies are told from plain records", () =>
+Deno.test("Route 53: aliases and routing policies are distinguished from plain records", () =>
   withZone(async (records, _sandbox, signal) => {
     assert.equal((await records.find("alias.example.com.", "A", signal))?.policy, "an alias");
     assert.equal((await records.find("weighted.example.com.", "A", signal))?.policy, "a routing policy (blue)");
   }));
 
-Deno.test("Route 53: faults name the zone and say what to do; throttling and a busy zone are tried again", () =>
+Deno.test("Route 53: faults name the zone and a remedy; throttling and a busy zone are retried", () =>
   withZone(async (records, sandbox, signal, way) => {
     const other = await faultOf(new Route53Records("ZNONE", { imds, way }).find(NAME, "A", signal));
     assert.deepEqual([other.code, other.uncertain], [5, false]);
@@ -120,7 +120,7 @@ Deno.test("Route 53: faults name the zone and say what to do; throttling and a b
     assert.ok(lost.uncertain, "it may have been done, so it is not sent again");
   }));
 
-Deno.test("Route 53: a role that may not change records is told which action it lacks", () =>
+Deno.test("Route 53: the fault for a role that may not change records names the missing action", () =>
   withZone(async (records, _sandbox, signal) => {
     assert.equal(await records.find(NAME, "A", signal), null);
     const denied = await faultOf(records.upsert(OURS, { signal }));

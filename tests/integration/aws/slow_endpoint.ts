@@ -1,13 +1,13 @@
-/** An endpoint behind a network on which everything takes as long as a test wants: TLS, or the answer of a proxy. */
+/** A fake AWS endpoint and proxy where a test can delay each step: the proxy's response, TLS, and the response. */
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer } from "node:tls";
 import { join } from "node:path";
 import { certificates } from "../plugins/certificates.ts";
 
-/** The name that only the proxy knows. */
+/** A host name that only the proxy can resolve. */
 export const FAR = "ec2.aws.test";
 
-/** Called when the client waits for what comes next; what comes next comes when it resolves. */
+/** A hook that runs while the client waits for the next step. The step proceeds when it resolves. */
 export type Slow = () => Promise<void>;
 
 /** Dispose of it with `await using`. */
@@ -30,7 +30,7 @@ export interface SlowEndpoint extends AsyncDisposable {
 
 const AT_ONCE: Slow = () => Promise.resolve();
 
-/** Makes one that answers each request with `body`. */
+/** Starts an endpoint that answers each request with `body`. */
 export async function slowEndpoint(body: string): Promise<SlowEndpoint> {
   const folder = await Deno.makeTempDir({ prefix: "baton-slow-" });
   const { cert, key } = await certificates(folder, `localhost,DNS:${FAR}`);

@@ -1,4 +1,4 @@
-/** How the answers of a store become outcomes: an HTTP server gives each of them, whatever it was asked. */
+/** How the S3 and DynamoDB clients map responses to outcomes. A stub HTTP server returns each response. */
 import assert from "node:assert/strict";
 import { DynamoItems } from "../../../core/aws/dynamodb_client.ts";
 import type { Imds } from "../../../core/aws/imds.ts";
@@ -69,7 +69,7 @@ async function faultOf(call: Promise<unknown>): Promise<Fault> {
   return error;
 }
 
-Deno.test("S3: who came too late is in conflict; what can't have been written for another reason is a fault", async () => {
+Deno.test("S3: a lost race is a conflict; any other failed write is a fault", async () => {
   const conflicts: [string | null, number, string][] = [
     [null, 412, "PreconditionFailed"],
     ['"1"', 412, "PreconditionFailed"],
@@ -108,7 +108,7 @@ Deno.test("S3: who came too late is in conflict; what can't have been written fo
   }
 });
 
-Deno.test("S3: no body is sent in parts, nothing waits for 100 Continue, and the bucket is in the path", async () => {
+Deno.test("S3: requests use no chunked body and no 100 Continue, and have the bucket in the path", async () => {
   await answering(() => new Response(null, { headers: { ETag: '"2"' } }), async ({ s3, requests, signal }) => {
     assert.equal(await s3.put("a/b", null, "text", signal), '"2"');
     const [{ headers, path, method }] = requests as [Sent];
@@ -120,7 +120,7 @@ Deno.test("S3: no body is sent in parts, nothing waits for 100 Continue, and the
   });
 });
 
-Deno.test("S3: only NoSuchKey is an absence; an answer that lacks something is uncertain", async () => {
+Deno.test("S3: only NoSuchKey means that the record is absent; an incomplete response is uncertain", async () => {
   await answering(() => xml(404, "NoSuchKey"), async ({ s3, signal }) => {
     assert.equal(await s3.get("k", signal), null);
   });
@@ -194,7 +194,7 @@ Deno.test("DynamoDB: conflict, absence and faults", async () => {
   }
 });
 
-Deno.test("a server whose clock is an hour off is answered in its own time; one that refuses every date is a fault", async () => {
+Deno.test("requests adapt to a service whose clock is an hour off; a service that rejects every date causes a fault", async () => {
   const HOUR_MS = 3_600_000;
   const theirTime = () => new Date(Date.now() + HOUR_MS);
   const refused = () =>
@@ -233,7 +233,7 @@ Deno.test("DynamoDB: an item is a record only with its version and its text", as
   });
 });
 
-Deno.test("a client that could not be made is tried again by the next call", async () => {
+Deno.test("a client that could not be created is retried by the next call", async () => {
   let tries = 0;
   const load = () => Promise.reject(new Error(`try ${++tries}`));
   const sdk = new StoreSdk({ service: { name: "S3", iam: "s3" }, load, create: () => assert.fail() }, { imds });

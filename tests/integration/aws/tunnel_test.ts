@@ -1,4 +1,4 @@
-/** The answers of a proxy before the connection through it begins. */
+/** How a proxy's responses to CONNECT are handled. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { tryTunnel } from "../../../core/aws/tunnel.ts";
@@ -7,7 +7,8 @@ import { inFolder } from "../../unit/agent/helpers.ts";
 import { certificates } from "../plugins/certificates.ts";
 
 /**
- * A proxy that says `answer` to every client; `closed` resolves when the client has ended the connection.
+ * Opens a tunnel through a proxy that sends `answer`. Returns the result, the request, and whether the client closed
+ * the connection.
  */
 async function asks(answer: string): Promise<{ told: string; asked: string; closed: boolean }> {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -21,7 +22,7 @@ async function asks(answer: string): Promise<{ told: string; asked: string; clos
       for (let sent = 0; sent < bytes.length;) sent += await connection.write(bytes.subarray(sent));
       const late = Promise.withResolvers<boolean>();
       const timer = setTimeout(() => late.resolve(false), 5_000);
-      // An error where what was sent was not read: also then it is the other side that has ended it.
+      // A read error (the client left data unread) also means that the client has closed the connection.
       const ended = connection.read(buffer).then((read) => read === null, () => true);
       const closed = await Promise.race([ended, late.promise]);
       clearTimeout(timer);
@@ -40,25 +41,25 @@ const OK = "HTTP/1.1 200 Connection established\r\n";
 const REFUSED = "the proxy http://127.0.0.1:PORT (aws.proxy)";
 const headOf = (length: number) => `${OK}X: ${"x".repeat(length - OK.length - 3)}`;
 
-Deno.test("a proxy is asked to connect, and connects", async () => {
+Deno.test("a proxy gets a CONNECT request, and the tunnel opens", async () => {
   const { told, asked, closed } = await asks(`${OK}Via: 1.1 proxy\r\n\r\n`);
   assert.equal(told, "connected");
   assert.match(asked, /^CONNECT ec2\.aws\.test:443 HTTP\/1\.1\r\nHost: ec2\.aws\.test:443\r\n/);
   assert.ok(closed);
 });
 
-Deno.test("an answer of a proxy may be long, but not without an end, and what is given up is closed", async () => {
+Deno.test("a proxy's response headers may be long but not endless, and a rejected connection is closed", async () => {
   assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).told, "connected");
   const endless = await asks(headOf(16_385));
   assert.deepEqual([endless.told, endless.closed], [`${REFUSED} sent response headers that are too long`, true]);
 });
 
-Deno.test("a proxy that says more than that it connects is not trusted with what comes", async () => {
+Deno.test("a tunnel is rejected if the proxy sends data after its response headers", async () => {
   const { told, closed } = await asks(`${OK}\r\nSSH-2.0`);
   assert.deepEqual([told, closed], [`${REFUSED} sent unexpected data before the TLS handshake`, true]);
 });
 
-Deno.test("a proxy that is asked by TLS is trusted with the company's certificates", () =>
+Deno.test("an HTTPS proxy is verified with the private CA", () =>
   inFolder(async (folder) => {
     const { cert, key } = await certificates(folder);
     using listener = Deno.listenTls({ hostname: "127.0.0.1", port: 0, cert, key });

@@ -1,4 +1,4 @@
-/** The history has to know when a change was written, and not when it was asked for. */
+/** The history needs the time at which a change was written to the socket, not when it was requested. */
 import assert from "node:assert/strict";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { eipTopology } from "../../../sandbox/mod.ts";
@@ -30,7 +30,7 @@ Deno.test("a change is announced when it is written: with and without a lease, a
     assert.equal(written, 2, "what is given back needs no lease");
   }, { topology: eipTopology({ associated: true }) }));
 
-Deno.test("a change that its caller has given up is not written again on another connection", () =>
+Deno.test("a change that its caller has aborted is not resent on another connection", () =>
   withBench(async ({ sandbox, sdk, signal }) => {
     let written = 0;
     const writing = () => {
@@ -38,18 +38,18 @@ Deno.test("a change that its caller has given up is not written again on another
       return () => {};
     };
     const ec2 = createEc2(sdk, { leaseRemainingMs: () => 10_000, writing });
-    // Its connection is used again.
+    // The change reuses this call's connection.
     const { eniId } = await ec2.elasticIp(ALLOCATION, { signal });
     sandbox.faults.add({ kind: "hang", action: "AssociateAddress" });
     const target = { allocationId: ALLOCATION, eniId: eniId! };
     await faultOf(ec2.associateAddress(target, { signal: AbortSignal.timeout(300) }));
-    // Longer than a connection takes: this question has one of its own.
+    // This call opens a new connection, so it outlasts the time that a resend would need.
     await ec2.elasticIp(ALLOCATION, { signal });
     await ec2.elasticIp(ALLOCATION, { signal });
     assert.equal(written, 1);
   }, { topology: eipTopology({ associated: true }) }));
 
-Deno.test("a change counts as open until it has succeeded, and an attempt without an answer stays so", () =>
+Deno.test("a change counts as pending until it has succeeded, and an unanswered attempt stays pending", () =>
   withBench(async ({ sandbox, sdk, signal }) => {
     let open = 0;
     const sending = () => {

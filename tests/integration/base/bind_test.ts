@@ -1,7 +1,7 @@
 import { strict as assert } from "node:assert";
 import { bind } from "../../../core/base/bind.ts";
 
-Deno.test("an address that is given up a moment later is bound", async () => {
+Deno.test("an address that is released a moment later is bound", async () => {
   const former = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = former.addr;
   setTimeout(() => former.close(), 100);

@@ -12,12 +12,12 @@ async function took(work: () => Promise<unknown>): Promise<number> {
   return performance.now() - startedMs;
 }
 
-timerTest("what ends in time gives its result, what fails its reason", async () => {
+timerTest("work that ends in time passes on its result or its error", async () => {
   assert.equal(await bounded(live(), 1_000, () => Promise.resolve(7)), 7);
   await assert.rejects(bounded(live(), 1_000, () => Promise.reject(new Error("mine"))), /mine/);
 });
 
-timerTest("what throws before it has a promise, or returns none, ends like any other", async () => {
+timerTest("work that throws synchronously, or returns no promise, ends like any other", async () => {
   await assert.rejects(
     bounded(live(), 1_000, () => {
       throw new Error("at once");
@@ -27,14 +27,14 @@ timerTest("what throws before it has a promise, or returns none, ends like any o
   assert.equal(await bounded(live(), 1_000, (() => undefined) as unknown as () => Promise<void>), undefined);
 });
 
-timerTest("work that ignores its signal is left behind soon after its deadline", async () => {
+timerTest("work that ignores its signal is abandoned soon after its deadline", async () => {
   const ms = await took(() => assert.rejects(bounded(live(), 50, never), { name: "TimeoutError" }));
   assert.equal(ms, 50 + GRACE_MS);
   const shortMs = await took(() => assert.rejects(bounded(live(), 50, never, 10), { name: "TimeoutError" }));
   assert.equal(shortMs, 60);
 });
 
-timerTest("work that ignores an abort is left behind with the reason of the abort", async () => {
+timerTest("work that ignores an abort is abandoned with the abort reason", async () => {
   const stop = new AbortController();
   const running = bounded(stop.signal, 60_000, never);
   stop.abort(new Error("a later order"));
@@ -42,7 +42,7 @@ timerTest("work that ignores an abort is left behind with the reason of the abor
   assert.equal(ms, GRACE_MS);
 });
 
-timerTest("work that honours its signal decides itself how it ends, within the grace", async () => {
+timerTest("work that honours its signal decides its own result, within the grace period", async () => {
   const tidy = (signal: AbortSignal) =>
     new Promise<string>((resolve) => {
       signal.addEventListener("abort", () => setTimeout(() => resolve("tidied up"), 20));
@@ -54,13 +54,13 @@ timerTest("work that honours its signal decides itself how it ends, within the g
   assert.equal(await running, "tidied up");
 });
 
-timerTest("a signal that has aborted before reaches the work as such", async () => {
+timerTest("a signal that is already aborted reaches the work as aborted", async () => {
   const stop = new AbortController();
   stop.abort(new Error("over"));
   await assert.rejects(bounded(stop.signal, 1_000, (signal) => Promise.reject(signal.reason)), /over/);
 });
 
-timerTest("a failure that comes after it was left behind bothers nobody", async () => {
+timerTest("a failure of abandoned work is no unhandled rejection", async () => {
   let fail = (_: Error) => {};
   await assert.rejects(
     bounded(live(), 1, () => new Promise<never>((_, reject) => fail = reject), 1),
@@ -70,7 +70,7 @@ timerTest("a failure that comes after it was left behind bothers nobody", async 
   await new Promise((resolve) => setTimeout(resolve, 5));
 });
 
-timerTest("elapsed tells whether the time has passed and never rejects", async () => {
+timerTest("elapsed returns whether the time has passed, and never rejects", async () => {
   assert.equal(await elapsed(5, live()), true);
   const stop = new AbortController();
   const waiting = elapsed(60_000, stop.signal);
@@ -79,7 +79,7 @@ timerTest("elapsed tells whether the time has passed and never rejects", async (
   assert.equal(await elapsed(60_000, stop.signal), false);
 });
 
-timerTest("atMost waits no longer than it says, whatever becomes of the work", async () => {
+timerTest("atMost waits no longer than its limit, whatever the work does", async () => {
   assert.equal(await atMost(60_000, Promise.resolve()), true);
   assert.equal(await atMost(60_000, Promise.reject(new Error("x"))), true);
   assert.equal(await atMost(5, never()), false);

@@ -1,5 +1,6 @@
 /**
- * Asks the URL of its argument in each way that Baton has, and prints what came; run with proxies in its environment.
+ * Run by `direct_request_test.ts` with proxy variables set. Requests the URL in its argument with each of Baton's HTTP
+ * clients, and prints the results.
  */
 import { askImds } from "../../../core/aws/imds_client.ts";
 import { directFetch } from "../../../core/base/direct_request.ts";
@@ -22,7 +23,7 @@ const ways: Record<string, () => Promise<unknown>> = {
     return new TextDecoder().decode((await directFetch(at, "/", { from: at.host, maxBytes: 9, signal })).bytes);
   },
   demo: () => askDirectly(url, 5_000),
-  // Nothing there speaks TLS: what counts is who was asked.
+  // The server has no TLS. Only where the connection goes matters.
   securely: () => requestHttp(secure, {}, signal),
 };
 for (const [name, ask] of Object.entries(ways)) {

@@ -4,7 +4,7 @@ import { directFetch, TooLarge } from "../../../core/base/direct_request.ts";
 
 const HOST = "127.0.0.1";
 
-/** Asks a server that answers with `handler`, and takes up to 100 bytes. */
+/** Fetches from a server that responds with `handler`, with a limit of 100 bytes. */
 async function askOf(handler: Deno.ServeHandler<Deno.NetAddr>, from?: string) {
   await using server = Deno.serve({ hostname: HOST, port: 0, onListen: () => {} }, handler);
   const request = { from, maxBytes: 100, signal: AbortSignal.timeout(20_000) };
@@ -18,18 +18,18 @@ Deno.test("direct fetch: the request comes from the given address", async () => 
   await assert.rejects(askOf(sender, "192.0.2.1"), { message: /^[^:]*address[^:]*$/i });
 });
 
-Deno.test("direct fetch: a redirect is an answer", async () => {
+Deno.test("direct fetch: a redirect is returned, not followed", async () => {
   assert.deepEqual(await askOf(() => Response.redirect(`http://${HOST}/elsewhere`, 307)), [307, ""]);
 });
 
-Deno.test("direct fetch: an answer ends at the limit, also one that is compressed", async () => {
+Deno.test("direct fetch: the size limit applies to a response, even a compressed one", async () => {
   assert.deepEqual(await askOf(() => new Response("x".repeat(100))), [200, "x".repeat(100)]);
   await assert.rejects(askOf(() => new Response("x".repeat(101))), TooLarge);
   const packed = Uint8Array.from(gzipSync("x".repeat(10_000)));
   await assert.rejects(askOf(() => new Response(packed, { headers: { "Content-Encoding": "gzip" } })), TooLarge);
 });
 
-Deno.test("direct fetch: a missing file of certificates is blamed on this server", async () => {
+Deno.test("direct fetch: a missing CA file is blamed on the local server", async () => {
   const module = import.meta.resolve("../../../core/base/direct_request.ts");
   const code = `const { directFetch } = await import(${JSON.stringify(module)});
     await directFetch({ host: "${HOST}", port: 9 }, "/", {}).catch(({ message }) => console.log(message));`;
@@ -38,7 +38,7 @@ Deno.test("direct fetch: a missing file of certificates is blamed on this server
   assert.match(new TextDecoder().decode(stdout), /^the local server can't send requests \(.+\); correct DENO_CERT/);
 });
 
-Deno.test("direct fetch: a request that is given up closes its connection, and rejects with the reason", async () => {
+Deno.test("direct fetch: an aborted request closes its connection, and rejects with the abort reason", async () => {
   using listener = Deno.listen({ hostname: HOST, port: 0 });
   const caller = new AbortController();
   const request = { from: undefined, maxBytes: 100, signal: caller.signal };

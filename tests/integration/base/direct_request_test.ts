@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { RecordingProxy } from "./proxied_env.ts";
 
-Deno.test("no question that is meant for one address goes to a proxy, however the environment names one", async () => {
+Deno.test("a direct request never goes to a proxy, however the environment names one", async () => {
   const proxy = new RecordingProxy();
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => new Response('"yes"'));
   try {

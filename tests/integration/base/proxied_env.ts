@@ -1,4 +1,4 @@
-/** A proxy that only remembers what it was asked, and an environment that names it in every spelling there is. */
+/** A proxy that only records requests, and an environment that names it in every proxy variable. */
 
 /** The proxy. */
 export class RecordingProxy {
@@ -15,7 +15,7 @@ export class RecordingProxy {
       NO_PROXY: "",
       no_proxy: "",
       NODE_USE_ENV_PROXY: "1",
-      // The runtime itself would ask the proxy for its latest version.
+      // Otherwise Deno's own update check would use the proxy.
       DENO_NO_UPDATE_CHECK: "1",
     };
   }
@@ -24,7 +24,7 @@ export class RecordingProxy {
     for await (const connection of this.#listener) {
       const bytes = new Uint8Array(8_192);
       const length = await connection.read(bytes) ?? 0;
-      // A client of a proxy says something; the port may have been another test's before.
+      // Ignore empty connections: the port may have been another test's before.
       if (length > 0) this.heard.push(new TextDecoder().decode(bytes.subarray(0, length)));
       await connection.write(new TextEncoder().encode("HTTP/1.1 502 no\r\nContent-Length: 0\r\n\r\n")).catch(() => {});
       connection.close();

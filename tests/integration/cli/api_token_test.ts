@@ -40,7 +40,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
   }
 }
 
-Deno.test("token: prints a token once, and keeps only its hash, for its account alone", () =>
+Deno.test("token: prints a token once, and stores only its hash, readable only by its own account", () =>
   onFile(async (file, stateDir) => {
     const tokens: string[] = [];
     for (const right of ["view", "operate", "view"]) {
@@ -59,7 +59,7 @@ Deno.test("token: prints a token once, and keeps only its hash, for its account 
     assert.equal((await baton("token", "admin", "-c", file)).status, 2);
   }));
 
-Deno.test("token: without a state folder the command says what to check", () =>
+Deno.test("token: without a state directory the command says what to check", () =>
   onFile(async (file, stateDir) => {
     await Deno.remove(stateDir);
     const { status, err } = await baton("token", "view", "-c", file);
@@ -70,7 +70,7 @@ Deno.test("token: without a state folder the command says what to check", () =>
     );
   }));
 
-Deno.test("status: where reading needs a token, the command uses that of the agent on this server", () =>
+Deno.test("status: if reading needs a token, the command uses the local agent's", () =>
   onFile(async (_, stateDir) => {
     const at = { host: "127.0.0.1", port: 0 };
     const agent = agentOf({ view: () => viewOf() });
@@ -106,7 +106,7 @@ Deno.test("status: where reading needs a token, the command uses that of the age
 
 Deno.test("a token is never sent to another machine without encryption", () =>
   onFile(async (file) => {
-    // A name that begins like an address of this machine belongs to the owner of the domain.
+    // A name that merely begins like a local address belongs to whoever owns the domain.
     for (const host of ["192.0.2.1", "127.0.0.1.example.com", "localhost.example.com"]) {
       const { status, err } = await baton("stop", "g", "-c", file, "--url", `http://${host}:7711`);
       assert.equal(status, 2, err);

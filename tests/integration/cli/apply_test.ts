@@ -1,4 +1,4 @@
-/** `baton apply` as an operator runs it, against an endpoint that answers as an agent does. */
+/** `baton apply` against a fake agent endpoint. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -12,7 +12,7 @@ const OTHER_TIE_BREAKER = VIP.replace("addresses: [10.0.10.100,", "addresses: [1
 const BOTH_TIE_BREAKERS =
   "quorum: until all servers have the new configuration, some probe the old tie-breakers and some the new ones";
 
-/** Applies the file with another device; the agent answers with this outcome. Resolves with what was printed. */
+/** Applies a configuration with another tie-breaker. The agent returns this outcome. Resolves with the output. */
 async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err: string }> {
   assert.notEqual(OTHER_TIE_BREAKER, VIP);
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
@@ -51,7 +51,7 @@ async function applied(more: Partial<ApplyOutcome>): Promise<{ out: string; err:
   }
 }
 
-Deno.test("apply tells a warning about the change once, and one that only the agent has as well", async () => {
+Deno.test("apply prints a warning about the change once, and also one that only the agent has", async () => {
   const shown =
     `${BOTH_TIE_BREAKERS}; in a network partition during that time, both sides could get a tie-breaker's vote`;
   const { out, err } = await applied({ warnings: [shown, "only the agent knows"] });
@@ -59,7 +59,7 @@ Deno.test("apply tells a warning about the change once, and one that only the ag
   assert.match(err, /^warning: only the agent knows$/m);
 });
 
-Deno.test("apply says why a server has not confirmed the file, and what becomes of it", async () => {
+Deno.test("apply prints why a server has not confirmed the configuration, and what happens next", async () => {
   const { out } = await applied({
     late: [{ server: "server2", why: "it did not answer within 10 s" }, { server: "server3", why: "its disk is full" }],
   });

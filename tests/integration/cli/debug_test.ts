@@ -21,7 +21,7 @@ async function baton(...args: string[]): Promise<{ status: number; out: string; 
   }
 }
 
-Deno.test("debug state: an operator sees what the engine of this server remembers, or a part of it", async () => {
+Deno.test("debug state: an operator sees the local engine's state, or a part of it", async () => {
   const world = new World(clusterOf("three", 1), 1);
   world.startAll();
   world.run(20_000);

@@ -1,4 +1,4 @@
-/** How a drill goes on from the command line, with an agent that says what a test wants. */
+/** The course of `baton drill`, against a scripted fake agent. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -14,7 +14,7 @@ const WISH: DrillWish = { group: "web", how: "move", consentPower: false, maxOut
 
 const NEVER = new AbortController().signal;
 
-/** An agent whose group goes down with the drill, and comes up when somebody moves it back. */
+/** A fake agent whose group goes down with the drill, and comes up when it is moved back. */
 function agent() {
   const cluster = new Recorded();
   cluster.play("cluster servers=server1,server2 tie-breaker", "group web", "start all", "run 15s");
@@ -51,7 +51,7 @@ Deno.test("drill: a group that stays down for too long is moved back, once", asy
   assert.equal(told!.story!.drill!.by, "ann");
 });
 
-Deno.test("drill: nothing begins while clients are not served; a program and a port are asked in the same way", async () => {
+Deno.test("drill: does not begin while clients are not served, whether the probe is a program or a port", async () => {
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const port = (listener.addr as Deno.NetAddr).port;
   try {
@@ -75,7 +75,7 @@ Deno.test("drill: nothing begins while clients are not served; a program and a p
   }
 });
 
-/** Serves the first time, and hangs from then on. */
+/** A probe that succeeds the first time, and hangs from then on. */
 const PROBE = `#!/bin/sh
 if mkdir "$1/served"; then exit 0; fi
 echo $$ >> "$1/pids"
@@ -92,7 +92,7 @@ function runs(pid: number): boolean {
 }
 
 Deno.test({
-  name: "drill: Ctrl-C and a lost terminal end the programs of the probe, and it says what goes on without it",
+  name: "drill: Ctrl-C and a lost terminal kill the probe's programs, and the drill reports what continues",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const asked: string[] = [];

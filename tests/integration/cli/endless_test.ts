@@ -1,6 +1,4 @@
-/**
- * Commands that go on until somebody ends them, as processes of their own, with an agent that says what a test wants.
- */
+/** Commands that run until they are interrupted, as separate processes against a scripted fake agent. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Store } from "../../../core/features/history/store.ts";
@@ -8,7 +6,7 @@ import type { HistoryRecord } from "../../../core/features/history/story/record.
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 import { batonCommand } from "../../baton.ts";
 
-/** A command that has not ended by then goes on for ever, in milliseconds. */
+/** A command that has not exited by then counts as hanging. */
 const LONG_MS = 20_000;
 
 function recordOf(server: string, number: number): HistoryRecord {
@@ -16,7 +14,7 @@ function recordOf(server: string, number: number): HistoryRecord {
   return { server, incarnation: `life-${server}`, number, atMs: number, wallMs: Date.now(), event };
 }
 
-/** An agent that has news for each question. */
+/** A fake agent that returns something new for each request. */
 function agent() {
   let asked = 0;
   return Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
@@ -52,7 +50,7 @@ async function endOf(child: Deno.ChildProcess): Promise<number | null> {
 }
 
 Deno.test({
-  name: "endless commands: they end when nobody reads their news any more",
+  name: "endless commands: they exit when their output is closed",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const server = agent();
@@ -71,14 +69,14 @@ Deno.test({
   },
 });
 
-Deno.test("journal --follow: an agent that comes later is asked for its own journal, and its absence is told once", async () => {
+Deno.test("journal --follow: reads the journal of an agent that starts later, and reports its absence once", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-follow-" });
   let up = false;
   let refused = 0;
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, (request) => {
     const { pathname, searchParams } = new URL(request.url);
     if (!up) {
-      // Both the first look and the next ones find nobody.
+      // The first poll and several more find no agent.
       up = ++refused >= 8;
       return new Response("", { status: 503 });
     }

@@ -48,7 +48,7 @@ function statusOf(fence: Status["fence"], engine: View["fence"]): Status {
   } as unknown as Status;
 }
 
-Deno.test("status: the fence shows whom it could stop, whom it stops, and who is off", () => {
+Deno.test("status: the fence shows which servers it could stop, is stopping, and has stopped", () => {
   const targets = [
     target("server2", "normal", "i-2 is running and may be stopped"),
     target("server3", "error", "not allowed; allow it"),
@@ -74,7 +74,7 @@ Deno.test("status: the fence shows whom it could stop, whom it stops, and who is
   ]);
 });
 
-Deno.test("status: it says when a failover waits, and nothing of a fence that is not there", () => {
+Deno.test("status: shows when a failover waits for fencing, and nothing if no fence is configured", () => {
   const fence = (wait: "auto" | "always") => ({ type: "script", wait, targets: [] });
   const waiting = /a failover waits until fencing has confirmed/;
   const render = (wait: "auto" | "always", required: boolean) =>
@@ -114,7 +114,7 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
   }
 }
 
-Deno.test("confirm-stopped: without --yes it says what it would mean, and asks nobody", () =>
+Deno.test("confirm-stopped: without --yes it explains the consequences, and sends no request", () =>
   withAgent(undefined, async (config, asked) => {
     await assert.rejects(
       commandOf("confirm-stopped", runFlag).run(["server2", "-c", config]),
@@ -125,7 +125,7 @@ Deno.test("confirm-stopped: without --yes it says what it would mean, and asks n
     assert.deepEqual(asked, []);
   }));
 
-Deno.test("confirm-stopped: with --yes it reaches the agent, and a refusal is told", async () => {
+Deno.test("confirm-stopped: with --yes it reaches the agent, and a refusal is printed", async () => {
   await withAgent(undefined, async (config, asked) => {
     assert.equal(await commandOf("confirm-stopped", runFlag).run(["server2", "--yes", "-c", config]), 0);
     const [{ op, server, by }] = asked as [{ op: string; server: string; by: string }];

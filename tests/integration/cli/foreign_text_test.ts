@@ -1,4 +1,4 @@
-/** Text from others on its way to a terminal, a log and the journal. */
+/** Untrusted text is sanitized before it reaches a terminal, a log or the journal. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Agent } from "../../../core/agent/agent.ts";
@@ -38,7 +38,7 @@ function assertPlain(what: string, text: string): void {
   for (const line of text.split("\n")) assert.doesNotMatch(line, RAW, `${what}: ${JSON.stringify(line)}`);
 }
 
-Deno.test("foreign text: what a server answers reaches no terminal raw, as a status and as an error", async () => {
+Deno.test("foreign text: a server's response never reaches the terminal raw, as a status or as an error", async () => {
   const disk = { lastMs: null, waitingMs: null, slow: NASTY };
   const view = { view: { groups: [], servers: [], monitors: [], me: NASTY, votes: { visible: [], held: [] }, disk } };
   const answers: Response[] = [];
@@ -71,7 +71,7 @@ Deno.test("foreign text: what a server answers reaches no terminal raw, as a sta
   }
 });
 
-Deno.test("foreign text: the journal takes no line raw, from any part of the agent", () =>
+Deno.test("foreign text: the journal sanitizes every line, from any part of the agent", () =>
   inFolder(async (dir) => {
     const heard: JournalLine[] = [];
     const journal = new Journal(dir, "server1", (line) => heard.push(line));

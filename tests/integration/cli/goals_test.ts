@@ -5,7 +5,7 @@ import { type Goal, reach } from "../../../core/cli/operations/goals.ts";
 import type { Result } from "../../../core/cli/result.ts";
 import type { Progress } from "../../../core/cli/operations/progress.ts";
 
-/** An agent whose answers mean nothing: the goals count how often they were asked. */
+/** A stub agent. Its status is ignored: each fake goal advances by counting its polls. */
 const client = { status: () => Promise.resolve({ view: {} } as Status) };
 
 function goal(about: string, fates: readonly Progress[]): Goal & { looks: number } {
@@ -38,7 +38,7 @@ Deno.test("goals: all are waited for, and those that failed are named at the end
   assert.equal(await reach(client, [goal("a", [done("a is online")])], 10_000, PEOPLE), 0);
 });
 
-Deno.test("goals: what does not pass counts after a few looks, and a wait has its end", async () => {
+Deno.test("goals: a transient failure counts after a few polls, and waiting has a time limit", async () => {
   const stays = goal("a", [{ is: "over", text: "a stays", final: false }]);
   await assert.rejects(reach(client, [stays], 10_000, PEOPLE), /a stays/);
   assert.equal(stays.looks, 5);

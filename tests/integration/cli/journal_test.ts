@@ -1,4 +1,4 @@
-/** The answers that commands get about the history of an agent. */
+/** How commands query an agent's history. */
 import assert from "node:assert/strict";
 import { AgentHistory } from "../../../core/features/history/agent_history.ts";
 import { history as route } from "../../../core/features/history/history_route.ts";
@@ -50,7 +50,7 @@ Deno.test("history: a server that does not exist is missing, and those that exis
   });
 });
 
-Deno.test("history: a server gives a part at once, and is asked again until the wanted time is reached", async () => {
+Deno.test("history: a server returns one page at a time, and is queried until the requested time is reached", async () => {
   const beginMs = Date.now() - 10_000_000;
   const records = Array.from({ length: 5_000 }, (_, index): HistoryRecord => ({
     server: "server1",

@@ -1,7 +1,4 @@
-/**
- * Every command takes `--json`: it prints one JSON document, or a line of JSON for each piece of news, also if it
- * fails.
- */
+/** Every command takes `--json`: it prints one JSON document, or one line of JSON per event, even if it fails. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { COMMANDS } from "../../../core/app/commands.ts";
@@ -12,7 +9,8 @@ import { baton, type Printed, withAgent } from "./willing_agent.ts";
 import { batonCommand } from "../../baton.ts";
 
 /**
- * These need an account of AWS or another environment, or go on until somebody ends them: they have tests of their own.
+ * These commands have their own tests, because they need an AWS account or another environment, or run until they are
+ * interrupted.
  */
 const APART = [
   "allow-start",
@@ -37,7 +35,7 @@ async function spawned(args: readonly string[], env: Record<string, string>, cwd
   return { status: code, out: out!, err: err! };
 }
 
-/** Checks that a command has failed with the document that all of them have. */
+/** Checks that a command has failed with the standard error document. */
 function assertFailure({ status, out, err }: Printed, what: string): void {
   assert.ok(status > 0, what);
   const { error, explain } = JSON.parse(out);
@@ -46,7 +44,7 @@ function assertFailure({ status, out, err }: Printed, what: string): void {
   assert.doesNotMatch(err, /error/, what);
 }
 
-/** For each command, the calls that this agent answers. */
+/** Sample calls of each command, which the fake agent can answer. */
 function callsOf(file: string, dir: string): Readonly<Record<string, readonly (readonly string[])[]>> {
   const at = ["-c", file];
   return {
@@ -114,7 +112,7 @@ Deno.test("--json: every command prints one document", () =>
     }
   }));
 
-Deno.test("--json: whatever fails is one document too, with the exit status that it has for people", () =>
+Deno.test("--json: a failure is one document too, with the same exit status as without --json", () =>
   withAgent(async (file, dir) => {
     for (const { name } of COMMANDS.filter(({ name }) => name !== "run")) {
       const args = [name, "--no-such-option"];
@@ -164,7 +162,7 @@ Deno.test("--json: init names the files that it has written", async () => {
   }
 });
 
-Deno.test("--json: a mirror tells how it is", async () => {
+Deno.test("--json: a mirror reports its state", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await Deno.writeTextFile(join(folder, "baton.key"), "ab".repeat(32), { mode: 0o600 });
@@ -178,7 +176,7 @@ groups:
       md1: { type: mirror-disk, dataPartition: /dev/vdb, device: /dev/drbd0, mountPoint: /data, port: 7788 }
 `,
     );
-    // There is no DRBD, whatever this machine has, but the addresses of the server can be read.
+    // Hide DRBD, even if this machine has it, but keep `ip` so that the server's addresses can be read.
     const found = await new Deno.Command("sh", { args: ["-c", "command -v ip"] }).output();
     await Deno.symlink(new TextDecoder().decode(found.stdout).trim(), join(folder, "ip"));
     const none = { PATH: folder };

@@ -1,4 +1,4 @@
-/** Operations against an endpoint that answers what an agent would. */
+/** Operator commands against a fake agent endpoint. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { main } from "../../../core/app/main.ts";
@@ -18,7 +18,7 @@ async function baton(...args: string[]): Promise<{ status: number; out: string; 
 
 const server = (name: string, more = {}) => ({ name, status: "offline", ready: true, why: null, errors: 0, ...more });
 
-/** A group that alice moves to server2, seen on server1; `more` changes it. */
+/** The status on server1 while alice moves a group to server2. `more` overrides fields. */
 const statusOf = (more = {}) => ({
   view: {
     groups: [{
@@ -37,7 +37,9 @@ const statusOf = (more = {}) => ({
   },
 });
 
-/** `answer` for the n-th look; null: the connection is closed, and the agent is gone. */
+/**
+ * Runs a test with a fake agent that returns `answer(n)` for the n-th poll. On null it closes the connection and exits.
+ */
 async function onAgent(
   answer: (look: number) => unknown,
   work: (file: string) => Promise<void>,
@@ -54,7 +56,7 @@ async function onAgent(
     const seen = answer(looks++);
     if (seen !== null) return Response.json(seen);
     await journal(lastWords);
-    // Half an answer, as of a process that ends.
+    // A truncated response, as from a process that exits.
     const body = new ReadableStream({
       start(controller) {
         controller.enqueue(new TextEncoder().encode("{"));
@@ -85,7 +87,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
   }
 }
 
-Deno.test("operations: a target that dies on the way ends the waiting", () => {
+Deno.test("operations: the wait ends if the target server dies during a move", () => {
   const dead = server("server2", {
     status: "unknown",
     ready: false,
@@ -102,7 +104,7 @@ Deno.test("operations: a target that dies on the way ends the waiting", () => {
   });
 });
 
-Deno.test("operations: a wish that is replaced ends the waiting, and one that passes by does not", () => {
+Deno.test("operations: the wait ends if the request is superseded, but not on a transient obstacle", () => {
   const flap = statusOf({
     servers: [server("server1", { status: "online" }), server("server2", { ready: false, why: "x" })],
   });
@@ -114,7 +116,7 @@ Deno.test("operations: a wish that is replaced ends the waiting, and one that pa
   });
 });
 
-Deno.test("status: where no agent answers any more, the last lines of the one that ran here say why", () =>
+Deno.test("status: if no agent responds, the local agent's last journal lines show why", () =>
   onAgent(() => null, async (file) => {
     const nobody = (await Deno.readTextFile(file)).replace(/status: .*/, "status: 127.0.0.1:9");
     await Deno.writeTextFile(file, nobody);
@@ -129,7 +131,7 @@ Deno.test("status: where no agent answers any more, the last lines of the one th
     assert.match(JSON.parse(json).error, /^no agent responds /);
   }));
 
-Deno.test("operations: an agent that ends by what was asked of it has the last word", () =>
+Deno.test("operations: if a request makes the agent exit, its last journal lines are shown", () =>
   onAgent(
     (look) => look < 1 ? statusOf() : null,
     async (file) => {

@@ -20,7 +20,7 @@ Deno.test("outlet: lines come out whole and in order, however little the sink ta
   assert.equal(decode(taken), Array.from({ length: 20 }, (_, line) => `line ${line}, grüße\n`).join(""));
 });
 
-Deno.test("outlet: while nobody reads a bounded number of lines waits, and who reads again is told how many are missing", async () => {
+Deno.test("outlet: while the output is blocked the queue is bounded, and the number of dropped lines is reported afterwards", async () => {
   const taken: Uint8Array[] = [];
   let open = () => {};
   const shut = new Promise<void>((resolve) => open = resolve);
@@ -45,7 +45,7 @@ Deno.test("outlet: while nobody reads a bounded number of lines waits, and who r
   assert.equal(lines.length, 13);
 });
 
-Deno.test("outlet: a full disk or a reader that is gone costs lines, which are counted, and throws nothing", async () => {
+Deno.test("outlet: a full disk or a closed reader drops lines and counts them, without throwing", async () => {
   const taken: Uint8Array[] = [];
   let full = true;
   const outlet = new OutputQueue((bytes) => {
@@ -63,7 +63,7 @@ Deno.test("outlet: a full disk or a reader that is gone costs lines, which are c
   assert.equal(decode(taken), "(3 log lines were dropped here because the output was blocked)\nkept\n");
 });
 
-Deno.test("outlet: a process whose output nobody reads goes on, whatever prints, and can still end", async () => {
+Deno.test("outlet: a process whose output is never read keeps running, whatever prints, and can still exit", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-outlet-" });
   const program = join(dir, "program.ts");
   const outlet = new URL("../../../core/cli/output_queue.ts", import.meta.url).href;

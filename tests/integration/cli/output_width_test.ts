@@ -1,4 +1,4 @@
-/** The output of commands for people fits a terminal of 80 columns, whatever the file or the agent says. */
+/** The text output of commands fits a terminal of 80 columns, whatever the configuration or the agent's status. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { runFlag } from "../../../core/app/flags.ts";
@@ -14,7 +14,7 @@ import { REASONS } from "../../../core/explain/reasons.ts";
 import { examplePath, EXAMPLES, readExample } from "../../unit/config/examples.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";
 
-/** Changes of an example: each makes `check` say something else. */
+/** Edits of an example. Each makes `check` print a different message. */
 const CHANGES: readonly (readonly [from: RegExp, to: string])[] = [
   [/^timing: .*$/m, "timing: fast"],
   [/^timing: .*$/m, "timing: { detection: 17s, interval: 700ms }"],
@@ -119,7 +119,7 @@ Deno.test("plugin list: its lines fit", async () => {
   assert.deepEqual(tooWide(text), []);
 });
 
-Deno.test("status: its lines fit, whatever the agent says", async () => {
+Deno.test("status: its lines fit, whatever the agent reports", async () => {
   const said = "a sentence with so many words that no terminal of a usual width has enough room for it in one line";
   const disk = { lastMs: null, waitingMs: null, slow: null };
   const witness = { name: "votes", reached: false, message: said };

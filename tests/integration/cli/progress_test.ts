@@ -1,4 +1,4 @@
-/** Whatever takes more than a second says once what it waits for, and says nothing to programs. */
+/** A command that takes more than a second prints once what it waits for, unless its output is for a program. */
 import assert from "node:assert/strict";
 import { baton, withAgent } from "./willing_agent.ts";
 

@@ -5,7 +5,7 @@ import { readOptions } from "../../../core/cli/options.ts";
 import { loopbackPortIn, quickStatus } from "../../../core/cli/quick_status.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 
-Deno.test("quick status: it guesses only a port that the text plainly puts on loopback", () => {
+Deno.test("quick status: it guesses the port only if the configuration text plainly puts it on loopback", () => {
   assert.equal(loopbackPortIn("cluster: a # status: elsewhere\n"), 7711);
   assert.equal(loopbackPortIn('cluster: a\r\nstatus: "0.0.0.0:81" # for curl\r\n'), 81);
   for (
@@ -15,7 +15,7 @@ Deno.test("quick status: it guesses only a port that the text plainly puts on lo
   }
 });
 
-Deno.test("quick status: it accepts only the answer of an agent that runs this very text", () =>
+Deno.test("quick status: it accepts a response only from an agent that runs exactly this configuration", () =>
   inFolder(async (dir) => {
     let answer;
     await using server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen() {} }, () => answer);

@@ -1,4 +1,4 @@
-/** `baton init --recipe`, and the stack that installs its file. */
+/** `baton init --recipe`, and the CloudFormation stack that installs the resulting configuration. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
@@ -10,7 +10,7 @@ import { baton } from "./willing_agent.ts";
 const INSTALL = ["--install", "https://example.com/baton", "--sha256", "ab".repeat(32)];
 const scriptOf = ({ Server2Launch }) => Server2Launch.Properties.LaunchTemplateData.UserData["Fn::Base64"]["Fn::Sub"];
 
-Deno.test("recipes: each gives a sound file, and all in examples are offered", () =>
+Deno.test("recipes: each gives a valid configuration, and all recipes in examples are offered", () =>
   inFolder(async (folder) => {
     const files = [...Deno.readDirSync(new URL("../../../examples/recipes", import.meta.url))].map(({ name }) => name);
     assert.deepEqual(files.sort(), Object.keys(RECIPES).map((name) => `${name}.yaml`).sort());
@@ -45,7 +45,7 @@ Deno.test("recipes: the answers choose the types, and a wrong one writes nothing
     );
   }));
 
-Deno.test("stack: its instances get the file with a prefix of its own, its role the real ids; what they can't run is refused", () =>
+Deno.test("stack: instances get the configuration with its own prefix, the role gets the real IDs, and unsupported setups are refused", () =>
   inFolder(async (folder) => {
     const path = join(folder, "cluster.yaml");
     const stack = async (text: string, ...more: string[]) => {
@@ -77,7 +77,7 @@ Deno.test("stack: its instances get the file with a prefix of its own, its role 
     );
   }));
 
-Deno.test("recipes: volumes by their ids, the address in commands, the line ends of Windows, and an earlier name", () =>
+Deno.test("recipes: volumes by ID, the address in commands, Windows line endings, and a recipe's former name", () =>
   inFolder(async (folder) => {
     const written = async (name: string, ...more: string[]) => {
       const { status, err } = await baton(["init", "--recipe", name, "--out", join(folder, name), ...more]);
@@ -94,7 +94,7 @@ Deno.test("recipes: volumes by their ids, the address in commands, the line ends
     assert.throws(() => cooked("cluster: a\n", values), /no line for servers/);
   }));
 
-Deno.test("stack: the system fits the service, each server has a way in, and no update touches an instance", () =>
+Deno.test("stack: the operating system fits the service, each server can be logged into, and no update touches an instance", () =>
   inFolder(async (folder) => {
     const path = join(folder, "cluster.yaml");
     const run = async (text: string, ...more: string[]) => {

@@ -1,11 +1,11 @@
-/** The content of `baton report`, from an agent with the answers of a test. */
+/** The content of `baton report`, from a fake agent. */
 import assert from "node:assert/strict";
 import { readOptions } from "../../../core/cli/options.ts";
 import { collect } from "../../../core/features/report/sections.ts";
 import { tokenPath } from "../../../core/http/tokens.ts";
 import { statusOf } from "../../unit/cli/healthy_status.ts";
 
-Deno.test("report: what there is to say about the way to the agent is said once", async () => {
+Deno.test("report: a warning about reaching the agent is printed once", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-report-" });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, () => Response.json(statusOf()));
   const { error } = console;
@@ -27,7 +27,7 @@ Deno.test("report: what there is to say about the way to the agent is said once"
   }
 });
 
-/** The sections that somebody gets whose agent answers with `answers`, by their titles. */
+/** Returns the report's sections, keyed by title, for an agent that responds with `answers`. */
 async function sectionsOf(answers: Readonly<Record<string, unknown>>): Promise<Map<string, string>> {
   const dir = await Deno.makeTempDir({ prefix: "baton-report-" });
   const server = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, ({ url }) => {
@@ -66,7 +66,7 @@ const RECORD = {
 };
 const PATH = { server: "server2", path: 0, address: "10.0.0.2:7700", silentMs: 200, down: false };
 
-Deno.test("report: each server tells what it sees, and one that did not answer is named", async () => {
+Deno.test("report: includes each server's view, and names a server that did not respond", async () => {
   const own = statusOf({ paths: [PATH, { ...PATH, server: "server3", silentMs: null, down: true }] });
   const sections = await sectionsOf({
     "/api/v1/status": own,
@@ -99,7 +99,7 @@ Deno.test("report: each server tells what it sees, and one that did not answer i
   assert.match(sections.get("Network of this server")!, /^lo .*127\.0\.0\.1\/8/);
 });
 
-Deno.test("report: an agent that can't ask the others still tells what it sees", async () => {
+Deno.test("report: includes the local view even if the agent can't query the others", async () => {
   const sections = await sectionsOf({ "/api/v1/status": statusOf() });
   assert.match(
     sections.get("Status as the other servers see it")!,

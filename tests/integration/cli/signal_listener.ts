@@ -1,4 +1,4 @@
-/** Says which signal asked it to stop, and stops; run by signals_test. */
+/** Run by `signals_test.ts`. Prints which signal asked it to stop, and exits. */
 import { onSignals } from "../../../core/cli/signals.ts";
 
 const ignore = onSignals((signal) => {

@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 
 const SCRIPT = fileURLToPath(new URL("signal_listener.ts", import.meta.url));
 
-/** Starts the listener after `before` in a shell, and sends it the signals; resolves with what it said. */
+/** Starts the listener in a shell after `before`, and sends it the signals. Resolves with its output. */
 async function said(before: string, signals: readonly Deno.Signal[]): Promise<string> {
   const child = new Deno.Command("sh", {
     args: ["-c", `${before} exec "$0" run -A --no-check "$1"`, Deno.execPath(), SCRIPT],
@@ -29,7 +29,7 @@ async function said(before: string, signals: readonly Deno.Signal[]): Promise<st
 }
 
 Deno.test({
-  name: "signals: a hangup asks to stop, but not a process that was started to outlive its terminal",
+  name: "signals: SIGHUP stops a process, unless it was started to outlive its terminal",
   ignore: Deno.build.os === "windows",
   async fn() {
     assert.equal(await said("", ["SIGHUP"]), "ready\nasked by SIGHUP\n");

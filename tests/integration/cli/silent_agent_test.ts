@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { silence } from "../../../core/cli/agent_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 
-/** The error when `url` is asked and nothing comes within `ms`. */
+/** Returns the error message of a request to `url` that gets no response within `ms`. */
 async function asked(url: string, ms: number, method: "GET" | "POST" = "GET"): Promise<string> {
   const thrown = await fetch(url, { method, signal: AbortSignal.timeout(ms) }).then(
     async (response) => assert.fail(`it answered: ${await response.text()}`),
@@ -11,8 +11,8 @@ async function asked(url: string, ms: number, method: "GET" | "POST" = "GET"): P
   return await silence(url, thrown, { waitedMs: ms, changes: method === "POST" });
 }
 
-Deno.test("silent agent: one that listens and does not answer is told from none", async () => {
-  // As an agent that was stopped: the system still takes its connections.
+Deno.test("silent agent: one that listens but does not respond is distinguished from an absent one", async () => {
+  // Like an agent that got SIGSTOP: the kernel still accepts its connections.
   using frozen = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${frozen.addr.port}`;
   const said = await asked(url, 200);
@@ -22,13 +22,13 @@ Deno.test("silent agent: one that listens and does not answer is told from none"
   assert.match(await asked(url, 200, "POST"), /it is not known whether the request was carried out/);
 });
 
-Deno.test("silent agent: where nothing listens the question is whether it runs", async () => {
+Deno.test("silent agent: if nothing listens, the advice is to check that the agent runs", async () => {
   const port = freePort();
   const said = await asked(`http://127.0.0.1:${port}`, 5_000);
   assert.match(said, /^no agent responds at .*; check that the agent \(`baton run`\) is running there$/);
 });
 
-Deno.test("silent agent: a timeout where no connection is made either says nothing of somebody who listens", async () => {
+Deno.test("silent agent: a timeout without a connection does not claim that something is listening", async () => {
   const port = freePort();
   const thrown = new DOMException("Signal timed out.", "TimeoutError");
   const said = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });

@@ -13,7 +13,7 @@ async function simulate(args: string[], path = VIP) {
   return await simulated(argv, simulateOptions(argv), styleFor(false));
 }
 
-/** Runs `use` with a file that is the example with something replaced. */
+/** Runs `use` with a copy of the example configuration that has these replacements. */
 async function withFile(change: [string | RegExp, string][], use: (path: string) => Promise<void>): Promise<void> {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
@@ -26,7 +26,7 @@ async function withFile(change: [string | RegExp, string][], use: (path: string)
   }
 }
 
-Deno.test("a crash that is survived ends with 0, a link cut that both survive with 1", async () => {
+Deno.test("a crash that is survived exits with 0, and a link cut that causes split brain with 1", async () => {
   const crash = await simulate(["--crash", "server1"]);
   assert.equal(crash.status, 0);
   assert.match(crash.text, /^ {2}outage: \d+\.\d s$/m);
@@ -43,7 +43,7 @@ Deno.test("a crash that is survived ends with 0, a link cut that both survive wi
   );
 });
 
-Deno.test("a one-way cut cuts one way, and --at and --after say when", async () => {
+Deno.test("a one-way cut affects one direction, and --at and --after set its time", async () => {
   const { text } = await simulate([
     "--cut",
     "server1>server2",
@@ -62,7 +62,7 @@ Deno.test("a one-way cut cuts one way, and --at and --after say when", async () 
   assert.match(text, /^ +7\.000 +operator stops failover1\.$/m);
 });
 
-Deno.test("a zone is that of the aws-az monitors, else the servers are named", async () => {
+Deno.test("a zone's servers come from the aws-az monitors, or else must be named", async () => {
   assert.match((await simulate(["--az", "ap-northeast-1a"])).text, /outage: 9\.\d s/);
   await assert.rejects(simulate(["--az", "a"]), (error: Error) => {
     assert.ok(error instanceof UsageError);
@@ -74,7 +74,7 @@ Deno.test("a zone is that of the aws-az monitors, else the servers are named", a
   assert.equal(both.status, 0);
 });
 
-Deno.test("what can't be asked is refused with what could be", async () => {
+Deno.test("an invalid scenario is rejected with the valid alternatives", async () => {
   const refused: [string[], RegExp][] = [
     [["--crash", "server3"], /there is no server server3; did you mean server1\?/],
     [["--move", "failover9=server2"], /there is no group failover9; did you mean failover1\?/],
@@ -99,7 +99,7 @@ Deno.test("what can't be asked is refused with what could be", async () => {
   assert.throws(() => simulateOptions(["--crsh", "server1"]), /did you mean --crash/);
 });
 
-Deno.test("as data: times, the line of the file, and what would come of the change", async () => {
+Deno.test("the JSON output has the times, the configuration line, and the result of the advised change", async () => {
   await withFile([[/^quorum:[^]*?\n\n/m, ""]], async (path) => {
     const { text, status } = await simulate(["--crash", "server1", "--json", "--trace"], path);
     assert.equal(status, 1);
@@ -117,12 +117,12 @@ Deno.test("as data: times, the line of the file, and what would come of the chan
   });
 });
 
-Deno.test("how long resources take makes the outage longer", async () => {
+Deno.test("slower resources make the outage longer", async () => {
   const text = (await simulate(["--crash", "server1", "--activation", "30s"])).text;
   assert.match(text, /outage: 70 s/, "the detection time, the mirror and the address");
 });
 
-Deno.test("without a fault each usual question has its result", async () => {
+Deno.test("without a fault, each standard scenario has its result", async () => {
   const { text, status } = await simulate([]);
   assert.equal(status, 1);
   assert.match(

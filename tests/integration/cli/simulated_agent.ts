@@ -43,7 +43,7 @@ export class SimulatedAgent {
     this.world.startAll();
   }
 
-  /** Lets virtual time pass. Once a second, all checks pass and the agent looks at the cluster. */
+  /** Advances virtual time. Once a second, all checks pass and the agent samples the cluster's state. */
   async run(ms: number): Promise<void> {
     const { world, server } = this;
     for (let passedMs = 0; passedMs < ms; passedMs += 1_000) {

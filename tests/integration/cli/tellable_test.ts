@@ -1,4 +1,4 @@
-/** Every error that ends a command has a number at its end, and `baton explain` knows it. */
+/** Every error that ends a command has a numeric code at its end, and `baton explain` knows that code. */
 import { error, type Reason } from "../../../core/cluster/reasons.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ import { StatusError } from "../../../core/http/refusal.ts";
 import { PluginError } from "../../../core/plugin/loader.ts";
 import { sourcesBelow } from "../../unit/explain/given_codes.ts";
 
-/** One of each class that ends a command, with the number and the exit status it must have. */
+/** An instance of each error class that ends a command, with its expected code and exit status. */
 const ENDS: Readonly<Record<string, [error: Error, code: number, status: number]>> = {
   ConfigError: [
     new ConfigError([{ file: "c.yaml", line: 2, column: 3, keyPath: "a", message: "is wrong", code: 301 }]),
@@ -40,7 +40,7 @@ const ENDS: Readonly<Record<string, [error: Error, code: number, status: number]
   WatchdogError: [new WatchdogError("gone"), 310, 1],
 };
 
-/** Classes whose errors are caught before a command could end with them, and by whom. */
+/** The error classes that are caught before they can end a command, and where. */
 const CAUGHT: Readonly<Record<string, string>> = {
   Announced: "baton mirror, which prints what its dry run would do",
   Answered: "who has asked another agent, and tells it with the name of that server",
@@ -58,7 +58,7 @@ const CAUGHT: Readonly<Record<string, string>> = {
   TooLarge: "the client of the channel, which makes an Answered of it",
 };
 
-Deno.test("errors: each class is known to end a command with a number, or to be caught before", async () => {
+Deno.test("errors: each class either ends a command with a code, or is known to be caught earlier", async () => {
   const sources = [...await sourcesBelow("core", "plugins")].filter(([path]) => !path.startsWith("core/simulation/"));
   const found = sources.flatMap(([path, source]) =>
     [...source.matchAll(/\bclass (\w+) extends (?:Error|\w+Error|Fault)\b/g)].map((match) => ({
@@ -81,7 +81,7 @@ for (const [name, [error, code, status]] of Object.entries(ENDS)) {
   });
 }
 
-Deno.test("errors: the status endpoint refuses in one way only, which adds the number", async () => {
+Deno.test("errors: the status endpoint has a single refusal path, which adds the code", async () => {
   const sources = [...await sourcesBelow("core/http")].filter(([path]) => path !== "core/http/refusal.ts");
   assert.ok(sources.some(([, source]) => /\bnew Refused\(409,/.test(source)));
   assert.deepEqual(
@@ -92,20 +92,20 @@ Deno.test("errors: the status endpoint refuses in one way only, which adds the n
   );
 });
 
-Deno.test("errors: what nobody foresaw has the number of a fault in Baton, and says where it came from", () => {
+Deno.test("errors: an unexpected error has the code of an internal fault, and names its origin", () => {
   const { text, status } = describeFailure(new TypeError("x is undefined"));
   assert.match(text, /^TypeError: x is undefined\n +at [^]* \(explain 99\)$/);
   assert.equal(status, 1);
   assert.match(describeFailure("only text").text, /^only text \(explain 99\)$/);
 });
 
-Deno.test("errors: a message that was passed on keeps its own number", () => {
+Deno.test("errors: a message that was passed on keeps its own code", () => {
   assert.equal(explained("server2: a key is wrong (explain 301)", 313), "server2: a key is wrong (explain 301)");
   assert.equal(explained("the lease is over", "lease-lost"), "the lease is over (explain lease-lost)");
   assert.ok(REASONS["lease-lost"]);
 });
 
-Deno.test("errors: bad news in the log ends with its word, unless it has a number", () => {
+Deno.test("errors: a warning or error in the log ends with its journal code, unless it has a numeric one", () => {
   const line = (reason: Reason, text: string) => ({ time: "", server: "a", ...reason, text });
   const lost = line(
     error({ kind: "lease-lost", group: "g", epoch: 1, why: { kind: "stood-still", forMs: 9 }, switchAgoMs: null }),
@@ -118,9 +118,9 @@ Deno.test("errors: bad news in the log ends with its word, unless it has a numbe
   assert.equal(journalText(numbered), "Failed.");
 });
 
-/** Runs the command line in this process; resolves with what it printed, if it fails. */
+/** Runs a failing command line in this process. Resolves with its exit status and output. */
 async function complaint(...args: string[]): Promise<{ status: number; err: string }> {
-  // An agent's output is queued from its first line on, for the whole process: so it gets one.
+  // `baton run` replaces the output of the whole process with a queue, so it gets its own process.
   if (args[0] === "run") {
     const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
     const { code, stderr } = await new Deno.Command(Deno.execPath(), {
@@ -131,10 +131,10 @@ async function complaint(...args: string[]): Promise<{ status: number; err: stri
   }
   const { log, error } = console;
   const err: string[] = [];
-  // An agent puts its own way of printing in their place; here it is the test that listens.
+  // An agent would replace these console methods. Keep the test's in place.
   const hold = (name: "log" | "error", said: (text: string) => void) =>
     Object.defineProperty(console, name, { configurable: true, get: () => said, set: () => {} });
-  // What `health` complains about is its result, for monitoring systems.
+  // `health` prints its failure on standard output, because that is its result for monitoring systems.
   hold("log", (text) => void err.push(text));
   hold("error", (text) => void err.push(text));
   try {
@@ -146,7 +146,7 @@ async function complaint(...args: string[]): Promise<{ status: number; err: stri
   }
 }
 
-Deno.test("errors: whatever command is asked wrongly, its last word is a number that explain knows", async () => {
+Deno.test("errors: every invalid command ends with a code that explain knows", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const gone = join(dir, "gone", "cluster.yaml");

@@ -46,7 +46,7 @@ Deno.test("the operator's token goes to the agent and to no proxy, however the e
       const main = fileURLToPath(new URL("../../../main.ts", import.meta.url));
       const { code, stderr } = await new Deno.Command(Deno.execPath(), {
         args: ["run", "-A", "--no-check", main, "fail", "httpw1", "-c", file],
-        // The runtime itself looks for a newer one by the proxy, now and then.
+        // Deno's own update check sometimes uses the proxy.
         env: { ...proxy.env, NO_COLOR: "1" },
       }).output();
       assert.deepEqual(proxy.heard, []);
@@ -58,7 +58,7 @@ Deno.test("the operator's token goes to the agent and to no proxy, however the e
   }));
 
 Deno.test({
-  name: "the operator's token does not go where somebody else could lead it: by a file that others may change",
+  name: "the operator's token is not sent to an address from a configuration that others may change",
   ignore: Deno.build.os === "windows",
   fn: () =>
     onAgent(async ({ file, token, asked }) => {

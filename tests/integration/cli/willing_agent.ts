@@ -1,4 +1,4 @@
-/** A command in this process, and an agent that accepts all that it asks for. */
+/** Runs commands in this process, against a fake agent that accepts every request. */
 import { join } from "node:path";
 import { defined } from "../../../core/base/defined.ts";
 import { main } from "../../../core/app/main.ts";
@@ -39,8 +39,8 @@ const RECORD = {
 } as const;
 
 /**
- * Runs `work` with an agent of server1 that accepts everything, and its file. What the other servers have to help with
- * takes `slowMs`, in milliseconds.
+ * Runs `work` with a fake agent of server1 that accepts everything, and with its configuration file. Requests that
+ * involve other servers take `slowMs`.
  */
 export async function withAgent(work: (file: string, dir: string) => Promise<void>, slowMs = 0): Promise<void> {
   const slowly = async <Answer>(answer: Answer) => {

@@ -1,8 +1,8 @@
 /**
- * Files that follow each other faster than they are taken up: for a while a server runs the first, another one the
- * second and a third one neither, while links are cut and agents end. As with `baton apply`, a file comes only where
- * its votes are one away at most from those of each file that runs or lies on a disk. Two carriers are a violation,
- * which the world throws.
+ * Simulates configurations that are applied faster than the servers load them: for a while one server runs the first,
+ * another the second and a third neither, while links are cut and agents exit. As with `baton apply`, a configuration
+ * is applied only if its voter set differs by at most one vote from that of each configuration that is running or on
+ * disk. The simulator throws if a group ever has two active servers.
  */
 import assert from "node:assert/strict";
 import { voterSetOf } from "../../../core/cluster/votes/voter_set.ts";
@@ -15,13 +15,13 @@ import { clusterOf, type Kind } from "../../sim/kinds.ts";
 
 const STEPS = 60;
 
-/** How often what this is about has happened. */
+/** Counts how often each interesting situation occurred. */
 interface Seen {
-  /** A file came while another one was being taken up. */
+  /** A configuration was applied while another one was being loaded. */
   overtook: number;
-  /** An engine went on with a file of which it had taken no predecessor. */
+  /** An engine loaded a configuration without having loaded its predecessor. */
   skipped: number;
-  /** Its votes were those of two files before. */
+  /** A configuration restored the voter set from two configurations earlier. */
   undone: number;
   online: number;
 }
@@ -31,7 +31,7 @@ function votesApart(one: ClusterSpec, other: ClusterSpec): number {
   return a.filter((vote) => !b.includes(vote)).length + b.filter((vote) => !a.includes(vote)).length;
 }
 
-/** One history. */
+/** One random run. */
 class Chain {
   readonly #random: Random;
   readonly #world: World;
@@ -73,7 +73,7 @@ class Chain {
     else for (const one of world.machines) if (random.chance(0.7)) one.start();
   }
 
-  /** Two sides that don't hear each other. */
+  /** Splits the network in two. */
   #part(): void {
     const sides = this.#world.machines.map(({ name }) => [name, this.#random.chance(0.5)] as const);
     for (const [from, here] of sides) for (const [to, there] of sides) if (here !== there) this.#world.cut(from, to);
@@ -86,7 +86,7 @@ class Chain {
     takeFile(world, machine);
   }
 
-  /** The next file, where it may come. The disks of all have it at once, as after a commit. */
+  /** Applies the next configuration, if that is allowed. All disks get it at once, as after a commit. */
   #nextFile(): void {
     const world = this.#world;
     const before = world.spec;
@@ -105,7 +105,10 @@ class Chain {
     for (const name of next.servers) if (!before.servers.includes(name)) world.addMachine(name).start();
   }
 
-  /** As `baton apply` on some server: a majority is in sight, who stays is heard, who is taken out is not. */
+  /**
+   * The preconditions of `baton apply` on a random server: it has quorum, every server that stays is reachable, and
+   * every removed server is not.
+   */
   #allowed(next: ClusterSpec): boolean {
     const view = this.#random.pick(this.#world.machines).engine?.view();
     return view !== undefined && view.votes.quorum &&
@@ -115,7 +118,7 @@ class Chain {
       next.servers.includes(view.me);
   }
 
-  /** With a vote more or less, or with another rule. */
+  /** Returns a configuration with one vote more or fewer, or with another rule. */
   #another(before: ClusterSpec): ClusterSpec {
     const random = this.#random;
     const { servers, groups } = before;
@@ -133,7 +136,7 @@ class Chain {
 }
 
 for (const kind of ["two", "three", "two-and-witness"] as const) {
-  Deno.test(`files that overtake each other on ${kind}: one carrier, and in the end there is one`, () => {
+  Deno.test(`overlapping configuration changes on ${kind}: never two active servers, and one in the end`, () => {
     const seen: Seen = { overtook: 0, skipped: 0, undone: 0, online: 0 };
     for (let seed = 1; seed <= 60; seed++) new Chain(kind, seed, seen).run();
     const { overtook, skipped, undone, online } = seen;

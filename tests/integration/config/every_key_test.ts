@@ -1,4 +1,4 @@
-/** Whatever is changed in a `cluster.yaml`, `baton apply` says that something has to be done for it. */
+/** `baton apply` detects a change to any key of `cluster.yaml`, and plans an action for it. */
 import assert from "node:assert/strict";
 import { parse, stringify } from "yaml";
 import { changeOf } from "../../../core/config/change.ts";
@@ -9,7 +9,7 @@ import { isValueShape, type Shape } from "../../../core/config/shape/shape.ts";
 import { exampleLoader } from "../../unit/config/examples.ts";
 import { fromText } from "../../unit/config/from_text.ts";
 
-/** With sections, devices and one of each key. */
+/** A configuration in the long form, with tie-breakers and one of each key. */
 const SECTIONS = `
 cluster: c
 key: /etc/baton/baton.key
@@ -130,7 +130,7 @@ plugins:
   port443: { memory: 200, allow: { net: none, run: [ls], read: [/etc/hosts], env: [HOME] } }
 `;
 
-/** With words in place of sections, and a witness. */
+/** A configuration in the short form (a single word in place of a section), with a witness. */
 const WORDS = `
 cluster: c
 timing: standard
@@ -145,7 +145,7 @@ groups:
 
 const ENIS = { server1: { eni: "eni-1" }, server2: { eni: "eni-2" } };
 
-/** Values of keys for which no rule below finds another one. Another type takes another section. */
+/** Alternative values for keys for which `others` can't derive one. Another type needs a whole new section. */
 const OTHERS: Readonly<Record<string, readonly unknown[]>> = {
   "groups.g.resources.w": [{ type: "service", service: "other" }],
   "watchdog.device": ["/dev/watchdog1"],
@@ -168,7 +168,7 @@ const OTHERS: Readonly<Record<string, readonly unknown[]>> = {
 
 type Path = readonly (string | number)[];
 
-/** Values that could stand in the place of one: what is sound among them has to count. */
+/** Returns candidate replacements for a value. Each valid one must count as a change. */
 function others(value: unknown, shape: Shape | undefined, path: Path): unknown[] {
   const known = OTHERS[path.join(".")] ?? [];
   if (Array.isArray(value)) {
@@ -192,10 +192,10 @@ function others(value: unknown, shape: Shape | undefined, path: Path): unknown[]
   return [...known, digit, ...NAMES, `${text}x`].filter((other) => other !== value);
 }
 
-/** Of all things in the files. */
+/** The names of everything in the two configurations. */
 const NAMES = ["server1", "server2", "g", "h", "i", "q", "r", "s", "t", "n", "o", "cluster", "LocalServer"];
 
-/** Every value of a document, a list of words as one, with its path and what is declared of it. */
+/** Yields every value of a document with its path and its declared shape. A list of words counts as one value. */
 function* leaves(value: unknown, shape: Shape | undefined, path: Path = []): Generator<[Path, unknown, Shape?]> {
   const plain = Array.isArray(value) && value.every((one) => typeof one !== "object");
   if (typeof value !== "object" || value === null || plain) return void (yield [path, value, shape]);
@@ -204,7 +204,7 @@ function* leaves(value: unknown, shape: Shape | undefined, path: Path = []): Gen
   }
 }
 
-/** The declaration of a key below; undefined for an option of a type. */
+/** Returns the shape of a child key, or undefined for an option of a plugin type. */
 function below(shape: Shape | undefined, key: string): Shape | undefined {
   if (shape === undefined || isValueShape(shape) || shape.form === "individually") return undefined;
   if (shape.form === "table") return shape.of;
@@ -239,19 +239,19 @@ function* declared(shape: Shape, path: readonly string[] = []): Generator<string
   for (const [key, inner] of Object.entries(section.keys)) yield* declared(inner, [...at, key]);
 }
 
-Deno.test("change: the files below have every key that can be written", () => {
+Deno.test("change: the sample configurations have every key that can be written", () => {
   const written = [SECTIONS, WORDS].flatMap((text) => [...leaves(parse(text), CLUSTER_SHAPE)]).map(([path]) => path);
   const has = (key: string) => {
     const parts = key.split(".");
     return written.some((path) => parts.every((part, index) => part === "*" || part === path[index]));
   };
   const missing = [...declared(CLUSTER_SHAPE)].filter((key) => !has(key))
-    // The recovery of a companion or a check is read as any monitor's.
+    // The recovery of a resource's own `monitor` or `check` is parsed like that of any monitor.
     .filter((key) => !["monitor", "check"].some((of) => key.startsWith(`groups.*.resources.*.${of}.recovery.`)));
   assert.deepEqual(missing, []);
 });
 
-Deno.test("change: no key can be given another value without something that has to be done for it", async () => {
+Deno.test("change: changing the value of any key leads to an action", async () => {
   let compared = 0;
   const found: string[] = [];
   for (const text of [SECTIONS, WORDS]) {

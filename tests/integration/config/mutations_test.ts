@@ -1,4 +1,6 @@
-/** Whatever is done to a sound file: it loads, or everything that is wrong with it has a place in it. */
+/**
+ * Mutates valid configurations at random. Each result either loads, or fails with problems that have a position in it.
+ */
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { parse, stringify } from "yaml";
@@ -82,7 +84,7 @@ Deno.test("config: a changed example throws nothing but a ConfigError", async ()
         if (what.kind === "replace") target[key] = structuredClone(what.value);
         else {
           delete target[key];
-          // The length of a list is no key of it.
+          // The length of a list is not a key.
           if (what.kind === "rename" && !(Array.isArray(target) && what.name === "length")) {
             Object.defineProperty(target, what.name, { value, enumerable: true, configurable: true, writable: true });
           }
@@ -93,7 +95,7 @@ Deno.test("config: a changed example throws nothing but a ConfigError", async ()
     }),
     { numRuns: 200 },
   );
-  // Both must happen, or the mutations say nothing about the other.
+  // Both outcomes must occur, or the mutations cover only one of them.
   assert.ok(outcomes.loaded > 0 && outcomes.refused > 50, JSON.stringify(outcomes));
 });
 

@@ -1,4 +1,4 @@
-/** Files as people write and save them, with the real types. */
+/** Configurations with the variations and mistakes that people really write, loaded with the real types. */
 import assert from "node:assert/strict";
 import { MAX_NEWS_BYTES, writeNews } from "../../../core/agent/interconnect/news.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
@@ -57,7 +57,7 @@ Deno.test("a file and its rewritten forms give the same configuration", async ()
   }
 });
 
-Deno.test("what is accepted and would fail later gets a warning that shows what was meant", async () => {
+Deno.test("an accepted value that would fail later gets a warning that shows what was meant", async () => {
   const known = (await read(FILE)).warnings.length;
   const warningsOf = async (from, to) => (await read(FILE.replace(from, to))).warnings;
   const START = "[/etc/init.d/x, start]";
@@ -84,7 +84,7 @@ Deno.test("what is accepted and would fail later gets a warning that shows what 
   ) assert.equal((await warningsOf(START, right)).length, known, right);
 });
 
-Deno.test("what is refused has its cause in the message", async () => {
+Deno.test("the message for a rejected value gives the cause", async () => {
   for (
     const [from, to, said] of [
       ["[/etc/init.d/x, start]", '["C:\\Program Files\\start.bat"]', /single quotes/],

@@ -5,15 +5,14 @@ import { HISTORY_FILE, Store } from "../../../core/features/history/store.ts";
 import { Recorded } from "../../unit/history/recorded.ts";
 
 const MONITORS = ["web1", "web2", "web3", "db1", "db2", "db3"];
-/** In KiB. */
 const MOST_KIB = 512;
 
 /**
- * The events of an hour. Every monitor fails once, which starts its group anew, and is well again. The rest of the hour
- * is quiet. Nothing is written then, so it is shorter here.
+ * Returns the events of one hour. Every monitor fails once, which restarts its group, and then recovers. The rest of
+ * the hour is quiet and writes nothing, so it is shortened here.
  */
 function hour(number: number): string[] {
-  // A monitor runs only on the server that carries its group; the other one ignores the verdict.
+  // A monitor runs only on its group's active server. The other server ignores the verdict.
   const verdict = (name: string, found: string) =>
     ["server1", "server2"].map((server) => `verdict ${server} ${name} ${found}`);
   const blips = MONITORS.flatMap((name) => [
@@ -42,7 +41,7 @@ function hour(number: number): string[] {
       "run 1min",
       "undrain server2",
     ],
-    // The network fails for a moment, and later the carrier loses its power.
+    // The network fails for a moment, and later the active server loses power.
     9: ["cut server1 server2", "run 30s", "heal"],
     15: ["crash server1", "run 1min", "start server1"],
     20: ["move failover1 server2", "run 1min", "move failover2 server2", "run 1min", "move failover3 server2"],

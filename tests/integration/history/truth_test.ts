@@ -1,20 +1,20 @@
-/** The stories of the scenarios, compared with what really happened in them. */
+/** Compares the outage reports for the simulator's scenarios with what really happened in them. */
 import assert from "node:assert/strict";
 import { tellStory } from "../../../core/features/history/story/story.ts";
 import { parse } from "../../scenarios/transcript.ts";
 import { BEGIN_MS, Recorded } from "../../unit/history/recorded.ts";
 
-/** A heartbeat is on its way for a moment. In milliseconds. */
+/** Tolerance for a heartbeat's transit time. */
 const ROUND_MS = 5;
-/** The next heartbeat may be due a moment later. In milliseconds. */
+/** Tolerance for a heartbeat that is due a moment later. */
 const LATE_MS = 20;
-/** An emergency stop may be in flight at the end of a scenario. In milliseconds. */
+/** Tolerance for self-fencing that is still in progress when a scenario ends. */
 const STOPPING_MS = 1_000;
 
 const folder = new URL("../../scenarios/", import.meta.url);
 const names = [...Deno.readDirSync(folder)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
-Deno.test("story: no scenario had a longer outage than the one that is told, and no served group is told to be down", () => {
+Deno.test("outage report: no real outage is longer than the reported one, and no served group is reported as down", () => {
   let outages = 0;
   let exact = 0;
   for (const name of names) {

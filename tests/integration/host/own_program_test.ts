@@ -3,7 +3,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { keepOwnProgram, letGoOfOwnProgram, ownProgram } from "../../../core/os/own_program.ts";
 
-/** A folder with a program, and a link to it as the kernel has one for what runs. */
+/** Runs a test with a directory that has a program, and a link to it like the kernel's /proc/self/exe. */
 async function withProgram(body: (folder: string, state: string, exe: string) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-own-" });
   try {
@@ -21,11 +21,11 @@ async function withProgram(body: (folder: string, state: string, exe: string) =>
 const run = async (program: string) =>
   new TextDecoder().decode((await new Deno.Command(program).output()).stdout).trim();
 
-Deno.test("from source, what runs is started, whatever has become of its path", () => {
+Deno.test("when run from source, the running executable is started, whatever has happened to its path", () => {
   assert.equal(ownProgram(), `/proc/${Deno.pid}/exe`);
 });
 
-Deno.test("what runs keeps a name when its file is replaced, until it is let go", () =>
+Deno.test("the running executable keeps a link when its file is replaced, until the link is released", () =>
   withProgram(async (folder, state, exe) => {
     await Deno.writeTextFile(join(state, "running-1-2"), "of an earlier run");
     assert.equal(await keepOwnProgram(state, { exe, needed: true }), undefined);
@@ -39,13 +39,13 @@ Deno.test("what runs keeps a name when its file is replaced, until it is let go"
     assert.deepEqual([...Deno.readDirSync(state)], []);
   }));
 
-Deno.test("where nothing can be kept it is said", () =>
+Deno.test("a failure to keep a link to the executable is reported", () =>
   withProgram(async (_folder, state, exe) => {
     await Deno.remove(state);
     assert.match(await keepOwnProgram(state, { exe, needed: true }) ?? "", /No such file/);
   }));
 
-/** Runs `body` with state folders on another file system than the program, and a module instance per agent. */
+/** Runs `body` with state directories on another file system than the program, and a module instance per agent. */
 const withAgents = (body) =>
   withProgram(async (folder, _state, exe) => {
     const states = await Deno.makeTempDir({ dir: "/dev/shm", prefix: "baton-own-" });
@@ -71,7 +71,7 @@ Deno.test("an agent that stops leaves another agent of the same executable able 
     assert.equal(await run(running.ownProgram()), "first");
   }));
 
-Deno.test("servers that share the folder of the executable keep their own links", () =>
+Deno.test("servers that share the executable's directory keep their own links", () =>
   withAgents(async (start) => {
     const [stopping, running] = [await start("state", "a"), await start("state", "b")];
     await stopping.letGoOfOwnProgram();

@@ -3,7 +3,7 @@ import { usageOf } from "../../../core/drop_ins/usage.ts";
 import { exec } from "../../../core/os/exec.ts";
 
 Deno.test({
-  name: "usage: what a process uses; nothing is known of one that is not there",
+  name: "usage: reports a process's resource usage, and nothing for a missing process",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const usage = await usageOf(Deno.pid);
@@ -13,13 +13,13 @@ Deno.test({
 });
 
 Deno.test({
-  name: "usage: a process that ends while it is looked at leaves no read behind",
+  name: "usage: a process that exits while it is sampled leaks no read",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const proc = await Deno.makeTempDir();
     try {
       await Deno.mkdir(`${proc}/7`);
-      // A reader that begins without having read `status` waits for ever, and the leak is seen at the end.
+      // A read of this pipe blocks forever. If one starts before `status` has been read, the leak check fails the test.
       await exec(["mkfifo", `${proc}/7/stat`], { signal: AbortSignal.timeout(10_000) });
       assert.equal(await usageOf(7, proc), undefined);
     } finally {

@@ -1,4 +1,4 @@
-/** A status endpoint with an agent that only notes what it is asked, and clients that speak HTTP by hand. */
+/** A fixture: the HTTP API in front of a fake agent that records requests, and clients that send raw HTTP. */
 import assert from "node:assert/strict";
 import type { AgentView } from "../../../core/agent/agent.ts";
 import type { OperatorRequest } from "../../../core/cluster/events.ts";
@@ -74,7 +74,7 @@ export async function onServer(
   }
 }
 
-/** Waits for it, for as long as a busy machine may take. */
+/** Waits until `holds` is true, with a timeout that allows for a busy machine. */
 export async function until(what: string, holds: () => boolean): Promise<void> {
   const endMs = performance.now() + 120_000;
   while (!holds()) {

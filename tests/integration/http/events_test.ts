@@ -14,10 +14,10 @@ const EVENTS = "GET /api/v1/events HTTP/1.1\r\nHost: localhost\r\n";
 
 interface Bench {
   url: string;
-  /** The state folder. */
+  /** The state directory. */
   dir: string;
   journal: Journal;
-  /** A client of the events, which has got the head of the answer. */
+  /** Returns a subscriber that has received the response headers. */
   subscribe(more?: string): Promise<RawClient>;
 }
 
@@ -67,7 +67,7 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
 
 const tell = (journal: Journal, message: string) => journal.record([info({ kind: "access-unusable", message })]);
 
-Deno.test("events: lines arrive as they are written, for longer than an answer may take, and are resumed", () =>
+Deno.test("events: lines arrive as they are written, beyond the response timeout, and can be resumed", () =>
   onServer(async ({ journal, subscribe }) => {
     const client = await subscribe();
     assert.match(client.text, /^HTTP\/1\.1 200 OK\r\n(.+\r\n)*content-type: text\/event-stream\r\n/);
@@ -82,7 +82,7 @@ Deno.test("events: lines arrive as they are written, for longer than an answer m
     assert.doesNotMatch(again.text, /first|gap/);
   }));
 
-Deno.test("events: a removed token gets no more of them; who still has a right comes back and misses nothing", () =>
+Deno.test("events: a revoked token gets no more events; a client that is still authorized reconnects and misses nothing", () =>
   onServer(async ({ url, dir, journal, subscribe }) => {
     const Authorization = `Bearer ${newToken("view")}`;
     const statusOf = async () => {
@@ -106,7 +106,7 @@ Deno.test("events: a removed token gets no more of them; who still has a right c
     assert.doesNotMatch(removed.text, /second/);
   }));
 
-Deno.test("events: a waiting client makes room when all places are taken", () =>
+Deno.test("events: a waiting client is evicted when all connection slots are taken", () =>
   onServer(async ({ url, subscribe }) => {
     const oldest = await subscribe();
     for (let count = 0; count < 3; count++) await subscribe();
@@ -117,7 +117,7 @@ Deno.test("events: a waiting client makes room when all places are taken", () =>
     await oldest.closed;
   }, 4));
 
-Deno.test("events: a thousand clients get fifty lines at once, and everything else keeps its turn", () =>
+Deno.test("events: a thousand clients get fifty lines at once without starving other work", () =>
   onServer(async ({ journal, subscribe }) => {
     const clients: RawClient[] = [];
     while (clients.length < 1_000) {

@@ -1,4 +1,4 @@
-/** The status endpoint for other machines: its certificate, and tokens that change while it runs. */
+/** The HTTPS endpoint for remote clients: its certificate, and tokens that change while it runs. */
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { directRequest } from "../../../core/base/direct_request.ts";
@@ -16,7 +16,7 @@ interface Bench {
   server: StatusServer;
   dir: string;
   reasons: Reason[];
-  /** The status of the answer; undefined when there is no connection with this CA. */
+  /** Returns the response's status, or undefined if no connection can be made with this CA. */
   ask(ca: string, token?: string): Promise<number | undefined>;
 }
 
@@ -66,13 +66,13 @@ async function until(what: string, holds: () => boolean | Promise<boolean>): Pro
   }
 }
 
-Deno.test("https: a token works soon after it was written, and no longer after another was", () =>
+Deno.test("https: a token works soon after it is written, and stops working when it is replaced", () =>
   onHttps(async ({ dir, reasons, ask }, ca) => {
     const [first, second] = [newToken("view"), newToken("view")];
     assert.equal(await ask(ca, first), 401);
     for (const [token, former] of [[first, second], [second, first]] as const) {
       await Deno.writeTextFile(hashesPath(dir), JSON.stringify({ view: hashOf(token) }));
-      // Few wrong tokens are allowed in a minute.
+      // Poll slowly, because wrong tokens are rate-limited.
       await new Promise((resolve) => setTimeout(resolve, 2_500));
       await until("the new token works", async () => await ask(ca, token) === 200);
       assert.equal(await ask(ca, former), 401);
@@ -88,14 +88,14 @@ const UNUSABLE: Readonly<Record<string, (path: string) => Promise<void>>> = {
 };
 
 for (const [kind, spoil] of Object.entries(UNUSABLE)) {
-  Deno.test(`https: with a file of tokens that is ${kind} it starts without tokens, says so, and takes the next file`, () =>
+  Deno.test(`https: with a token file that is ${kind}, it starts without tokens, reports that, and loads the next file`, () =>
     onHttps(async ({ dir, reasons, ask }, ca) => {
       const token = newToken("view");
       assert.equal(await ask(ca, token), 401);
       await until("the damage is told", () => reasons.some(({ kind }) => kind === "access-unusable"));
       await Deno.remove(hashesPath(dir));
       await Deno.writeTextFile(hashesPath(dir), JSON.stringify({ view: hashOf(token) }));
-      // Few wrong tokens are allowed in a minute.
+      // Poll slowly, because wrong tokens are rate-limited.
       await new Promise((resolve) => setTimeout(resolve, 2_500));
       await until("the new token works", async () => await ask(ca, token) === 200);
       assert.equal(reasons.length, 1, "it is told once");
@@ -113,7 +113,7 @@ Deno.test("https: a renewed certificate is used without a restart, and a damaged
     assert.equal(await ask(ca), undefined);
   }));
 
-Deno.test("https: without a certificate that can be used there is no endpoint, and the sentence names the file", async () => {
+Deno.test("https: without a usable certificate there is no endpoint, and the message names the file", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await certificates(dir);
@@ -143,7 +143,7 @@ Deno.test("https: without a certificate that can be used there is no endpoint, a
   }
 });
 
-Deno.test("https: a private key that others may read or change is refused, with what mends it", async () => {
+Deno.test("https: a private key that others may read or change is refused, with the fix", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     await certificates(dir);
@@ -168,7 +168,7 @@ Deno.test("https: a private key that others may read or change is refused, with 
         return true;
       });
     }
-    // Distributions give such keys to a group of their own.
+    // Distributions give such keys a dedicated group.
     await Deno.chmod(key, 0o640);
     await (await open()).close();
   } finally {

@@ -1,4 +1,4 @@
-/** The verdict of Prometheus' own tool on the metrics and the example alerts. */
+/** Validates the metrics and the example alerts with Prometheus' promtool. */
 import assert from "node:assert/strict";
 import { metrics } from "../../../core/http/metrics.ts";
 import { lacks } from "../../needs.ts";

@@ -1,8 +1,8 @@
-/** Bytes to a status endpoint and what comes back, as a client that keeps no manners sends them. */
+/** A raw TCP client for sending malformed or abusive HTTP to the status endpoint. */
 
 /** A connection. */
 export class RawClient {
-  /** Everything that has come so far. */
+  /** Everything received so far. */
   text = "";
   /** Resolves when the other end has closed. */
   readonly closed: Promise<void>;
@@ -16,7 +16,7 @@ export class RawClient {
     return new RawClient(await Deno.connect({ hostname: "127.0.0.1", port: Number(new URL(url).port) }));
   }
 
-  /** Sends; false when the other end takes nothing any more. */
+  /** Sends data. Resolves with false if the other end no longer accepts any. */
   async send(text: string | Uint8Array): Promise<boolean> {
     const bytes = typeof text === "string" ? new TextEncoder().encode(text) : text;
     for (let sent = 0; sent < bytes.length;) {
@@ -33,7 +33,7 @@ export class RawClient {
     try {
       this.connection.close();
     } catch {
-      // It is.
+      // It is already closed.
     }
   }
 
@@ -45,7 +45,7 @@ export class RawClient {
         this.text += decoder.decode(buffer.subarray(0, count), { stream: true });
       }
     } catch {
-      // Reset.
+      // The connection was reset.
     }
     this.over = true;
     this.close();

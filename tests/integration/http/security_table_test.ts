@@ -1,4 +1,4 @@
-/** The rights of callers: every request of the API, with every kind of credentials, on this machine and from others. */
+/** Authorization: every API request with every kind of credentials, from this machine and from others. */
 import assert from "node:assert/strict";
 import { directRequest } from "../../../core/base/direct_request.ts";
 import { FEATURES } from "../../../core/features/registry.ts";
@@ -33,7 +33,7 @@ const KINDS = {
 } as const;
 type Kind = keyof typeof KINDS;
 
-/** The statuses of the answers, for the kinds in their order. */
+/** The expected HTTP statuses, in the order of `KINDS`. */
 const EXPECTED: Readonly<Record<"http" | "https", Readonly<Record<Right, readonly number[]>>>> = {
   http: {
     none: [200, 200, 200, 200, 200, 200, 200, 200, 200, 200],

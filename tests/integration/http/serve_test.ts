@@ -11,7 +11,7 @@ import { RawClient } from "./raw_client.ts";
 
 const bearer = `Authorization: Bearer ${TOKEN}`;
 
-Deno.test("it serves, says where, and refuses an address that is taken", () =>
+Deno.test("the server serves requests, reports its URL, and refuses an address in use", () =>
   onServer(async ({ server }) => {
     const response = await fetch(`${server.url}/healthz`);
     assert.equal(response.status, 200);
@@ -35,7 +35,7 @@ Deno.test("it serves, says where, and refuses an address that is taken", () =>
     );
   }));
 
-Deno.test("a name that a web page has made point here gets no more than a health check", () =>
+Deno.test("a request with a foreign Host name (DNS rebinding) gets only the health check", () =>
   onServer(async ({ ask, requests }) => {
     for (const host of ["evil.example", "evil.example:7711"]) {
       for (
@@ -63,14 +63,14 @@ Deno.test("a name that a web page has made point here gets no more than a health
     for (const host of ["127.0.0.1:7711", "[::1]:7711", "localhost", "server1:7711"]) {
       assert.equal((await ask(`GET /healthz HTTP/1.1\r\nHost: ${host}`)).status, 200, host);
     }
-    // As load balancers ask.
+    // The kind of request that load balancers send.
     assert.equal((await ask("HEAD /healthz HTTP/1.0")).status, 200);
     assert.equal((await ask("GET /healthz HTTP/1.1")).status, 400, "HTTP/1.1 has to name one");
     assert.equal((await ask("GET http://evil.example/status HTTP/1.1\r\nHost: localhost")).status, 400);
     assert.equal((await ask("GET //evil.example/status HTTP/1.1\r\nHost: localhost")).status, 404);
   }));
 
-Deno.test("a file reaches the agent whole, in pieces too; what is too long is refused unread", () =>
+Deno.test("an uploaded configuration reaches the agent intact, even in pieces; an oversized one is refused unread", () =>
   onServer(async ({ ask, files, client }) => {
     const body = (text: string) => JSON.stringify({ file: text });
     const chunk = (part: string) => `${part.length.toString(16)}\r\n${part}\r\n`;
@@ -98,7 +98,7 @@ Deno.test("a file reaches the agent whole, in pieces too; what is too long is re
     assert.equal(files.length, 3);
   }));
 
-Deno.test("one request after the other on one connection, with and without a body, each answer with its length", () =>
+Deno.test("consecutive requests on one connection work with and without a body, and each response has its length", () =>
   onServer(async ({ client, files }) => {
     const one = await client();
     const requests: [head: string, body: string][] = [
@@ -124,7 +124,7 @@ Deno.test("one request after the other on one connection, with and without a bod
     assert.deepEqual(files, ["ab: "]);
   }));
 
-Deno.test("the longest file that is taken is taken", () =>
+Deno.test("a configuration of the maximum size is accepted", () =>
   onServer(async ({ ask, files }) => {
     const post = (more: string, body: string) =>
       ask(`POST /api/v1/operations/apply HTTP/1.1\r\nHost: localhost\r\n${bearer}\r\n${more}`, body);
@@ -137,7 +137,7 @@ Deno.test("the longest file that is taken is taken", () =>
     assert.equal((await post("Transfer-Encoding: chunked", `${chunk}1\r\ny\r\n0\r\n\r\n`)).status, 413);
   }));
 
-Deno.test("nothing is read of what comes without the token, and its connection ends", () =>
+Deno.test("the body of a request without the token is not read, and its connection is closed", () =>
   onServer(async ({ client, requests, files }) => {
     for (const authorization of ["X: 1", "Authorization: Bearer wrong"]) {
       for (const path of ["/api/v1/operations/apply", "/api/v1/operations/stop"]) {
@@ -145,7 +145,7 @@ Deno.test("nothing is read of what comes without the token, and its connection e
         await one.send(
           `POST ${path} HTTP/1.1\r\nHost: localhost\r\n${authorization}\r\nContent-Length: ${1024 ** 3}\r\n\r\n`,
         );
-        // A client that sends on fills buffers and finds the connection closed, long before that gigabyte.
+        // A client that keeps sending fills the buffers and finds the connection closed, long before that gigabyte.
         let sent = 0;
         const part = new Uint8Array(64 * 1024);
         while (sent < 256 * 1024 ** 2 && await one.send(part)) sent += part.length;
@@ -182,20 +182,20 @@ Deno.test("a client that does not finish its request is cut off, and so is one t
     await Promise.all([silent, slow, body, idle].map(({ closed }) => closed));
     clearInterval(drip);
     assert.match(idle.text, /^HTTP\/1\.1 200 /);
-    // More than fits into its buffers: the rest never comes.
+    // The response is larger than the socket buffers, so the rest never arrives.
     await new Promise((resolve) => setTimeout(resolve, 3_000));
     let bytes = 0;
     const buffer = new Uint8Array(1024 * 1024);
     try {
       for (let count; (count = await deaf.read(buffer)) !== null;) bytes += count;
     } catch {
-      // Reset.
+      // The connection was reset.
     }
     deaf.close();
     assert.ok(bytes < 32 * 1024 ** 2, `${bytes} bytes came`);
   }, { limits: { headMs: 1_000, bodyMs: 2_000, sendMs: 1_200 }, filler: "x".repeat(32 * 1024 ** 2) }));
 
-Deno.test("closed connections take no place: an idle one among few stays", () =>
+Deno.test("closed connections use no slot, so an idle connection stays open", () =>
   onServer(async ({ client, ask }) => {
     const idle = await client();
     for (let count = 0; count < 40; count++) {
@@ -206,7 +206,7 @@ Deno.test("closed connections take no place: an idle one among few stays", () =>
     assert.match(idle.text, /^HTTP\/1\.1 200 /);
   }, { limits: { connections: 16, headMs: 20_000, bodyMs: 20_000 } }));
 
-Deno.test("an operator who waits keeps the place while others come", async () => {
+Deno.test("an operator's pending request keeps its connection slot while others connect", async () => {
   let done: () => void = () => {};
   const waits = new Promise<void>((resolve) => done = resolve);
   const agent = agentOf({ preflight: () => waits.then(() => ({ own: null, peers: {}, readiness: [] })) });
@@ -229,7 +229,7 @@ Deno.test("an operator who waits keeps the place while others come", async () =>
     );
     for (let index = 0; index < 40; index++) clients.push(await RawClient.open(server.url));
     await until("they make room", () => clients.filter(({ over }) => !over).length < 4);
-    // Longer than an answer may lie there untaken.
+    // Longer than the timeout for an unread response.
     await new Promise((resolve) => setTimeout(resolve, 300));
     assert.equal(operator.over, false);
     done();
@@ -242,7 +242,7 @@ Deno.test("an operator who waits keeps the place while others come", async () =>
   }
 });
 
-Deno.test("a client that never finishes its request does not keep it from closing", async () => {
+Deno.test("a client that never finishes its request does not keep the server from closing", async () => {
   await onServer(async ({ client, server }) => {
     const one = await client();
     await one.send(
@@ -256,7 +256,7 @@ Deno.test("a client that never finishes its request does not keep it from closin
   });
 });
 
-Deno.test("thousands of requests at once keep nothing else in this process from its turn", async () => {
+Deno.test("thousands of concurrent requests starve no other work in this process", async () => {
   let inTurn = 0;
   let most = 0;
   let over = false;

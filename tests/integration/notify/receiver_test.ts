@@ -1,4 +1,4 @@
-/** Servers that send to one receiver: in turns, again after a failure, and never without a bound. */
+/** Several servers notify one receiver: they take turns, retry after a failure, and limit their volume. */
 import assert from "node:assert/strict";
 import { elapsed } from "../../../core/base/deadline.ts";
 import type { ReceiverConfig } from "../../../core/config/receiver.ts";
@@ -10,7 +10,7 @@ import { timerTest } from "../../unit/fake_clock.ts";
 
 const times = { lookMs: 5, apartMs: 10, askMs: 200, firstRetryMs: 10, longestRetryMs: 40 };
 
-/** Servers that hear each other, with answers that take a while. */
+/** Servers that can reach each other, with some latency. */
 class Servers implements AsyncDisposable {
   readonly all = new Map<string, Receiver>();
   readonly attempts: Notification[] = [];
@@ -21,7 +21,7 @@ class Servers implements AsyncDisposable {
   readonly #stops = new Map<string, AbortController>();
   readonly #running: Promise<void>[] = [];
 
-  /** `works` resolves with whether an attempt arrives. */
+  /** Adds a server. `works` decides whether a delivery attempt succeeds. */
   add(server: string, works: () => boolean | Promise<boolean> = () => true, more: Partial<ReceiverConfig> = {}) {
     const send = async (notification: Notification) => {
       this.attempts.push(notification);
@@ -65,7 +65,7 @@ class Servers implements AsyncDisposable {
   }
 }
 
-timerTest("receiver: five servers see twenty problems at the same moments, and each is told once", async () => {
+timerTest("receiver: five servers see twenty problems at the same moments, and each problem is sent once", async () => {
   await using servers = new Servers();
   for (const name of "abcde") servers.add(name);
   const expected: string[] = [];
@@ -110,7 +110,7 @@ timerTest(
 );
 
 timerTest(
-  "receiver: a problem of one server stays open while it is there, and ends when that server is gone",
+  "receiver: a problem of one server stays open while that server is present, and ends when it is gone",
   async () => {
     await using servers = new Servers();
     const [one] = [servers.add("a"), servers.add("b")];
@@ -132,7 +132,7 @@ timerTest("receiver: 120 problems at once are three notifications", async () => 
 });
 
 timerTest(
-  "receiver: one that forgets gets a problem again and again until it ends, and each attempt has its own time",
+  "receiver: one that expires alerts gets a problem repeatedly until it ends, and each attempt has its own timestamp",
   async () => {
     await using servers = new Servers();
     servers.sender = { repeatMs: 300 };

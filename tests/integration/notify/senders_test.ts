@@ -41,7 +41,7 @@ Deno.test("webhook: the receiver gets the JSON with a token, and can check the s
     );
   }));
 
-Deno.test("webhook: no error shows a secret, no redirect is followed, and an open file is refused", () =>
+Deno.test("webhook: no error shows a secret, no redirect is followed, and a secret file that others can read is refused", () =>
   inFolder(async (dir) => {
     let requests = 0;
     const server = serve((request) => {
@@ -59,7 +59,7 @@ Deno.test("webhook: no error shows a secret, no redirect is followed, and an ope
     assert.match(await failure(), /is readable by other accounts/);
   }));
 
-Deno.test("webhook and mail: a missing caFile is named, with what to do", async () => {
+Deno.test("webhook and mail: a missing caFile is named, with a remedy", async () => {
   const caFile = "/no/such.pem";
   const fault = {
     code: 53,
@@ -71,7 +71,7 @@ Deno.test("webhook and mail: a missing caFile is named, with what to do", async 
   await assert.rejects(send({ kind: "smtp", server, from: "a@b", to: ["c@d"], tls: "starttls", caFile }), fault);
 });
 
-Deno.test("command: it gets JSON and text, and its last words explain a failure", () =>
+Deno.test("command: it gets JSON and text, and its last output explains a failure", () =>
   inFolder(async (dir) => {
     await send({ kind: "command", command: ["sh", "-c", 'cat >"$0/json"; echo "$BATON_SUBJECT" >"$0/line"', dir] });
     assert.deepEqual(JSON.parse(await Deno.readTextFile(join(dir, "json"))), SENT);

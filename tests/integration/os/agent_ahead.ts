@@ -1,4 +1,4 @@
-/** Stands for an agent in `priority_test.ts`: prints the priorities of its session, its switch's and a script's. */
+/** A fake agent for `priority_test.ts`. Prints the priorities of its own session, its switch's and a script's. */
 import os from "node:os";
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";

@@ -15,7 +15,7 @@ import { lacks } from "../../needs.ts";
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const exists = (path: string) => Deno.stat(path).then(() => true, () => false);
 const sleep = (ms: number) => new Promise((resolve) => setTimeout(resolve, ms));
-/** A process that has ended, and that its parent has not waited for, is not running. */
+/** A zombie does not count as running. */
 const running = async (pid: number) =>
   /^State:\s+[^Z\s]/m.test(await Deno.readTextFile(`/proc/${pid}/status`).catch(() => ""));
 
@@ -47,7 +47,7 @@ async function startAgent(commands: string[][], timeoutMs = 1_000, aliveMs = 0) 
   const { value } = await reader.read();
   const [guard = 0, service = 0] = new TextDecoder().decode(value).trim().split(" ").map(Number);
   assert.ok(guard > 0 && service > 0);
-  /** Kills the agent with its whole process group, and waits for the end of what it wrote to. */
+  /** Kills the agent's whole process group, and waits until its output is closed. */
   const killAgent = async () => {
     Deno.kill(-child.pid, "SIGKILL");
     await child.status;
@@ -58,7 +58,7 @@ async function startAgent(commands: string[][], timeoutMs = 1_000, aliveMs = 0) 
   return { pid: child.pid, guard, killAgent };
 }
 
-Deno.test("kill -9 of an agent's whole group: the commands run, in order, with their words as they are", async () => {
+Deno.test("kill -9 of an agent's whole process group: the commands run in sequence, with their arguments unchanged", async () => {
   await withFolder(async (folder) => {
     const log = join(folder, "log");
     const note = (...words: string[]) => ["sh", "-c", 'printf "<%s>" "$@" >>"$0"', log, ...words];
@@ -101,7 +101,7 @@ Deno.test("a start program does not run if the agent dies before the switch know
   });
 });
 
-Deno.test("a switch is told a time that has run out before the line is written", async () => {
+Deno.test("a switch accepts a deadline that has passed before its line is written", async () => {
   const guard = await startDeadMansSwitch(posixGuard(stops([["true"]], 1_000)));
   guard.alive(Number.MIN_VALUE);
   await until(() => Promise.race([guard.fired, sleep(10)]));
@@ -135,7 +135,7 @@ Deno.test("a start program that waited for the switch gets its own input, and no
   }
 });
 
-Deno.test("signals to the switch neither fire it nor end it", async () => {
+Deno.test("signals to the switch neither fire it nor kill it", async () => {
   await withFolder(async (folder) => {
     const flag = join(folder, "flag");
     const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000)));
@@ -176,7 +176,7 @@ Deno.test("disarming a switch that has fired also ends the stop command that it 
   });
 });
 
-Deno.test("disarming a switch that somebody killed ends well", async () => {
+Deno.test("disarming a killed switch succeeds", async () => {
   const guard = await startDeadMansSwitch(posixGuard(stops([["false"]], 1_000)));
   Deno.kill(guard.pid, "SIGKILL");
   await guard.disarm();
@@ -188,18 +188,18 @@ Deno.test("every line to a switch has the same length", () => {
   assert.equal(LINES.alive(1_234.9), "alive 00001.234\n");
 });
 
-// Both ways to wait: bash has `read -t`; the other shell of Debian has not, nor has any in a container without it.
+// Covers both ways to wait: bash has `read -t`, but Debian's /bin/sh does not, and some containers have no bash.
 for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardShell[]) {
   const ignore = Deno.build.os !== "windows" && lacks(`switches of ${shell}`, shell, await exists(shell));
 
   Deno.test({
-    name: `${shell}: a switch fires when it hears nothing in time, and not before`,
+    name: `${shell}: a switch fires when no keep-alive arrives in time, and not before`,
     ignore,
     fn: () =>
       withFolder(async (folder) => {
         const flag = join(folder, "flag");
         const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
-        // Without a word it waits for the end of the pipe only.
+        // Before its first keep-alive, it waits only for the pipe to close.
         await sleep(150);
         for (let heartbeat = 0; heartbeat < 8; heartbeat++) {
           guard.alive(1_500);
@@ -210,7 +210,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
         guard.alive(400);
         await ended(guard);
         const tookMs = performance.now() - lastMs;
-        // At the latest, ten times that: programs start slowly on a machine with much else to do.
+        // Allow up to ten times that, because programs start slowly on a busy machine.
         assert.ok(tookMs >= 395 && tookMs < 4_000, `${tookMs} ms`);
         assert.ok(await exists(flag));
         await guard.disarm();
@@ -226,10 +226,10 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
         const guard = await startDeadMansSwitch(posixGuard(stops([["touch", flag]], 1_000), shell));
         guard.alive(30_000);
         const signal = AbortSignal.timeout(20_000);
-        // A program that ends as usual, whose daemon lives on in a group of its own, as daemons do.
+        // A program that exits normally and leaves a daemon in its own process group.
         const { stdout } = await exec(["sh", "-c", "setsid sleep 20 & echo $!"], { signal });
         const daemon = Number(stdout);
-        // And one that is still at it: its children must not come to the end of what they do.
+        // And one that is still running. Its children must not get to finish.
         const script = exec(["sh", "-c", 'sleep 30 & echo $! >"$0.new"; mv "$0.new" "$0"; wait', pid], { signal });
         const spared = exec(["sh", "-c", 'until [ -e "$0" ]; do sleep 0.05; done', go], { signal, spared: true });
         const child = await until(async () => Number(await Deno.readTextFile(pid).catch(() => "")) || undefined);
@@ -248,7 +248,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   });
 
   Deno.test({
-    name: `${shell}: a switch that was told to expect a word is disarmed like any other`,
+    name: `${shell}: a switch that expects keep-alives is disarmed like any other`,
     ignore,
     fn: () =>
       withFolder(async (folder) => {
@@ -276,7 +276,7 @@ Deno.test("SIGSTOP of an agent: the commands run although the agent is not dead"
   });
 });
 
-Deno.test("a plan is counted in bytes, and one that is cut short runs nothing", () =>
+Deno.test("a plan's length is counted in bytes, and a truncated plan runs nothing", () =>
   withFolder(async (folder) => {
     const flag = join(folder, "größe");
     const { command: [program, ...args], env, plan } = posixGuard(stops([["touch", flag]], 10_000));
@@ -288,7 +288,7 @@ Deno.test("a plan is counted in bytes, and one that is cut short runs nothing", 
     }
   }));
 
-Deno.test("a switch that does not start is a fault, not a silence", async () => {
+Deno.test("a switch that does not start causes a fault", async () => {
   const rest = { env: {}, plan: "0\n" };
   await assert.rejects(startDeadMansSwitch({ command: ["/nowhere/sh"], ...rest }), Fault);
   await assert.rejects(startDeadMansSwitch({ command: ["true"], ...rest }), /did not start/);
@@ -303,14 +303,14 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
       try {
         const stat = await Deno.readTextFile(`/proc/${guard.pid}/stat`);
         assert.match(stat, /^\d+ \(deadmans-switch\) /);
-        // A program that ends a tree of processes goes from parents to children.
+        // Programs that kill a process tree follow the links from parent to child.
         const parent = Number(stat.slice(stat.lastIndexOf(")") + 2).split(" ")[1]);
         assert.notEqual(parent, Deno.pid);
         const mine = await Deno.readTextFile("/proc/self/task/" + Deno.pid + "/children").catch(() => "");
         assert.ok(!mine.split(" ").includes(String(guard.pid)));
         const line = (await Deno.readTextFile(`/proc/${guard.pid}/cmdline`)).replaceAll("\0", " ");
         assert.match(line, /deadmans-switch g/);
-        // `pkill -9 baton`, with and without -f, is how people end an agent.
+        // People kill an agent with `pkill -9 baton`, with or without -f.
         assert.ok(!stat.includes("baton") && !line.includes("baton"), line);
         assert.ok(line.length < 100 && !line.includes("secret"), line);
       } finally {
@@ -320,11 +320,11 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
   });
 }
 
-Deno.test("a switch that comes to it after it was given up runs nothing", async () => {
+Deno.test("a switch that starts after the agent has given up on it runs nothing", async () => {
   await withFolder(async (folder) => {
     const flag = join(folder, "flag");
     const program = posixGuard(stops([["touch", flag]], 1_000), "/bin/sh");
-    // It says something else than that it is armed, and goes on.
+    // This switch never confirms that it is armed, but keeps running.
     const late = program.env.BATON_SWITCH!.replace('echo "armed $$" >&3', "exec 3>&-");
     await assert.rejects(startDeadMansSwitch({ ...program, env: { BATON_SWITCH: late } }), /did not start/);
     await sleep(100);

@@ -1,6 +1,6 @@
 /**
- * An agent that dies right after it has spawned a start program, before its dead man's switch is told. It prints the
- * program's process id. The program creates the file in the first argument.
+ * A fake agent that dies right after it has spawned a start program, before its dead man's switch is notified. It
+ * prints the program's process ID. The program creates the file given as the first argument.
  */
 import { startDeadMansSwitch } from "../../../core/os/dead_mans_switch.ts";
 import { exec } from "../../../core/os/exec.ts";

@@ -12,14 +12,14 @@ const LEAVER = fileURLToPath(new URL("./leaver.ts", import.meta.url));
 const signal = new AbortController().signal;
 const alive = (pid: number) => {
   try {
-    // A zombie is dead: what is left of it waits for its parent.
+    // A zombie counts as dead.
     return !/^State:\s*Z/m.test(Deno.readTextFileSync(`/proc/${pid}/status`));
   } catch {
     return false;
   }
 };
 
-Deno.test("exec keeps 64 KiB of each stream, says so, and never blocks the program", async () => {
+Deno.test("exec keeps 64 KiB of each stream, reports the truncation, and never blocks the program", async () => {
   const result = await exec(["sh", "-c", "head -c 1000000 /dev/zero; head -c 200000 /dev/zero >&2; echo end >&2"], {
     signal,
   });
@@ -30,12 +30,12 @@ Deno.test("exec keeps 64 KiB of each stream, says so, and never blocks the progr
   assert.ok(!(await exec(["echo", "x"], { signal })).truncated);
 });
 
-Deno.test("exec passes arguments as they are: no shell looks at them", async () => {
+Deno.test("exec passes arguments unchanged, without a shell", async () => {
   const evil = `$(touch /x) "; rm -rf '*`;
   assert.equal((await exec(["printf", "%s", evil], { signal })).stdout, evil);
 });
 
-Deno.test("exec kills the whole family when the signal aborts", async () => {
+Deno.test("exec kills all descendants when the signal aborts", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "pids");
   const controller = new AbortController();
@@ -57,7 +57,7 @@ Deno.test("exec survives a program that does not read its input", async () => {
   assert.equal((await exec(["true"], { stdin: "x".repeat(1_000_000), signal })).status, 0);
 });
 
-Deno.test("exec names a program that does not exist, with what to do", async () => {
+Deno.test("exec names a program that does not exist, with a remedy", async () => {
   await assert.rejects(exec(["/nowhere/prog"], { signal }), (error) => {
     assert.ok(error instanceof Fault && error.uncertain && error.remedy !== "");
     assert.match(error.message, /\/nowhere\/prog/);
@@ -65,14 +65,14 @@ Deno.test("exec names a program that does not exist, with what to do", async () 
   });
 });
 
-Deno.test("createOs: the sandbox first, then the platform, and a clear word about others", async () => {
+Deno.test("createOs: prefers the sandbox, then the platform, and rejects an unsupported platform clearly", async () => {
   assert.equal((await createOs({ BATON_SANDBOX: "/tmp/machine" }, "linux")).name, "simulated");
   assert.equal((await createOs({}, "linux")).name, "linux");
   assert.equal((await createOs({ BATON_SANDBOX: "" }, "windows")).name, "windows");
   await assert.rejects(createOs({}, "freebsd"), /does not run on freebsd/);
 });
 
-Deno.test("the power of a simulated machine ends the agent and leaves a note, nothing else", async () => {
+Deno.test("a power action on a simulated machine only ends the agent and leaves a note", async () => {
   await using bench = await createBench();
   await bench.os.power("reboot", "a stop failed");
   assert.deepEqual(bench.powered, ["reboot"]);
@@ -82,7 +82,7 @@ Deno.test("the power of a simulated machine ends the agent and leaves a note, no
   });
 });
 
-Deno.test("no name leaves the folder of a simulated machine", async () => {
+Deno.test("no name can escape the directory of a simulated machine", async () => {
   await using bench = await createBench();
   for (const name of ["../x", "..", ".", "", "a/b"]) {
     await assert.rejects(bench.os.serviceState(name, signal), Fault);
@@ -94,7 +94,7 @@ Deno.test("no name leaves the folder of a simulated machine", async () => {
   assert.equal(bench.os.hostname(), "server1");
 });
 
-/** A program that writes a line after each pause, for as long as it can. */
+/** A program that writes a line at intervals, for as long as it can. */
 const DAEMON = 'for line in 1 2 3 4; do sleep 0.15; echo "line $line"; echo "error $line" >&2; done; touch "$0"';
 
 Deno.test("a daemon that a program leaves behind can write for as long as it lives", async () => {
@@ -104,15 +104,15 @@ Deno.test("a daemon that a program leaves behind can write for as long as it liv
   const { stdout, status } = await exec(["sh", "-c", `(${waits}; ${DAEMON}) & echo started`, file], { signal });
   assert.match(stdout, /^started\n/);
   assert.equal(status, 0);
-  // A process has no environment while it starts another program.
+  // A process shows no environment while it is in exec.
   await until(() => Promise.resolve(readers().length > 0 || undefined));
   await Deno.writeTextFile(`${file}.go`, "");
   await until(async () => await Deno.stat(file).then(() => true, () => undefined));
-  // Who reads for it ends with it.
+  // The process that drains the daemon's output exits with it.
   await until(() => Promise.resolve(readers().length === 0 || undefined));
 });
 
-Deno.test("... also when the agent that has started it is killed meanwhile", async () => {
+Deno.test("a daemon can still write if the agent that started it is killed", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "well");
   const agent = new Deno.Command(Deno.execPath(), {
@@ -128,11 +128,11 @@ Deno.test("... also when the agent that has started it is killed meanwhile", asy
   await until(async () => await Deno.stat(file).then(() => true, () => undefined));
 });
 
-Deno.test("... also when the program is given up before it has ended, as a start that takes too long", async () => {
+Deno.test("a daemon can still write if its start program is aborted, as on a timeout", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "well");
   const late = new AbortController();
-  // A daemon has left the session of who started it, so it is not killed with that.
+  // A daemon has left its parent's session, so it is not killed with the parent.
   const command = ["sh", "-c", 'setsid sh -c "$1" "$0" & sleep 60', file, `touch "$0.begun"; ${DAEMON}`] as const;
   const running = exec(command, { signal: late.signal });
   await until(async () => await Deno.stat(`${file}.begun`).then(() => true, () => undefined));
@@ -149,7 +149,7 @@ Deno.test("the last lines of a program are known, however much it wrote", async 
   assert.deepEqual(lastLines, ["3", "4", "5", "6", "7", "oh"]);
 });
 
-/** The processes that read for daemons of this test. */
+/** Returns the processes that drain the output of this test's daemons. */
 function readers(): string[] {
   return [...Deno.readDirSync("/proc")].map(({ name }) => name).filter((pid) => {
     try {
@@ -162,14 +162,14 @@ function readers(): string[] {
 }
 
 Deno.test({
-  name: "a program that has ended while the loop was held up is given up without an error that nobody catches",
+  name: "aborting a program that exited while the event loop was blocked causes no unhandled rejection",
   ignore: Deno.build.os === "windows",
   fn: async () => {
     const stop = new AbortController();
     const running = exec(["sleep", "30"], { signal: stop.signal });
     await new Promise((resolve) => setTimeout(resolve, 50));
     stop.abort(new Error("no longer wanted"));
-    // Longer than a killed program is waited for: its end and the end of that wait come in the same turn.
+    // Block for longer than exec waits for a killed program, so that its exit and that timeout come in the same turn.
     for (const untilMs = performance.now() + 1_300; performance.now() < untilMs;);
     await assert.rejects(running, /no longer wanted/);
   },

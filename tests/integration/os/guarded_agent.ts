@@ -1,7 +1,7 @@
 /**
- * Stands for an agent in `dead_mans_switch_test.ts`: arms a switch with the commands in its first argument, starts a
- * program that outlives it, prints the switch's process id, and waits to be killed. With a third argument it tells the
- * switch again and again that it lives.
+ * A fake agent for `dead_mans_switch_test.ts`. It arms a switch with the commands in its first argument, starts a
+ * program that outlives it, prints the switch's process ID, and waits to be killed. With a third argument it also sends
+ * keep-alives to the switch.
  */
 import { exec } from "../../../core/os/exec.ts";
 import { Supervisor } from "../../../core/os/linux/supervisor.ts";

@@ -8,7 +8,7 @@ import { lacks } from "../../needs.ts";
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const PID = 4_711;
 
-/** A folder that looks like /proc and /sys/fs/cgroup, with this process and the switch in one service. */
+/** A fake /proc and /sys/fs/cgroup, in which this process and the switch belong to one service. */
 interface Machine {
   root: string;
   parts: CgroupParts;
@@ -49,16 +49,16 @@ async function withMachine(
   }
 }
 
-/** The kernel's part: what is written into `cgroup.procs` is in that cgroup from then on. */
+/** Simulates the kernel: a process that is written into `cgroup.procs` moves to that cgroup. */
 function moves(machine: Machine, to: string): ReturnType<typeof setInterval> {
   const file = join(machine.root, "proc", String(PID), "cgroup");
   return setInterval(() => Deno.writeTextFileSync(file, `0::${to}\n`), 1);
 }
 
 for (const mount of ["cgroup2", "cgroup"]) {
-  Deno.test(`a switch leaves the cgroup of its service for the top of the hierarchy (${mount}), and is spared without memory`, () =>
+  Deno.test(`a switch moves from its service's cgroup to the root of the hierarchy (${mount}), and is exempt from the OOM killer`, () =>
     withMachine({ mount }, async (machine) => {
-      // Nobody moves it: so it is written, looked at, and not believed.
+      // No fake kernel moves the process here, so the check after the write fails.
       const why = await leaveCgroup(PID, machine.parts);
       assert.equal(await machine.procs("/"), String(PID));
       assert.match(why ?? "", /moving the helper to the cgroup .*cgroup had no effect/);
@@ -66,7 +66,7 @@ for (const mount of ["cgroup2", "cgroup"]) {
     }));
 }
 
-Deno.test("one that has left is not complained about", () =>
+Deno.test("a switch that has left the cgroup causes no warning", () =>
   withMachine({}, async (machine) => {
     await Deno.writeTextFile(join(machine.parts.proc!, String(PID), "cgroup"), "0::/\n");
     assert.equal(await leaveCgroup(PID, machine.parts), undefined);
@@ -80,7 +80,7 @@ Deno.test("a cgroup of the same name in a hierarchy that is not mounted does not
   }));
 
 for (const seen of [true, false]) {
-  Deno.test(`one that has ended, ${seen ? "and" : "but"} its parent has ${seen ? "" : "not "}seen that, is not complained about`, () =>
+  Deno.test(`a switch that has exited, ${seen ? "and" : "but"} has ${seen ? "" : "not "}been reaped, causes no warning`, () =>
     withMachine({}, async (machine) => {
       const folder = join(machine.parts.proc!, String(PID));
       if (seen) {
@@ -92,13 +92,13 @@ for (const seen of [true, false]) {
     }));
 }
 
-Deno.test("what is already at the top of all it sees has nothing to leave", () =>
+Deno.test("a switch that is already in the root of its visible hierarchy does not move", () =>
   withMachine({ root: "/docker/abc", own: "/docker/abc" }, async (machine) => {
     assert.equal(await leaveCgroup(PID, machine.parts), undefined);
     assert.equal(await machine.procs("/"), "");
   }));
 
-Deno.test("where the top is closed systemd is asked for a scope, which it ends after the service", () =>
+Deno.test("if the root cgroup is not writable, systemd is asked for a scope that it stops after the service", () =>
   withMachine({}, async (machine) => {
     const asked: string[] = [];
     await Deno.remove(join(machine.root, "cgroup", "cgroup.procs"));
@@ -126,7 +126,7 @@ Deno.test("where the top is closed systemd is asked for a scope, which it ends a
     assert.match(text, / fail 4 PIDs au 1 4711 .* Before as 1 baton\.service 0$/);
   }));
 
-Deno.test("nothing helps: all that was tried is said", () =>
+Deno.test("if every method fails, all of them are reported", () =>
   withMachine({}, async (machine) => {
     const run = () => Promise.resolve({ status: 1, stderr: "Call failed: Interactive authentication required.\n" });
     const why = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run });
@@ -134,7 +134,7 @@ Deno.test("nothing helps: all that was tried is said", () =>
       why ?? "",
       /moving the helper to the cgroup .*cgroup had no effect; moving the helper to the cgroup .*deadmans-switch .*; asking systemd to move the helper failed: Call failed: Interactive/,
     );
-    // Nobody is asked for a password.
+    // A non-root user must not trigger a password prompt.
     const other = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run: () => assert.fail(), uid: 7 });
     assert.match(
       other ?? "",
@@ -151,7 +151,7 @@ Deno.test("the service of a process is read from its cgroup, on every kind of hi
   });
 });
 
-/** Where this kernel has cgroups that can be ended at once, and this process may make one; undefined elsewhere. */
+/** Returns a real cgroup that supports `cgroup.kill`, or undefined if this process can't create one. */
 async function realTree(): Promise<string | undefined> {
   const mounts = await Deno.readTextFile("/proc/self/mountinfo").catch(() => "");
   const mount = mounts.split("\n").find((line) => line.includes(" - cgroup2 "))?.split(" ")[4];
@@ -180,7 +180,7 @@ Deno.test({
     const flag = join(folder, "flag");
     await Deno.mkdir(cgroup);
     try {
-      // As a service manager does: the process is in the cgroup before it is the agent.
+      // Like a service manager, move the process into the cgroup before it becomes the agent.
       const agent = new Deno.Command("sh", {
         args: [
           "-c",

@@ -1,7 +1,4 @@
-/**
- * Stands for an agent in `exec_test.ts`: runs the program in its arguments, says what it printed, and waits to be
- * killed.
- */
+/** A fake agent for `exec_test.ts`. It runs the program in its arguments, prints its output, and waits to be killed. */
 import { exec } from "../../../core/os/exec.ts";
 
 const [program = "true", ...args] = Deno.args;

@@ -1,10 +1,12 @@
-/** Real processes of a group, as stubborn as they come. All ignore SIGTERM; none lives longer than half a minute. */
+/**
+ * Starts real processes of a group that are hard to track and kill. All ignore SIGTERM, and exit within half a minute.
+ */
 import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
 import { MARK_VARIABLE } from "../../../core/os/marked_processes.ts";
 import { until } from "./until.ts";
 
-/** Every kind has its own way to lose those who started it. */
+/** Each kind detaches from its parent in a different way. */
 const KINDS = ["child", "daemon", "bare child", "child of a daemon", "escaped"] as const;
 
 const SCRIPT = `trap '' TERM HUP
@@ -18,7 +20,10 @@ env -i /bin/sh -c 'setsid /bin/sh -c "echo \\$\\$ >\\"\\$0\\"; exec /bin/sleep 3
 exit 0
 `;
 
-/** Starts them all with the mark and lets their parent end; resolves with their process ids by kind. */
+/**
+ * Starts all kinds with the group's mark (an environment variable) and lets their parent exit. Resolves with their
+ * process IDs by kind.
+ */
 export async function startLeftovers(folder: string, mark: string): Promise<Map<string, number>> {
   const command = ["sh", "-c", SCRIPT, "leftovers", folder] as const;
   await exec(command, { env: { [MARK_VARIABLE]: mark }, signal: AbortSignal.timeout(10_000) });
@@ -32,7 +37,7 @@ export async function startLeftovers(folder: string, mark: string): Promise<Map<
   return pids;
 }
 
-/** Which of them run. */
+/** Returns the kinds that are still running. */
 export async function running(pids: ReadonlyMap<string, number>): Promise<string[]> {
   const run: string[] = [];
   for (const [kind, pid] of pids) {
@@ -42,13 +47,13 @@ export async function running(pids: ReadonlyMap<string, number>): Promise<string
   return run;
 }
 
-/** Ends what a test has left, its sleeping children with it. */
+/** Kills what a test has left, including their sleeping children. */
 export async function endLeftovers(pids: ReadonlyMap<string, number>): Promise<void> {
   for (const pid of pids.values()) {
     try {
       Deno.kill(pid, "SIGKILL");
     } catch {
-      // It has been ended already, as it should be.
+      // It is already dead, as it should be.
     }
   }
   await until(async () => (await running(pids)).length === 0 ? true : undefined);

@@ -23,10 +23,10 @@ async function withLeftovers(work: (pids: Map<string, number>, mark: string, fol
   }
 }
 
-Deno.test("marked: everything is killed, in its own group, session or without environment, but what is all three", () =>
+Deno.test("marked: a process is killed even in its own group or session or without environment, unless it combines all three", () =>
   withLeftovers(async (pids, mark) => {
     assert.equal((await running(pids)).length, 5);
-    // Another group's mark, and the beginning of this one.
+    // Neither another group's mark nor a prefix of this one matches.
     assert.deepEqual(await killMarked(markOf(), AbortSignal.timeout(5_000)), []);
     assert.deepEqual(await killMarked(mark.slice(0, -2), AbortSignal.timeout(5_000)), []);
     assert.equal((await running(pids)).length, 5);
@@ -53,7 +53,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     }));
 }
 
-Deno.test("marked: the switch marks its own stop commands, so what they leave hanging is ended too", async () => {
+Deno.test("marked: the switch marks its own stop commands, so the processes that they leave are killed too", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-leftovers-" });
   const pidFile = `${folder}/pid`;
   try {
@@ -69,10 +69,10 @@ Deno.test("marked: the switch marks its own stop commands, so what they leave ha
   }
 });
 
-Deno.test("marked: what can't be killed in time is named", async () => {
+Deno.test("marked: a process that can't be killed in time is named", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-proc-" });
   try {
-    // A /proc of its own, with a process that no signal ends: its number is larger than any.
+    // A fake /proc with a process that no signal can kill, because its PID is out of range.
     await Deno.mkdir(`${folder}/99999999`);
     await Deno.writeTextFile(`${folder}/99999999/stat`, "99999999 (nfs) (hang) D 1 99999999 99999999 0 -1");
     await Deno.writeTextFile(`${folder}/99999999/environ`, "A=B\0BATON_MARK=:m:\0");
@@ -83,13 +83,13 @@ Deno.test("marked: what can't be killed in time is named", async () => {
   }
 });
 
-Deno.test("marked: a process is found while it starts another program, and has no environment for a moment", async () => {
+Deno.test("marked: a process is found even while it is in exec and briefly shows no environment", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-proc-" });
   const [stat, environ] = [`${folder}/99999999/stat`, `${folder}/99999999/environ`];
   try {
     await Deno.mkdir(`${folder}/99999999`);
     await Deno.writeTextFile(stat, `99999999 (daemon) R 1 99999999 99999999${" 0".repeat(46)}`);
-    // The first reader gets this pipe, and nothing from it. The next one gets a file.
+    // The first read gets this pipe, which is empty. The next one gets a file.
     await new Deno.Command("mkfifo", { args: [environ] }).output();
     const found = marked(":m:", new AbortController().signal, folder);
     const pipe = await Deno.open(environ, { write: true });
@@ -111,14 +111,14 @@ const row = (pid: number, parent: number, session: number, marked = false): Proc
 });
 const pidsOf = (rows: ProcessRow[], spared = 0) => belonging(rows, spared).map(({ pid }) => pid);
 
-Deno.test("marked: a session belongs only when its leader is marked or gone", () => {
-  // Somebody has run the start script by hand, with its environment, in the session of a shell.
+Deno.test("marked: a session belongs to the group only if its leader is marked or gone", () => {
+  // An operator has run the start script by hand, with its environment, in the session of a shell.
   assert.deepEqual(pidsOf([row(10, 1, 10), row(11, 10, 10, true), row(12, 10, 10)]), [11]);
   assert.deepEqual(pidsOf([row(11, 1, 10, true), row(12, 1, 10)]), [11, 12]);
   assert.deepEqual(pidsOf([row(10, 1, 10, true), row(12, 1, 10), row(13, 12, 13), row(14, 13, 14)]), [10, 12, 13, 14]);
 });
 
-Deno.test("marked: the first process and the one that asks are never among them", () => {
+Deno.test("marked: PID 1 and the calling process are never included", () => {
   assert.deepEqual(pidsOf([row(1, 0, 0), row(2, 1, 0, true), row(7, 2, 7, true), row(8, 7, 7)], 7), [2]);
 });
 

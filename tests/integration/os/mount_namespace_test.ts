@@ -4,8 +4,8 @@ import { exec } from "../../../core/os/exec.ts";
 import { lacks } from "../../needs.ts";
 
 /**
- * Runs a program in a mount namespace that ends with it. `$0/silent` is a file system whose server, this very shell,
- * never reads a question: as with a dead NFS server, a process that asks it something hangs until it is killed.
+ * Runs a program in a mount namespace that ends with it. `$0/silent` is a FUSE file system whose server, this shell,
+ * never reads a request. As with a dead NFS server, a process that accesses it hangs until it is killed.
  */
 const ALONE = `mkdir "$0/silent" && exec 3<>/dev/fuse &&
 mount -i -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 hang "$0/silent" && "$@"`;

@@ -1,6 +1,6 @@
 /**
- * Run by `mount_namespace_test.ts` in a mount namespace of its own, with a folder as its argument; prints what it saw.
- * The file system `silent` in that folder never answers.
+ * Run by `mount_namespace_test.ts` in its own mount namespace, with a directory as its argument. Prints its
+ * observations. The file system `silent` in that directory never responds.
  */
 import { join } from "node:path";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
@@ -13,7 +13,7 @@ import resource, { type FilesystemOptions } from "../../../plugins/filesystem/re
 
 const [folder = ""] = Deno.args;
 const signal = AbortSignal.timeout(60_000);
-/** Nothing of the machine is real but its file systems. */
+/** A simulated machine with real file systems. */
 const os = Object.assign(new SimulatedOs(folder), { volumes: new LinuxVolumes() });
 const said: string[] = [];
 /** Aborts with the first warning. */
@@ -55,7 +55,7 @@ const check = async (options: Choice = {}) => {
 };
 const saw: Record<string, unknown> = {};
 
-/** Starts a program with its folder in `cwd`, and waits until it runs there. */
+/** Starts a program with the working directory `cwd`, and waits until it runs. */
 async function sitting(cwd: string, ...command: [string, ...string[]]): Promise<Deno.ChildProcess> {
   const [program, ...args] = command;
   const child = new Deno.Command(program, { args, cwd, stdin: "null", stdout: "piped" }).spawn();
@@ -77,8 +77,8 @@ await activate();
 saw.mounted = await isMounted() && await check();
 await Deno.writeTextFile(join(OPTIONS.path, "file"), "text");
 
-// A process that sits in it, one that only has a library of it in its memory, and one that has its own file system at
-// the same path in another namespace.
+// Three processes: one has its working directory in the file system, one has only mapped a library from it, and one has
+// its own file system at the same path in another namespace.
 const maps = await Deno.readTextFile("/proc/self/maps");
 const libc = /\S+\/libc\.so\.6$/m.exec(maps)![0];
 await Deno.copyFile(libc, join(OPTIONS.path, "libc.so.6"));
@@ -115,7 +115,7 @@ for (const [program, ...args] of (await resource.stopPlan!(context({}))).stop!) 
 }
 saw.goneBySwitch = !await isMounted();
 
-// It does not know the disk when it is armed, if the group brings that, and must free it from containers all the same.
+// If the group attaches the disk, the switch does not know it when it is armed, but must still free it from containers.
 const brought = join(folder, "brought");
 await Deno.mkdir(brought);
 await os.exec(["mount", "-t", "tmpfs", "/dev/brought", brought], { signal });
@@ -124,7 +124,7 @@ await os.exec(os.volumes.unmountCommand(brought), { signal });
 saw.freedBySwitch = [await isMounted(brought), (await guarded.status).signal];
 await guarded.stdout.cancel();
 
-// A container keeps its copy of a mount. Nobody is meant while this process has the file system itself.
+// A container keeps its copy of a mount. No container is reported while this process has the file system mounted too.
 await activate();
 const { number } = (await os.volumes.mounts(signal)).findLast(({ path }) => path === OPTIONS.path)!;
 const container = await sitting("/", "unshare", "-m", "sh", "-c", "echo; exec sleep 60");
@@ -140,7 +140,7 @@ for (const command of os.volumes.endCopiesCommands({ name: "/dev/none", number }
 }
 await container.status;
 await container.stdout.cancel();
-// Anybody can give a file system a name that looks like the number of a disk.
+// Any user can give a file system a name that looks like a device number.
 const namesake = await sitting("/", "unshare", "-m", "sh", "-c", other.replace("other", "0:0"), OPTIONS.path);
 seen.spared = await os.volumes.copies({ name: "/dev/none", number: "0:0" }, signal);
 namesake.kill("SIGKILL");
@@ -148,14 +148,14 @@ await namesake.status;
 await namesake.stdout.cancel();
 saw.copies = seen;
 
-// A folder that is shown at another place is no disk of its own.
+// A bind mount is not a disk of its own.
 const bound = { device: "/usr", fsType: "none", mountOptions: ["bind"], path: join(folder, "bound") };
 await activate(bound);
 saw.bound = await check(bound);
 await deactivate(bound);
 saw.unbound = !await isMounted(bound.path);
 
-// A file system that hangs holds up nobody, and is taken down by force in the end.
+// A file system that hangs blocks nothing, and is unmounted by force in the end.
 const silent = { device: "hang", fsType: "fuse", path: join(folder, "silent") };
 const startedAt = performance.now();
 saw.silent = await check(silent);
@@ -164,7 +164,7 @@ await deactivate(silent, "emergency-stop", AbortSignal.timeout(500)).catch(() =>
 await deactivate(silent);
 saw.silentGone = !await isMounted(silent.path);
 
-// A process that asks this one can't even be killed. One process is left behind, not one for each check.
+// A process that accesses this one can't even be killed. One process is left behind, not one for each check.
 const mute = { device: "mute", fsType: "fuse", path: join(folder, "mute") };
 await Deno.mkdir(mute.path);
 const end = await mountMute(mute.path);
@@ -173,7 +173,7 @@ const asking = async () => {
   return Number(stdout);
 };
 saw.mute = [await check(mute), await asking(), await check(mute), await asking()];
-// A mount that was given up may still succeed, and nobody else may have the disk before that is certain.
+// An aborted mount may still succeed, so no other server may get the disk until its outcome is certain.
 const late = { device: join(mute.path, "disk"), path: join(folder, "late"), options: ["bind"] };
 const unsure = () => os.volumes.copies({ name: late.device, number: "none" }, signal);
 saw.late = [await os.volumes.mount(late, AbortSignal.timeout(500)).catch(() => "given up"), await unsure()];

@@ -1,18 +1,19 @@
 /**
- * A file system that takes every question and answers none, by the kernel's protocol for file systems outside the
- * kernel. A process that asks it something can't even be killed, as on a disk that has died: the kernel waits for the
- * answer.
+ * A FUSE file system that reads every request and answers none. A process that accesses it can't even be killed, as
+ * with a dead disk, because the kernel waits for the reply.
  *
  * @module
  */
 const REQUEST_BYTES = 1 << 20;
 const [INIT, O_RDWR] = [26, 2];
-/** The version of the protocol that the answer to INIT is for, and the sizes of that answer and of all heads. */
+/** The protocol version of the INIT reply, the size of that reply, and the size of a reply header. */
 const [MAJOR, MINOR, INIT_BYTES, HEAD_BYTES] = [7, 31, 64, 16];
 
 const text = (words: string) => new TextEncoder().encode(`${words}\0`);
 
-/** Mounts it at `path` (root). Returns a function that ends it, which frees those who wait. */
+/**
+ * Mounts it at `path`, which needs root. Returns a function that shuts it down and so unblocks all waiting processes.
+ */
 export async function mountMute(path: string): Promise<() => Promise<void>> {
   const libc = Deno.dlopen("libc.so.6", {
     open: { parameters: ["buffer", "i32"], result: "i32" },
@@ -38,7 +39,7 @@ export async function mountMute(path: string): Promise<() => Promise<void>> {
   answer.setUint32(HEAD_BYTES + 4, MINOR, true);
   answer.setUint32(HEAD_BYTES + 20, 4_096, true);
   write(fd, new Uint8Array(answer.buffer), BigInt(answer.byteLength));
-  // A question that was read is one that the kernel waits for.
+  // Once a request has been read, the kernel waits for its reply.
   const reading = (async () => {
     while (await read(fd, request, BigInt(REQUEST_BYTES)) > 0n);
   })();

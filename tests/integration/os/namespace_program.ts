@@ -1,4 +1,4 @@
-/** Run by `linux_namespace_test.ts` as the only process of a network namespace; prints what it saw. */
+/** Run by `linux_namespace_test.ts` as the only process of a network namespace. Prints its observations. */
 import { LinuxOs } from "../../../core/os/linux/mod.ts";
 
 const signal = AbortSignal.timeout(20_000);
@@ -21,7 +21,7 @@ for (const ip of ["10.99.7.20", "fd00:99::20"]) {
   for (let round = 0; round < 2; round++) await os.removeAddress(ip, signal);
   seen.push(await prefixOf(ip) === undefined ? "gone" : "left");
 }
-// The server's own address, by a wrong configuration.
+// The server's own address, as if it had been configured as a resource by mistake.
 await run("ip", "addr", "add", "10.99.7.30/24", "dev", "baton0");
 await os.removeAddress("10.99.7.30", signal);
 seen.push(await prefixOf("10.99.7.30") === 24 ? "kept" : "lost");

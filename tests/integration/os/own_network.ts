@@ -1,6 +1,9 @@
 import { exec } from "../../../core/os/exec.ts";
 
-/** Namespaces that end with their only process; their own `/run` and `/sys`, so that no name is left behind. */
+/**
+ * A command prefix for namespaces that end with their only process. They have their own `/run` and `/sys`, so that no
+ * name is left behind.
+ */
 export const ALONE = [
   "unshare",
   "-n",

@@ -6,14 +6,14 @@ import { Stopwatch } from "../../unit/stopwatch.ts";
 
 interface Machine {
   door: KernelDoor;
-  /** A program with this text, which is told the log as $0. */
+  /** Returns a program that runs this shell text, with the log's path as $0. */
   program(text: string): [string, ...string[]];
   /** The events, with times in milliseconds from the start. */
   log(): Promise<{ what: string; ms: number }[]>;
   triggered(): Promise<string>;
 }
 
-/** A machine that nothing ends; everything that would is written down. */
+/** Runs a test with a fake machine that records power actions instead of executing them. */
 async function withMachine(work: (machine: Machine) => Promise<void>, part = false) {
   const folder = await Deno.makeTempDir({ prefix: "baton-power-" });
   const startedMs = Date.now();
@@ -44,12 +44,12 @@ async function withMachine(work: (machine: Machine) => Promise<void>, part = fal
 }
 
 /**
- * The end of the machine, up to the kernel's own door; what comes after that is not waited for. Resolves with how long
- * it took, less what this machine was late, in milliseconds.
+ * Runs a shutdown up to its last method, the kernel's SysRq trigger, and does not wait after that. Resolves with the
+ * milliseconds that it took, excluding stalls of this machine.
  */
 async function upToTheDoor(steps: PowerStep[], withinMs: number, opened: () => Promise<boolean>): Promise<number> {
   const watch = new Stopwatch();
-  // On a real machine nothing would come after it.
+  // On a real machine nothing would run after this step.
   const last = steps.at(-1)!;
   let ended = () => {};
   const over = new Promise<void>((resolve) => ended = resolve);
@@ -67,27 +67,27 @@ async function upToTheDoor(steps: PowerStep[], withinMs: number, opened: () => P
   return watch.ownMs;
 }
 
-Deno.test("power: ways that say that they are done, hang or fail are followed by the next, and the kernel is the last", () =>
+Deno.test("power: a method that claims success, hangs or fails is followed by the next, and the kernel comes last", () =>
   withMachine(async ({ door, program, log, triggered }) => {
     const lines = [program("true"), program("sleep 30"), program("false")];
-    // On a machine with much else to do a program has hardly begun within a few hundred milliseconds.
+    // On a busy machine a program can take a few hundred milliseconds to start.
     const ms = await upToTheDoor(linuxPower("shutdown", lines, door), 3_000, async () => await triggered() === "o");
     const said = await log();
     assert.deepEqual(said.map(({ what }) => what), ["true", "sleep 30", "false"]);
-    // Thirds of the time; the one that fails leaves nothing of its own.
+    // Each method gets a third of the time, but one that fails is not waited for.
     const gaps = [said[1]!.ms - said[0]!.ms, said[2]!.ms - said[1]!.ms];
     for (const gap of gaps) assert.ok(gap > 500 && gap < 2_000, `${gap} ms`);
     assert.ok(ms < 2_900, `${ms} ms`);
   }));
 
-Deno.test("power: where no program of it exists the kernel is asked at once", () =>
+Deno.test("power: if none of the programs exists, the kernel is triggered at once", () =>
   withMachine(async ({ door, triggered }) => {
     const lines = [["/nowhere/systemctl"], ["/nowhere/poweroff", "-f"]] as [string, ...string[]][];
     const ms = await upToTheDoor(linuxPower("reboot", lines, door), 10_000, async () => await triggered() === "b");
     assert.ok(ms < 4_000, `${ms} ms`);
   }));
 
-Deno.test("power: a part of a machine never ends the machine", () =>
+Deno.test("power: an agent in a container never shuts down the host through the kernel", () =>
   withMachine(async ({ door, program, triggered }) => {
     await assert.rejects(
       endMachine("shutdown", linuxPower("shutdown", [program("false")], door), 50),
@@ -96,14 +96,14 @@ Deno.test("power: a part of a machine never ends the machine", () =>
     assert.equal(await triggered(), "");
   }, true));
 
-Deno.test("power: a kernel without that door is named among the failures", () =>
+Deno.test("power: a kernel without the SysRq trigger is listed among the failures", () =>
   withMachine(async ({ door }) => {
     await Deno.remove(door.trigger);
     await assert.rejects(endMachine("reboot", linuxPower("reboot", [], door), 50), /reboot .*trigger: .*No such file/s);
     await assert.rejects(Deno.stat(door.trigger), "it was not made either");
   }));
 
-Deno.test("power: a way that ignores its end is not waited for", async () => {
+Deno.test("power: a method that ignores its abort is not waited for", async () => {
   let told = false;
   const deaf: PowerStep = {
     name: "deaf",

@@ -82,7 +82,7 @@ Deno.test(boots, { ignore: lacks(boots, "PowerShell", hasShell) }, async () => {
     const program = `#!/bin/sh\necho "$@" >>${folder}/did; cp cluster.yaml ${folder}
 [ "$1" != check ] || { echo 'error: no route' >&2; exit ${status}; }\n`;
     await Deno.writeTextFile(`${folder}/baton`, program, { mode: 0o755 });
-    // Stand-ins for what only Windows and AWS have.
+    // Stubs for the commands that only Windows and AWS have.
     const played = `$env:SystemRoot = $env:ProgramData = '${folder}'
 function Install-WindowsFeature { while (${hangs ? `-not (Test-Path ${folder}/go)` : "$false"}) { Start-Sleep 1 } }
 function New-NetFirewallRule {}

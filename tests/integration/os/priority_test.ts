@@ -17,7 +17,7 @@ const mayGoAhead = (() => {
 })();
 
 Deno.test({
-  name: "priority: all threads of the agent go ahead, what it starts for a group does not",
+  name: "priority: all threads of the agent have a raised priority, but a group's programs do not",
   ignore: Deno.build.os !== "linux",
   async fn() {
     const args = ["run", "-A", "-q", AGENT, "threads"];
@@ -29,10 +29,10 @@ Deno.test({
 });
 
 Deno.test({
-  name: "priority: the sessions of agent and switch go ahead too, but not one that the agent only shares",
+  name: "priority: the sessions of agent and switch are raised too, but not one that the agent only shares",
   ignore: !mayGoAhead || !existsSync("/proc/self/autogroup"),
   async fn() {
-    // The shell leads a session, and the agent either takes its place or runs in it.
+    // The shell leads a session, and the agent either replaces it (exec) or runs as its child.
     for (const [line, agent] of [['exec "$@"', true], ['"$@"; :', false]] as const) {
       const args = ["-c", line, "sh", Deno.execPath(), "run", "-A", "-q", AGENT];
       const { stdout } = await new Deno.Command("sh", { args, stdout: "piped", detached: true }).spawn().output();

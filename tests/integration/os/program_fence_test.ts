@@ -1,4 +1,4 @@
-/** The pause of a resource that is made of programs, on real cgroups. */
+/** Pausing a script resource's processes, on real cgroups. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -14,7 +14,7 @@ import { endOf, supervisorOf } from "./supervised.ts";
 
 const signal = new AbortController().signal;
 const ignore = lacks("pausing programs", "root and cgroups of version 2", whyNoProgramFence(":a:") === undefined);
-/** It acts as soon as it may run and finds the file `go`. */
+/** A daemon that creates the file `acted` as soon as it is running and sees the file `go`. */
 const DAEMON = '(until [ -e "$0/go" ]; do :; done; : >"$0/acted"; exec sleep 600) >/dev/null 2>&1 &';
 
 function withPaused(name: string, work) {

@@ -6,7 +6,7 @@ import type { Fault } from "../../../core/base/fault.ts";
 import { lacks, succeeds } from "../../needs.ts";
 
 const signal = new AbortController().signal;
-/** Takes a write lease (F_SETLEASE) on a file: until its input ends, the kernel lets nobody else open the file. */
+/** Takes a write lease (F_SETLEASE) on a file. Until its input ends, the kernel blocks other opens of the file. */
 const HOLD =
   `$SIG{IO} = "IGNORE"; $| = 1; open(F, "<", $ARGV[0]) && fcntl(F, 1024, 1) or die $!; print "held"; alarm 20;
   <STDIN>`;
@@ -39,7 +39,7 @@ Deno.test(HANGS, {
     }
   }));
 
-Deno.test("a program is killed also before it leads its process group", async () => {
+Deno.test("a program is killed even before it leads its process group", async () => {
   for (let tries = 0; tries < 20; tries++) {
     const { child, kill } = startInSession(["sleep", "20"], { env: { PATH: "/usr/bin:/bin" } });
     kill();

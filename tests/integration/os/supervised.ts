@@ -1,4 +1,4 @@
-/** Dead man's switches with and without a supervisor. */
+/** Helpers for dead man's switches with and without their supervisor, the process that runs their stop commands. */
 import { readlinkSync } from "node:fs";
 import type { SwitchProgram } from "../../../core/os/dead_mans_switch.ts";
 import { eventually } from "../../unit/agent/helpers.ts";

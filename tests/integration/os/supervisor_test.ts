@@ -10,11 +10,11 @@ import { stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
-/** No claim about how long anything takes. */
+/** A deadline that no test reaches. */
 const NEVER_MS = 600_000;
 const runs = (pid: number) => existsSync(`/proc/${pid}/fd/0`);
 
-/** `arm` takes shell texts, which run in one folder. A power action is logged there too. */
+/** `arm` takes shell commands, which all run in one directory. A power action is logged there too. */
 function withSupervisor(work) {
   return inFolder(async (dir) => {
     const supervisor = new Supervisor(() => Promise.resolve(undefined));
@@ -52,7 +52,7 @@ Deno.test("one supervisor serves all switches, is out of the agent's reach, and 
 Deno.test("a switch has its supervisor even if the agent does nothing more after arming it", () =>
   withSupervisor(async ({ arm, log }) => {
     const armed = await arm("echo $PPID $(cat /proc/self/oom_score_adj) >>log");
-    // This blocks the loop, as an agent that hangs does.
+    // This blocks the event loop, like an agent that hangs.
     const told = `until readlink /proc/${armed.pid}/fd/6 | grep -q pipe; do sleep 0.02; done`;
     assert.equal(new Deno.Command("timeout", { args: ["30", "sh", "-c", told] }).outputSync().code, 0);
     const pid = await supervisorOf(armed.pid);
@@ -133,7 +133,7 @@ Deno.test("a supervisor that wakes up does not repeat the stop of its replacemen
     slow.alive(1);
     await eventually("the replacement's stop", async () => await log() !== "", 60_000);
     Deno.kill(pid, "SIGCONT");
-    // It reads its orders in sequence, so it has handled the first when the second is done.
+    // It reads its commands in sequence, so it has handled the first when the second is done.
     other.alive(1);
     await endOf(other);
     await Deno.writeTextFile(join(dir, "go"), "");

@@ -18,7 +18,10 @@ const signal = new AbortController().signal;
 const ignore = lacks("fencing by a switch", "root and cgroups of version 2", cgroupOf(":a:") !== undefined);
 
 for (const shell of ["/bin/bash", "/bin/sh"] as const) {
-  /** Lets a hurried switch fire. Returns whether it has taken its last resort. `network` sets up its own namespace. */
+  /**
+   * Fires a switch in hurried mode (its stop time is already running). Returns whether it took its last resort, a power
+   * action. `network` sets up its network namespace.
+   */
   const fire = async (dir: string, resource: SwitchResource, withinMs: number, network = "true") => {
     const lastResort = { action: "shutdown", ways: [["touch", join(dir, "power")]], withinMs: 10 } as const;
     const program = alone(
@@ -35,7 +38,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   };
 
   Deno.test(
-    `${shell}: a frozen service is barred and killed, and never runs again`,
+    `${shell}: a paused service is barred from restarting and killed, and never runs again`,
     { ignore },
     () =>
       inFolder(async (dir) => {
@@ -59,7 +62,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const) {
   );
 
   Deno.test(
-    `${shell}: an empty fence file fences; a missing one, or a bar that fails, does not`,
+    `${shell}: an empty fence file fences; a missing one, or a failure to bar restarts, does not`,
     { ignore },
     async () => {
       for (const text of ["", undefined, "bar /dev/null/bar\n"]) {

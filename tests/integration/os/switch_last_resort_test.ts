@@ -1,4 +1,4 @@
-/** The deadline of a dead man's switch, and what it does when its group is not down by then. */
+/** The deadline of a dead man's switch, and its last resort (a power action) if the group is not down by then. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -14,12 +14,15 @@ import { lacks } from "../../needs.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { stops } from "./plan.ts";
 
-/** No claim about how long anything takes. In milliseconds. */
+/** A deadline that no test reaches. */
 const NEVER_MS = 600_000;
 const signal = new AbortController().signal;
 const within = (ms: number) => LINES.by(uptimeMs() + ms);
 
-/** Plays an agent that says some lines and dies. The commands are shell texts that run in a folder of their own. */
+/**
+ * Simulates an agent that sends some lines to its switch and dies. The commands are shell texts that run in their own
+ * directory.
+ */
 function afterDeath(shell, { stop, lines = () => "", ways = ["echo power >>log"], withinMs, ...more }, work) {
   return inFolder(async (dir) => {
     const command = (text: string) => ["sh", "-c", `cd "$0"; ${text}`, dir] as const;
@@ -60,7 +63,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       ...{ sharesMs: 1_000, poolMs: NEVER_MS, stopTimeMs: 200 },
     }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
 
-  Deno.test(`${shell}: a stop that hangs does not hold up the last resort, whose ways follow each other`, () =>
+  Deno.test(`${shell}: a stop that hangs does not hold up the last resort, whose methods run in sequence`, () =>
     afterDeath(shell, {
       stop: ["until [ -e off ] || [ ! -e pid ]; do sleep 0.05; done; exit 1"],
       lines: () => within(100),
@@ -71,7 +74,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       assert.notEqual(await read("pid"), "down");
     }));
 
-  Deno.test(`${shell}: the last way is not cut off on a machine that is too slow for its share`, () =>
+  Deno.test(`${shell}: the last power method is not cut off on a machine that is too slow for its share of the time`, () =>
     afterDeath(shell, {
       stop: ["until [ -e off ] || [ ! -e pid ]; do sleep 0.05; done; exit 1"],
       lines: () => within(100),
@@ -79,7 +82,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       withinMs: 20,
     }, ({ read }) => eventually("the last resort", async () => await read("log") === "power\n", 30_000)));
 
-  Deno.test(`${shell}: no kill of what its stop commands have left ends the last resort`, () =>
+  Deno.test(`${shell}: killing what the stop commands have left does not kill the last resort`, () =>
     inFolder(async (dir) => {
       const [mark, stopped, power] = [`:${crypto.randomUUID()}:`, join(dir, "stopped"), join(dir, "power")];
       const stop = ["sh", "-c", 'sleep 600 & touch "$0"; sleep 0.1; exit 1', stopped] as const;
@@ -95,7 +98,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
         await eventually("the last resort", () => existsSync(power));
       } finally {
         await armed.disarm();
-        // A disarm waits only a second for its kill. This ends what the later stops have left, and outlasts that kill.
+        // A disarm waits only a second for its kill. This kills what the later stops have left, and outlasts that kill.
         await killMarked(mark, signal);
       }
     }));
@@ -106,7 +109,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
       assert.equal(await read("log"), "other\n");
     }));
 
-  Deno.test(`${shell}: a switch tries until its group is down, and leaves word of that`, () =>
+  Deno.test(`${shell}: a switch retries until its group is down, and records that`, () =>
     afterDeath(shell, {
       stop: ["echo stop >>log; [ $(wc -l <log) -eq 5 ]"],
       lines: () => within(NEVER_MS),
@@ -128,7 +131,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
     });
   });
 
-  Deno.test(`${shell}: a later deadline keeps the last resort off`, () => {
+  Deno.test(`${shell}: a later deadline postpones the last resort`, () => {
     let firstMs = Infinity;
     return afterDeath(shell, {
       stop: ["until [ -e go ]; do sleep 0.05; done"],
@@ -144,7 +147,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
     });
   });
 
-  Deno.test(`${shell}: a later deadline for another switch moves nothing`, () =>
+  Deno.test(`${shell}: a later deadline for another switch has no effect`, () =>
     afterDeath(shell, {
       stop: ["false"],
       lines: ({ later }) => (Deno.writeTextFileSync(later, `1 ${ticks(uptimeMs() + NEVER_MS)}`), within(800)),
@@ -168,7 +171,7 @@ for (const shell of ["/bin/bash", "/bin/sh"]) {
   });
 }
 
-Deno.test("a switch asks the kernel only if it has the network of the whole machine", () =>
+Deno.test("a switch uses the kernel's SysRq trigger only in the host's network namespace", () =>
   inFolder(async (dir) => {
     const [trigger, own, first, other] = ["trigger", "own", "first", "other"].map((name) => join(dir, name));
     for (const [link, to] of [[own, "net:[1]"], [first, "net:[1]"], [other, "net:[2]"]]) {

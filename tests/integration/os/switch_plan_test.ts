@@ -1,4 +1,4 @@
-/** One table of stop plans, carried out with real processes by the supervisor. */
+/** A table of the dead man's switch's stop plans, which its supervisor executes with real processes. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { type CommandLine, exec } from "../../../core/os/exec.ts";
@@ -22,7 +22,7 @@ interface Case {
   state?: { hurried?: true; fenced?: true; otherWays?: true; excused?: Set<number> };
   /** The deadline from now. With one, the switch has a last resort. */
   withinMs?: number;
-  /** Shell text that a member of `app` runs. */
+  /** Shell text that a process of the resource `app` runs. */
   member?: string;
   log: RegExp;
   ends: "down" | "up" | "power";
@@ -56,7 +56,7 @@ const CASES: Record<string, Case> = {
     log: /^kill-db db disk$/,
     ends: "down",
   },
-  "a group that may be frozen is killed first, even with lease left": {
+  "a group that may be paused is killed first, even with lease left": {
     resources: { db: SERVICE },
     plan: { poolMs: 60_000 },
     state: { hurried: true },
@@ -64,7 +64,7 @@ const CASES: Record<string, Case> = {
     log: /^kill-db db$/,
     ends: "down",
   },
-  "a fenced group that is long past its deadline costs no machine": {
+  "a fenced group that is long past its deadline causes no power action": {
     resources: { ip: { ...IP, stop: "false" }, db: SERVICE, disk: MIRROR },
     state: { hurried: true, fenced: true },
     withinMs: -30_000,
@@ -77,19 +77,19 @@ const CASES: Record<string, Case> = {
     log: /^kill-db db disk$/,
     ends: "down",
   },
-  "a routed address and exclusive storage cost no machine": {
+  "a routed address and exclusive storage cause no power action": {
     resources: { vip: { ...IP, fencedBy: "routed-address", stop: "false" }, disk: { ...MIRROR, stop: "false" } },
     ...SOON,
     log: /vip.* disk/,
     ends: "up",
   },
-  "a floating address that stays does": {
+  "a floating address that can't be removed causes a power action": {
     resources: { ip: { ...IP, stop: "false" } },
     ...SOON,
     log: /^ip ip/,
     ends: "power",
   },
-  "so does a failing script, and the reason has its last lines and no argument": {
+  "a failing script causes a power action, whose reason has its last lines and no argument": {
     resources: { db: SERVICE, app: { ...SCRIPT, stop: "seq 6 >&2; echo out; printf '$(x) held' >&2; exit 7" } },
     ...SOON,
     log: /^kill-db app app/,
@@ -139,13 +139,13 @@ const CASES: Record<string, Case> = {
     log: /^disk kill-disk disk$/,
     ends: "down",
   },
-  "without a last resort it gives up on a script, kills its members and cleans up the rest": {
+  "without a last resort it gives up on a script, kills its processes and cleans up the rest": {
     resources: { app: { ...SCRIPT, stop: "false" }, disk: MIRROR },
     member: "sleep 600",
     log: /^app app app disk$/,
     ends: "up",
   },
-  "with a stop time, members exit by themselves before the next stop": {
+  "with a stop time, processes exit by themselves before the next stop": {
     resources: { app: SCRIPT, next: {} },
     member: `${after("app")}; sleep 0.3; echo exited >>log`,
     plan: { poolMs: 60_000, stopTimeMs: 60_000, killsFirst: true },
@@ -153,14 +153,14 @@ const CASES: Record<string, Case> = {
     log: /^app exited next$/,
     ends: "down",
   },
-  "on a machine that is too slow for the shares it is late, but leaves nothing": {
+  "on a machine that is too slow for the time budget it is late, but leaves nothing": {
     resources: { ip: { ...IP, stop: "sleep 0.3" }, app: { ...SCRIPT, stop: "sleep 0.3; echo done >>log" } },
     member: "sleep 600",
     plan: { sharesMs: 1 },
     log: /done/,
     ends: "down",
   },
-  "a stop command gets its input, variables and folder as they are": {
+  "a stop command gets its input, variables and directory unchanged": {
     resources: {
       app: { stop: 'echo "$A $OLDPWD" >>log; cat >>log', cwd: "/usr", env: { A: "x y" }, input: "'a' $b\\\nc" },
     },

@@ -1,4 +1,6 @@
-/** When a dead man's switch releases its group, and when it must not. */
+/**
+ * When a dead man's switch releases its group, so that a standby can take over without waiting, and when it must not.
+ */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ownCommand, RELEASE_COMMAND } from "../../../core/base/own_command.ts";
@@ -14,7 +16,7 @@ import { inFolder } from "../../unit/agent/helpers.ts";
 import { planned, stops } from "./plan.ts";
 import { endOf, supervisorOf } from "./supervised.ts";
 
-/** No claim about how long anything takes. In milliseconds. */
+/** A deadline that no test reaches. */
 const PATIENCE_MS = 60_000;
 const [SETTLED, UNSETTLED] = [LINES.settle(true), LINES.settle(false)];
 
@@ -25,7 +27,7 @@ function planWith(log: string, more: Partial<SwitchPlan> = {}): SwitchPlan {
   return stops([["sh", "-c", 'echo stopped >>"$0"', log]], PATIENCE_MS, { release, ...more });
 }
 
-/** Plays an agent that says these lines and dies. Returns the log when the switch has ended. */
+/** Simulates an agent that sends these lines to its switch and dies. Returns the log when the switch has exited. */
 async function afterDeath(shell: GuardShell, lines: string, more: Partial<SwitchPlan> = {}): Promise<string[]> {
   let logged = "";
   await inFolder(async (folder) => {
@@ -66,7 +68,7 @@ for (const shell of ["/bin/bash", "/bin/sh"] as const satisfies readonly GuardSh
     }
   });
 
-  Deno.test(`${shell}: a switch that fires beside its agent says so, and releases nothing`, () =>
+  Deno.test(`${shell}: a switch that fires while its agent is alive reports that, and releases nothing`, () =>
     inFolder(async (folder) => {
       const log = join(folder, "log");
       const armed = await startDeadMansSwitch(posixGuard(planWith(log), shell));
@@ -93,7 +95,7 @@ Deno.test("a new release replaces the old one", () =>
     armed.reseal(input);
     await supervisorOf(armed.pid);
     await armed.settle(true);
-    // As at the death of the agent.
+    // The pipe closes, as when the agent dies.
     await armed.pipe.close();
     await endOf(armed);
     assert.equal(await Deno.readTextFile(log), `stopped\n${input}`);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { joinSystemd } from "../../../core/os/linux/systemd.ts";
 
-Deno.test("systemd hears that the agent is ready, and again and again that it lives", {
+Deno.test("systemd is notified that the agent is ready, and gets regular keep-alives", {
   ignore: Deno.build.os !== "linux",
 }, async () => {
   assert.equal(joinSystemd({}), undefined);

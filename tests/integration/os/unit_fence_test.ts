@@ -1,4 +1,7 @@
-/** The fence on real cgroups and processes. What needs systemd is in `tests/systemd/service_fence_test.ts`. */
+/**
+ * Pausing and killing a systemd unit's processes, on real cgroups. Tests that need systemd itself are in
+ * `tests/systemd/service_fence_test.ts`.
+ */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import * as freezer from "../../../core/os/linux/freezer.ts";
@@ -97,7 +100,7 @@ test("paused processes resume in their own cgroups, whenever the hold is aborted
   assert.equal(await unit.answer(), "commit");
 });
 
-test("a thaw by another program ends the pause, and a pending request is never answered", async (unit) => {
+test("another program that unfreezes the cgroup ends the pause, and a pending request is never answered", async (unit) => {
   unit.fence.freeze();
   const held = unit.fence.hold(unit.signal);
   await unit.secured();
@@ -127,14 +130,14 @@ test("a new process ends the pause, and one that follows the kill is killed too"
   assert.equal((await spawn().status).signal, "SIGKILL");
 });
 
-test("frozen processes can be killed without cgroup.kill", async ({ cgroup, fence, main, signal }) => {
+test("paused processes can be killed without cgroup.kill", async ({ cgroup, fence, main, signal }) => {
   fence.freeze();
   await freezer.secure(cgroup, signal);
   freezer.killEach(cgroup);
   assert.equal((await main.status).signal, "SIGKILL");
 });
 
-test("the switch's file names the bar and the cgroup, and nothing is barred after the stop", async (unit) => {
+test("the switch's fence file names the restart bar and the cgroup, and restarts are allowed again after the stop", async (unit) => {
   const { fence, family } = unit;
   assert.equal(await Deno.readTextFile(fence.file), `bar ${unit.bar}\ncgroup ${unit.cgroup}\n`);
   assert.deepEqual(killFenced(family), []);

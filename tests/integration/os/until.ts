@@ -1,9 +1,9 @@
 import { watchPrograms } from "../../../core/os/programs.ts";
 
-/** No claim about how long something takes: this machine may have much else to do. In milliseconds. */
+/** Generous, because the machine may be busy. */
 const PATIENCE_MS = 60_000;
 
-/** Asks again every 10 ms until the answer is not undefined; fails when that takes too long. */
+/** Polls every 10 ms until the result is not undefined. Fails after a timeout. */
 export async function until<T>(ask: () => Promise<T | undefined>): Promise<T> {
   for (const startedMs = performance.now(); performance.now() - startedMs < PATIENCE_MS;) {
     const answer = await ask();
@@ -13,7 +13,7 @@ export async function until<T>(ask: () => Promise<T | undefined>): Promise<T> {
   throw new Error(`it did not happen within ${PATIENCE_MS} ms`);
 }
 
-/** Resolves when no program of this process is in flight: who has given one up no longer waits for its end. */
+/** Resolves when all programs of this process have exited. Callers that abort a program do not wait for that. */
 export async function programsEnded(): Promise<void> {
   const running = new Set<number>();
   const off = watchPrograms({ begun: (pid) => running.add(pid), ended: (pid) => running.delete(pid) });

@@ -1,4 +1,4 @@
-/** The texts for volumes in a real PowerShell. Linux has no storage module, so functions stand in for its commands. */
+/** Runs the volume scripts in a real PowerShell. Linux has no Storage module, so functions stub its commands. */
 import assert from "node:assert/strict";
 import { PowerShell } from "../../../core/os/windows/volume_scripts.ts";
 import { WindowsVolumes } from "../../../core/os/windows/volumes.ts";
@@ -64,7 +64,7 @@ Deno.test(name, { ignore: lacks(name, "PowerShell", await succeeds("pwsh", "-Ver
     ran.length = 0;
     for (const device of ["vol-0a", "LABEL=x", "DISK=WinDRBD1"]) await volumes.online(device, signal);
     await shell.run("$global:bare = $true", {}, signal);
-    // Somebody has set it online for good.
+    // An administrator has set the disk online permanently.
     await volumes.online("DISK=WinDRBD1", signal);
     await volumes.offline("DISK=WinDRBD1", signal);
     await volumes.offline("vol-0a", signal);

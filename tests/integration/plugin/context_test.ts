@@ -8,7 +8,7 @@ import { untilClosed } from "../../until_closed.ts";
 
 const never = new AbortController().signal;
 
-Deno.test("tcp.connect: milliseconds, a certain fault when refused, an uncertain one when it could not try", async () => {
+Deno.test("tcp.connect: returns the duration, a certain fault when refused, and an uncertain one when it could not try", async () => {
   await using bench = await createBench();
   const { tcp } = bench.context({});
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -26,7 +26,7 @@ Deno.test("tcp.connect: milliseconds, a certain fault when refused, an uncertain
   );
 });
 
-Deno.test("tcp.connect: the call's own signal counts besides the one that is passed", async () => {
+Deno.test("tcp.connect: the context's signal applies in addition to the one that is passed", async () => {
   await using bench = await createBench();
   const reason = new DOMException("the agent stops", "AbortError");
   const { tcp, exec } = bench.context({}, { signal: AbortSignal.abort(reason) });
@@ -34,7 +34,7 @@ Deno.test("tcp.connect: the call's own signal counts besides the one that is pas
   await assert.rejects(exec(["true"], { signal: never }), (error) => error === reason);
 });
 
-Deno.test("the contexts of activation and deactivation add why and since when", async () => {
+Deno.test("the contexts of activation and deactivation add the reason and the epoch", async () => {
   await using bench = await createBench();
   const context = bench.context({ a: 1 });
   const { reason, epoch, options, group, server } = activateContext(context, "move", 9);
@@ -56,7 +56,7 @@ Deno.test("withDeadline aborts the work at its time and leaves no timer behind",
   assert.equal(await withDeadline(never, 10_000, () => Promise.resolve(7)), 7);
 });
 
-Deno.test("a pause that is called off rejects with the reason, also when that was before it began", async () => {
+Deno.test("an aborted delay rejects with the abort reason, even if it was aborted before it began", async () => {
   const stop = new AbortController();
   const begun = pause(10_000, stop.signal);
   stop.abort("gone");

@@ -34,7 +34,7 @@ Deno.test("http: method, headers and body go out; status, headers and text come 
   );
 });
 
-Deno.test("http: a redirect is an answer, and no more than 64 KiB of a body are kept", async () => {
+Deno.test("http: a redirect is returned, not followed, and at most 64 KiB of a body are kept", async () => {
   await using bench = await createBench();
   const { http } = bench.context({});
   const handler: Handler = ({ url }) =>
@@ -49,7 +49,7 @@ Deno.test("http: a redirect is an answer, and no more than 64 KiB of a body are 
   });
 });
 
-Deno.test("http: nobody there is a certain fault, what could not be tried an uncertain one", async () => {
+Deno.test("http: a refused connection is a certain fault, and a request that could not be tried an uncertain one", async () => {
   await using bench = await createBench();
   const { http } = bench.context({});
   const port = freePort();
@@ -62,7 +62,7 @@ Deno.test("http: nobody there is a certain fault, what could not be tried an unc
   assert.equal((await fault("http://no-such-name.invalid/")).uncertain, true);
 });
 
-Deno.test("http: it ends when the call's signal aborts, also while the body comes", async () => {
+Deno.test("http: a request ends when the call's signal aborts, even while the body is read", async () => {
   await using bench = await createBench();
   const { promise: late, resolve } = Promise.withResolvers<void>();
   await serving(() => late.then(() => new Response("late")), async (url) => {
@@ -74,9 +74,7 @@ Deno.test("http: it ends when the call's signal aborts, also while the body come
   });
 });
 
-/**
- * A name server that answers every question for an A record with 192.0.2.7, and says that `gone.test` does not exist.
- */
+/** Starts a name server that answers every A query with 192.0.2.7, except that `gone.test` does not exist. */
 async function nameServer(): Promise<{ address: string; close(): Promise<void> }> {
   const socket = createSocket("udp4");
   socket.on("message", (question, from) => {
@@ -97,7 +95,7 @@ async function nameServer(): Promise<{ address: string; close(): Promise<void> }
   };
 }
 
-Deno.test("dns: records of a name; none is an empty list; nobody to ask is an uncertain fault", async () => {
+Deno.test("dns: returns a name's records, an empty list if it has none, and an uncertain fault without a name server", async () => {
   await using bench = await createBench();
   const server = await nameServer();
   try {
@@ -113,7 +111,7 @@ Deno.test("dns: records of a name; none is an empty list; nobody to ask is an un
   }
 });
 
-Deno.test("files: what is there, what is not, and what is not a regular file", async () => {
+Deno.test("files: an existing file, a missing one, and one that is not a regular file", async () => {
   await using bench = await createBench();
   const { files } = bench.context({});
   const path = join(bench.folder, "a.txt");
@@ -133,7 +131,7 @@ Deno.test("files: what is there, what is not, and what is not a regular file", a
   assert.deepEqual(left, []);
 });
 
-Deno.test("state: what JSON can hold comes back as it was, from memory and from the disk", async () => {
+Deno.test("state: JSON values survive a round trip, in memory and on disk", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-state-" });
   try {
     await fc.assert(

@@ -14,13 +14,13 @@ Deno.test("tcp: a connection that succeeds in the moment of its deadline is clos
       const soon = (turns: number) => turns === 0 ? resolve(abort()) : void setImmediate(() => soon(turns - 1));
       setTimeout(() => soon(round % 4), 0);
     });
-    // This process stands still, as on a busy machine.
+    // Stall this process, as on a busy machine.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
     await Promise.all([connecting, aborted]);
   }
 });
 
-Deno.test("tcp: a lost route is certain, in whatever language Windows says it", () => {
+Deno.test("tcp: a lost route is a certain fault, whatever the language of Windows' message", () => {
   const fault = connectFault("db:5432", false, 1, new Error("Der Host ist nicht erreichbar. (os error 10065)"));
   assert.deepEqual([fault.symptom, fault.uncertain], ["unreachable", false]);
 });

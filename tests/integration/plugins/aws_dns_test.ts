@@ -29,7 +29,7 @@ const say = (one: SandboxBench, value: string) =>
   void sandboxZone(one).records.splice(0, 9, { name: NAME, type: "A", ttl: 60, values: [value] });
 const sandboxZone = ({ sandbox }: SandboxBench) => sandbox.zones[0]!;
 
-/** Parsed, as the agent hands them over. */
+/** Parses options as the agent does. */
 function parsed(options: Record<string, unknown>, specs = resource.options) {
   const { values, problems } = parseOptions(specs, options, { baseDir: "/etc" });
   assert.deepEqual(problems, []);
@@ -68,7 +68,7 @@ monitorSuite("aws-dns on the sandbox", monitor, async () => {
   };
 });
 
-Deno.test("aws-dns takes the record over, waits until it is everywhere, and asks nothing twice", async () => {
+Deno.test("aws-dns takes the record over, waits until it has propagated, and repeats no call", async () => {
   await using one = await bench(THEIRS);
   await activate(one);
   assert.deepEqual(recordOf(one), { name: NAME, type: "A", ttl: 60, values: [OURS] });
@@ -81,7 +81,7 @@ Deno.test("aws-dns takes the record over, waits until it is everywhere, and asks
   assert.equal(one.sandbox.calls.list({ action: "GetChange" }).length, 0);
 });
 
-Deno.test("aws-dns goes on when not all name servers have the record in time, and a throttled question is no failure", async () => {
+Deno.test("aws-dns continues if the record does not propagate in time, and a throttled poll is no failure", async () => {
   await using one = await createSandboxBench(vipTopology(), { zones: [zone()], zoneSyncMs: 60_000 });
   await activate(one, { ...OPTIONS, sync: "400ms" });
   assert.equal(recordOf(one)?.values[0], OURS);
@@ -91,7 +91,7 @@ Deno.test("aws-dns goes on when not all name servers have the record in time, an
   );
 });
 
-Deno.test("aws-dns: errors inside Route 53 cost a moment and no activation, and a change whose answer is lost is made once", async () => {
+Deno.test("aws-dns: internal Route 53 errors only delay an activation, and a change whose response is lost is made once", async () => {
   await using one = await bench(THEIRS);
   const action = "ChangeResourceRecordSets";
   one.sandbox.faults.add({ kind: "error", code: "InternalError", status: 500, action, count: 3 });
@@ -107,13 +107,13 @@ Deno.test("aws-dns: errors inside Route 53 cost a moment and no activation, and 
   assert.equal(recordOf(one)?.values[0], OURS);
   assert.equal(one.sandbox.calls.list({ action }).length, 1);
 
-  // More than one call repeats by itself.
+  // More errors than a single call retries by itself.
   one.sandbox.faults.add({ kind: "error", code: "InternalError", status: 500, action, count: 5 });
   await deactivate(one, "stop", { ...OPTIONS, delete: true });
   assert.equal(recordOf(one), undefined);
 });
 
-Deno.test("aws-dns takes away only its own record, and only when the group is stopped", async () => {
+Deno.test("aws-dns deletes only its own record, and only when the group is stopped", async () => {
   await using one = await bench();
   await activate(one);
   await deactivate(one, "stop");
@@ -130,7 +130,7 @@ Deno.test("aws-dns takes away only its own record, and only when the group is st
   assert.equal(recordOf(one), undefined);
 });
 
-Deno.test("aws-dns writes over no alias and no routing policy", async () => {
+Deno.test("aws-dns overwrites no alias and no routing policy", async () => {
   await using one = await bench();
   sandboxZone(one).records.push({ name: NAME, type: "A", values: [], alias: "lb.example.net." });
   for (const call of [() => activate(one), () => resource.prepare!(one.context(parsed(OPTIONS)) as never)]) {
@@ -139,7 +139,7 @@ Deno.test("aws-dns writes over no alias and no routing policy", async () => {
   assert.equal(one.sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 0);
 });
 
-Deno.test("aws-dns: a preflight accepts no record, or one of a server of the cluster, and doubts any other", async () => {
+Deno.test("aws-dns: preflight accepts a missing record or one that points to a cluster server, and warns of any other", async () => {
   await using one = await bench();
   const everywhere = new Map([["server1", parsed({ ...OPTIONS, value: THEIRS })], ["server2", parsed(OPTIONS)]]);
   const look = async () => {
@@ -167,7 +167,7 @@ Deno.test("aws-dns: names and values are compared as DNS does, not as text", asy
   assert.equal(one.sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 0);
 });
 
-Deno.test("aws-dns: options that make no record are refused", () => {
+Deno.test("aws-dns: options that make no valid record are refused", () => {
   const problems = (options: Record<string, unknown>) => resource.validate?.(parsed({ ...OPTIONS, ...options })) ?? [];
   assert.deepEqual(problems({}), []);
   assert.match(problems({ value: "fd00::20" })[0]!, /must be an IPv4 address/);
@@ -188,7 +188,7 @@ Deno.test("aws-dns: another TTL is a warning; a missing record an error", async 
   assert.match(missing.message, /is missing, but should be 10\.0\.120\.100/);
 });
 
-/** A name server on a port of its own that answers every question with one address, or that there is no such name. */
+/** Starts a name server on a free port that answers every query with one address, or with NXDOMAIN. */
 async function nameServer(address: string | null): Promise<{ port: number; close: () => Promise<void> }> {
   const socket = createSocket("udp4");
   socket.on("message", (question, from) => {
@@ -240,7 +240,7 @@ for (
   });
 }
 
-Deno.test("aws-dns: who looks at a record may read, who moves it may change it too, and both in that zone only", () => {
+Deno.test("aws-dns: the monitor needs read permission and the resource write permission too, both in that zone only", () => {
   const of = (asked: readonly { action: string; resources?: readonly string[] }[] | undefined) =>
     asked?.map(({ action, resources }) => [action, resources?.some((one) => one.endsWith(`hostedzone/${ZONE}`))]);
   const reading = ["route53:ListResourceRecordSets", true];

@@ -6,7 +6,7 @@ import type { SandboxBench } from "../../conformance/sandbox_bench.ts";
 /** The ID of the volume. */
 export const DATA = "vol-0000000000000da7a";
 
-/** Two servers of one zone, and a volume there that the first one has. */
+/** Two servers in one zone, and a volume there that is attached to the first. */
 export function oneZone(): Topology {
   const { region, servers } = vipTopology({ servers: ["server1", "elsewhere", "server2"] });
   const attachment = { instanceId: servers[0]!.instanceId, device: "/dev/sdf", state: "attached" as const, doneAt: 0 };

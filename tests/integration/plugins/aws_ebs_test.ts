@@ -39,7 +39,7 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   await using bench = await createSandboxBench(oneZone());
   const volume = volumeOf(bench);
   volume.mounted = true;
-  // The time is up when it has looked twice since it asked, so it has seen the answer however slow this machine is.
+  // Time out after two polls since the detach request, so that the plugin has seen its result on any machine.
   const time = new AbortController();
   const looking = setInterval(() => {
     const actions = bench.sandbox.calls.list().map(({ action }) => action);
@@ -57,7 +57,7 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   });
   const sent = bench.sandbox.calls.list({ action: "DetachVolume" });
   assert.ok(sent.length > 0 && sent.every(({ params }) => params.Force === undefined));
-  // The fence has stopped that server: nobody uses the volume any more, and the plain request succeeds.
+  // The fence has stopped that server, so the volume is unused and the ordinary detach succeeds.
   bench.sandbox.region.instances.find(({ id }) => id === volume.attachment!.instanceId)!.state = "stopped";
   await resource.activate(activateContext(onSandbox(bench), "failover", 3, "server1"));
   assert.equal(volumeOf(bench).attachment?.instanceId, instanceOf(bench, bench.eni));
@@ -103,7 +103,7 @@ Deno.test("aws-ebs does not detach a volume under a mounted file system", async 
     await assert.rejects(stop(reason), /vol-\w+ is still mounted at \/srv\/data/);
   }
   await bench.os.volumes.unmount("/srv/data", never);
-  // It is in no table any more, but not all is written yet.
+  // It is gone from the mount table, but not everything has been written yet.
   const { volumes } = bench.os;
   const copies = volumes.copies.bind(volumes);
   volumes.copies = () => Promise.resolve(["the kernel"]);
@@ -139,7 +139,7 @@ Deno.test("aws-ebs changes nothing without a lease", async () => {
   }
 });
 
-Deno.test("aws-ebs: the preflight tests every permission without a change, and finds a stranger who has the volume", async () => {
+Deno.test("aws-ebs: preflight tests every permission without a change, and finds a foreign instance that has the volume", async () => {
   await using bench = await createSandboxBench(oneZone(), {
     allow: { server2: ["ec2:Describe*", "ec2:AttachVolume"] },
   });
@@ -162,7 +162,7 @@ Deno.test("aws-ebs: the preflight tests every permission without a change, and f
   }
 });
 
-Deno.test("aws-ebs needs rights only for its volume and the instances of its servers", () => {
+Deno.test("aws-ebs needs permissions only for its volume and the instances of its servers", () => {
   const { volume, instance } = OPTIONS;
   const place = "arn:{partition}:ec2:{region}:{account}:";
   const changes = (snapshot: "never" | "failover") =>
@@ -177,7 +177,7 @@ Deno.test("aws-ebs needs rights only for its volume and the instances of its ser
   assert.deepEqual(changes("failover"), [...moves, snapshot]);
 });
 
-Deno.test("aws-ebs ends at once if it may not take the volume from the other server", async () => {
+Deno.test("aws-ebs fails at once if it is not permitted to take the volume from the other server", async () => {
   await using bench = await createSandboxBench(oneZone());
   const context = onSandbox(bench);
   const ec2 = await context.ec2();
@@ -187,7 +187,7 @@ Deno.test("aws-ebs ends at once if it may not take the volume from the other ser
   await assert.rejects(resource.activate(activateContext(refused, "failover", 2, "server1")), refusal);
 });
 
-Deno.test("aws-ebs asks KMS about the key, and detaches nothing that it could not attach", async () => {
+Deno.test("aws-ebs checks its KMS key, and detaches nothing that it could not attach", async () => {
   await using bench = await createSandboxBench(oneZone());
   volumeOf(bench).key = "arn:aws:kms:ap-northeast-1:123456789012:key/1234abcd";
   const key = { KeyState: "Enabled", KeyManager: "CUSTOMER" };
@@ -222,7 +222,7 @@ Deno.test("aws-ebs asks KMS about the key, and detaches nothing that it could no
   assert.deepEqual(bench.sandbox.calls.list({ action: "DetachVolume" }), []);
 });
 
-Deno.test("aws-ebs ends a pause when somebody asks for the volume, or EC2 can't tell", async () => {
+Deno.test("aws-ebs ends a pause when another server requests the volume, or EC2 can't report its state", async () => {
   await using bench = await createSandboxBench(oneZone());
   const context = onSandbox(bench);
   const { volume: volumeId, instance: instanceId } = context.options;

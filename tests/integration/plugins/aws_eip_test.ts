@@ -49,7 +49,7 @@ Deno.test("aws-eip removes the association it remembers when EC2 can't be read",
   assert.equal(bench.ec2.eips.get(EIP)?.eniId, undefined);
 });
 
-Deno.test("aws-eip confirms by a read, and lets a throttled read pass", async () => {
+Deno.test("aws-eip confirms by a read, and tolerates a throttled read", async () => {
   await using bench = await createBench();
   const elasticIp = bench.ec2.elasticIp.bind(bench.ec2);
   let reads = 0;
@@ -69,7 +69,7 @@ Deno.test("aws-eip names an allocation id that does not exist", async () => {
   await assert.rejects(awsEip.activate(activateContext(context, "start", 1)), /eipalloc-x/);
 });
 
-Deno.test("aws-eip stands for the private address that is named, and its monitor sees another one", async () => {
+Deno.test("aws-eip associates with the configured private address, and its monitor detects another one", async () => {
   await using bench = await createBench();
   const options = { ...OPTIONS, privateIp: "10.0.0.50" };
   await bench.ec2.associateAddress({ allocationId: EIP, eniId: ENI }, { signal });
@@ -84,7 +84,7 @@ Deno.test("aws-eip stands for the private address that is named, and its monitor
   assert.equal((await monitor.check(bench.context(options))).status, "normal");
 });
 
-Deno.test("aws-eip says in the log that the address is off, or that it was not there", async () => {
+Deno.test("aws-eip logs that the address was disassociated, or that it was not associated", async () => {
   await using bench = await createBench();
   await activate(bench);
   const said: string[] = [];

@@ -32,7 +32,7 @@ monitorSuite("aws-instance-event on the sandbox", monitor, async () => {
   };
 });
 
-Deno.test("aws-instance-event: an end that is near is an error, and a far one a warning", async () => {
+Deno.test("aws-instance-event: an imminent shutdown is an error, and a distant one a warning", async () => {
   await using bench = await createSandboxBench(vipTopology());
   const cases: [notices: Record<string, string>, status: string, message: RegExp, rebalance?: string][] = [
     [{ ...scheduled(), ...scaling("InService") }, "normal", /no interruption or maintenance/],

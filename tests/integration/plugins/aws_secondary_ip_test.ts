@@ -100,7 +100,7 @@ Deno.test("aws-secondary-ip takes the address from the other server, and leaves 
   }
 });
 
-Deno.test("aws-secondary-ip refuses an address of another subnet and the first of an interface, and has changed nothing", async () => {
+Deno.test("aws-secondary-ip refuses an address of another subnet and an interface's primary address, and changes nothing", async () => {
   await using bench = await createBench();
   for (const [ip, words] of [["10.0.1.50", /outside subnet-1/], ["10.0.0.10", /primary address of eni-a/]] as const) {
     for (const call of [() => activate(bench, ip), () => resource.prepare!(bench.context({ ip, eni: ENI }))]) {
@@ -116,7 +116,7 @@ Deno.test("aws-secondary-ip refuses an address of another subnet and the first o
   assert.ok(!bench.ec2.calls.includes("assignAddress"));
 });
 
-Deno.test("aws-secondary-ip takes the address off this machine first, whatever EC2 does, and a fence ends in its time", async () => {
+Deno.test("aws-secondary-ip removes the local address first, whatever EC2 does, and self-fencing ends in time", async () => {
   await using bench = await createBench();
   await activate(bench);
   bench.ec2.hanging.add("unassignAddress");
@@ -127,7 +127,7 @@ Deno.test("aws-secondary-ip takes the address off this machine first, whatever E
   assert.match(bench.warnings.join(), /the next active server will take it over/);
 });
 
-Deno.test("aws-secondary-ip confirms by a read, and lets a throttled one pass", async () => {
+Deno.test("aws-secondary-ip confirms by a read, and tolerates a throttled one", async () => {
   await using bench = await createBench();
   const read = bench.ec2.networkInterface.bind(bench.ec2);
   let reads = 0;
@@ -140,7 +140,7 @@ Deno.test("aws-secondary-ip confirms by a read, and lets a throttled one pass", 
   assert.equal(reads, 4);
 });
 
-Deno.test("aws-secondary-ip: an operator's stop goes on until EC2 has taken the address off the network interface", async () => {
+Deno.test("aws-secondary-ip: an operator's stop continues until EC2 has unassigned the address", async () => {
   await using bench = await createBench();
   await activate(bench);
   const unassign = bench.ec2.unassignAddress.bind(bench.ec2);

@@ -1,6 +1,6 @@
 /**
- * Behaviour of EC2 that a fence has to bear: old reads, throttling, instance types, protection, and a race of two
- * fences.
+ * EC2 behaviour that the aws-stop fence must handle: stale reads, throttling, instance types, stop protection, and a
+ * race between two fences.
  */
 import assert from "node:assert/strict";
 import type { InstanceState, InstanceStateName, StopAnswer } from "../../../core/aws/ec2.ts";
@@ -41,14 +41,14 @@ const test = (
     await body(bench);
   });
 
-test("one stop is sent, forced and without asking the operating system", async (bench) => {
+test("one forced stop is sent, which skips the operating system's shutdown", async (bench) => {
   assert.match(await stop(bench), new RegExp(`^${bench.target.id} is stopped`));
   const sent = bench.sandbox.calls.list({ action: "StopInstances" });
   assert.deepEqual(sent.map(({ params }) => [params.Force, params.SkipOsShutdown]), [["true", "true"]]);
 });
 
 for (const state of ["stopping", "stopped", "shutting-down", "terminated", "pending"] as const) {
-  test(`who is ${state} itself stops nobody`, async (bench) => {
+  test(`a server that is itself ${state} fences no other`, async (bench) => {
     // Its credentials come from the metadata service, which is gone with the machine.
     await awsStop.prepare?.(contextOf(bench));
     bench.own.state = state;
@@ -60,7 +60,7 @@ for (const state of ["stopping", "stopped", "shutting-down", "terminated", "pend
   });
 }
 
-test("a server whose own stop begins while it looks does not fence either", async (bench) => {
+test("a server whose own stop begins while it polls does not fence either", async (bench) => {
   bench.target.state = "stopping";
   const fault = faultOf(stop(bench));
   await until(() => bench.sandbox.calls.list({ action: "DescribeInstances" }).length > 2);
@@ -72,7 +72,7 @@ test("a server whose own stop begins while it looks does not fence either", asyn
 for (const state of ["stopping", "shutting-down", "pending"] as const) {
   test(`${state} is not off`, async (bench) => {
     bench.target.state = state;
-    // It stays as it is: nothing follows a stop here.
+    // Keep the target in its state, so that a stop has no effect.
     bench.target.wedged = true;
     bench.target.instanceType = "m4.large";
     const fault = await faultOf(stop(bench, { deadlineMs: 1_500 }));
@@ -84,21 +84,21 @@ for (const state of ["stopping", "shutting-down", "pending"] as const) {
   }, { forceDelayMs: 60_000 });
 }
 
-test("one that somebody else stops is waited for, and told only once it is stopped", async (bench) => {
+test("a target that is already being stopped is waited for, and gets a stop request only once it is stopped", async (bench) => {
   bench.target.state = "stopping";
   setTimeout(() => bench.target.state = "stopped", 100);
   assert.match(await stop(bench), /is stopped/);
   assert.deepEqual(bench.stops(), [`${bench.target.id} ok`]);
 });
 
-test("terminated is off without a stop", async (bench) => {
+test("a terminated target counts as off without a stop request", async (bench) => {
   bench.target.state = "terminated";
   assert.match(await stop(bench), /is terminated/);
   assert.deepEqual(bench.stops(), []);
 });
 
 test("an old read that shows it stopped does not count", async (bench) => {
-  // It was stopped, and has been started since: reads do not know it yet.
+  // It was stopped and has been started since, but reads still show it as stopped.
   const { sandbox, target } = bench;
   await sandboxStop(bench, "StopInstances");
   await until(() => sandbox.region.instances.find(({ id }) => id === target.id)!.state === "stopped");
@@ -116,7 +116,7 @@ test("an old read that shows it stopped does not count", async (bench) => {
   assert.equal(sandbox.region.instances.find(({ id }) => id === target.id)!.state, "stopping");
 }, { instanceDelayMs: 80, forceDelayMs: 60_000 });
 
-test("throttled for a while, cut off for a while: confirmed all the same", async (bench) => {
+test("a stop is confirmed despite temporary throttling and loss of connection", async (bench) => {
   const { faults } = bench.sandbox;
   faults.add({ kind: "throttle", count: 6 });
   faults.add({ kind: "lost", action: "StopInstances", count: 1 });
@@ -124,14 +124,14 @@ test("throttled for a while, cut off for a while: confirmed all the same", async
   assert.match(await stop(bench, { deadlineMs: 20_000 }), /is stopped/);
 });
 
-test("credentials that can't be had at the moment are no refusal", async (bench) => {
+test("temporarily unavailable credentials do not count as a refusal", async (bench) => {
   const { faults } = bench.sandbox;
   faults.add({ kind: "error", code: "RequestExpired", status: 400, action: "StopInstances", count: 1 });
   assert.match(await stop(bench), /is stopped/);
   assert.ok(bench.logged.some((line) => /retrying: StopInstances of .* failed authentication/.test(line)));
 });
 
-test("an instance type on Xen is stopped with its shutdown, unless that must be skipped", async (bench) => {
+test("a Xen instance type is stopped with an operating system shutdown, unless that must be skipped", async (bench) => {
   bench.target.instanceType = "t2.micro";
   assert.match((await ready(bench)).message, /t2\.micro can.t skip the operating system's shutdown/);
   assert.equal((await ready(bench, { skipOsShutdown: "always" })).status, "error");
@@ -145,13 +145,13 @@ test("an instance type on Xen is stopped with its shutdown, unless that must be 
   ]);
 });
 
-test("never does not try to skip", async (bench) => {
+test("`skipOsShutdown: never` does not try to skip the shutdown", async (bench) => {
   assert.match(await stop(bench, { skipOsShutdown: "never" }), /is stopped/);
   const [sent] = bench.sandbox.calls.list({ action: "StopInstances" });
   assert.deepEqual([sent!.params.Force, sent!.params.SkipOsShutdown], ["true", undefined]);
 });
 
-test("stop protection is not taken for a type that can't skip, and the fault says how to get rid of it", async (bench) => {
+test("stop protection is not mistaken for a type that can't skip the shutdown, and the fault says how to remove it", async (bench) => {
   bench.target.stopProtection = true;
   const fault = await faultOf(stop(bench));
   assert.match(fault.remedy, /disable stop protection on i-\w+ \(the attribute disableApiStop\)/);
@@ -159,7 +159,7 @@ test("stop protection is not taken for a type that can't skip, and the fault say
   await assert.rejects(ready(bench), (error) => error instanceof Fault && !error.uncertain);
 });
 
-test("an instance that EC2 does not know is not off", async (bench) => {
+test("an instance that EC2 does not know does not count as off", async (bench) => {
   const unknown = "i-0bad0bad0bad0bad1";
   const fault = await faultOf(stop(bench, { other: unknown }));
   assert.match(fault.message, /can't find the instance i-0bad0bad0bad0bad1 \(server server1\) .*does not prove/);
@@ -168,7 +168,7 @@ test("an instance that EC2 does not know is not off", async (bench) => {
   assert.deepEqual(bench.stops(), []);
 });
 
-/** EC2 that shows the target in these states, one after the other and then the last for ever. */
+/** A fake EC2 that shows the target in these states in turn, repeating the last one. */
 class Shown extends FakeEc2 {
   stops = 0;
 
@@ -192,12 +192,12 @@ const shown = async (bench: FenceBench, states: (InstanceStateName | null)[], ag
   return { proof: await new AwsFence(ec2, contextOf(bench), againMs).confirmed(), stops: ec2.stops };
 };
 
-test("one that was seen and is not shown for a moment is looked for again", async (bench) => {
+test("a known target that briefly disappears from reads is polled again", async (bench) => {
   const { proof, stops } = await shown(bench, ["running", null, null, "stopping", null, "stopped"], 60_000);
   assert.deepEqual([proof, stops], [`${bench.target.id} is stopped`, 1]);
 });
 
-test("one that is stuck on its way is told once more, one that shuts down for good is not", async (bench) => {
+test("a target that is stuck in stopping gets another stop request, and one that is terminating does not", async (bench) => {
   const stuck: InstanceStateName[] = [...Array<InstanceStateName>(12).fill("stopping"), "stopped"];
   const { stops } = await shown(bench, stuck, 100);
   assert.ok(stops >= 1 && stops <= 4, `told ${stops} times`);
@@ -205,7 +205,7 @@ test("one that is stuck on its way is told once more, one that shuts down for go
   assert.deepEqual(await shown(bench, ending, 0), { proof: `${bench.target.id} is terminated`, stops: 0 });
 });
 
-test("wrong credentials end the attempt at once, so that it is told", async (bench) => {
+test("wrong credentials fail the attempt at once, so that they are reported", async (bench) => {
   bench.sandbox.faults.add({ kind: "error", code: "AuthFailure", status: 401, action: "StopInstances" });
   const watch = new Stopwatch();
   assert.match((await faultOf(stop(bench))).message, /StopInstances of i-\w+ failed authentication/);
@@ -230,7 +230,7 @@ test("a silent metadata service is no objection", async (bench) => {
   // The credentials come from it as well; here they are given.
 }, { givenKeys: true });
 
-test("a target that is gone for good is said before it is needed", async (bench) => {
+test("a target that is gone for good is reported before fencing is needed", async (bench) => {
   bench.target.state = "terminated";
   const verdict = await ready(bench);
   assert.deepEqual([verdict.status, verdict.code], ["error", 5]);
@@ -252,7 +252,7 @@ test("only a fence may stop instances", async (bench) => {
   assert.equal(bench.target.state, "running");
 });
 
-/** Somebody else stops or starts the target. */
+/** Stops or starts the target from outside the cluster. */
 async function sandboxStop({ sandbox, target }: FenceBench, action: "StopInstances" | "StartInstances"): Promise<void> {
   const response = await fetch(sandbox.endpoint(FENCER), {
     method: "POST",

@@ -1,4 +1,4 @@
-/** How long the addresses of AWS take to come and go, on the real clock. */
+/** How long the AWS address resources take to start and stop, on the real clock. */
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { DeactivationReason } from "../../../core/plugin/contract.ts";
@@ -35,7 +35,7 @@ Deno.test("aws-vip takes over in three round trips even when it was not prepared
   assert.ok(watch.ownMs < 4 * 150);
 });
 
-Deno.test("aws-eip without network: a stop ends with a warning, that of an emergency within its short time", async () => {
+Deno.test("aws-eip without network: a stop ends with a warning, and self-fencing within its short time limit", async () => {
   await using bench = await createBench();
   await takeEip(bench);
   bench.ec2.hanging.add("elasticIp");

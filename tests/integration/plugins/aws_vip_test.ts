@@ -42,7 +42,7 @@ Deno.test("aws-vip waits until a read confirms what it wrote", async () => {
   assert.equal(bench.ec2.calls.filter((call) => call === "routeTables").length, 4);
 });
 
-Deno.test("aws-vip wins against a late call of the former carrier", async () => {
+Deno.test("aws-vip wins against a late call from the previous active server", async () => {
   await using bench = await createBench();
   const replaceRoute = bench.ec2.replaceRoute.bind(bench.ec2);
   let late = 1;
@@ -76,12 +76,12 @@ Deno.test("aws-vip tries a throttled table again, and stops at once at one that 
   });
 });
 
-Deno.test("aws-vip names the tables that were not confirmed when its time was over", async () => {
+Deno.test("aws-vip names the tables that were not confirmed by its deadline", async () => {
   await using bench = await createBench();
   bench.ec2.staleReads = 1_000;
   const controller = new AbortController();
   const reads = bench.ec2.staleReads;
-  // After a second look: the first one only says where the routes were.
+  // Abort after the second read, because the first only finds the old routes.
   const timer = setInterval(() => {
     if (bench.ec2.staleReads < reads - 2) controller.abort(new DOMException("over", "TimeoutError"));
   }, 5);
@@ -93,7 +93,7 @@ Deno.test("aws-vip names the tables that were not confirmed when its time was ov
   clearInterval(timer);
 });
 
-Deno.test("aws-vip: a source/destination check that EC2 shows as on for a moment after it was switched off is off", async () => {
+Deno.test("aws-vip: a stale read right after the source/destination check was turned off does not count as on", async () => {
   await using bench = await createBench();
   const eni = bench.ec2.enis.get(ENI)!;
   eni.sourceDestCheck = true;
@@ -152,11 +152,11 @@ Deno.test("aws-vip takes the address off without a single call to EC2 and leaves
   assert.deepEqual(targets(bench), [ENI, ENI]);
 });
 
-Deno.test("aws-vip brings its monitor with it, with the same options", () => {
+Deno.test("aws-vip comes with its own monitor, which has the same options", () => {
   assert.deepEqual(awsVip.companion?.(OPTIONS, "awsvip1"), { type: "aws-vip", options: OPTIONS });
 });
 
-Deno.test("aws-vip refuses a VIP that the system itself has configured (the guide's 12), and has changed nothing", async () => {
+Deno.test("aws-vip refuses a VIP that the operating system has configured (code 12), and changes nothing", async () => {
   await using bench = await createBench();
   const nics = bench.os.nics.bind(bench.os);
   bench.os.nics = async (signal) =>

@@ -3,7 +3,7 @@ import { join } from "node:path";
 /** Certificates in PEM. */
 export interface Certificates {
   ca: string;
-  /** Of a server with that name, and only that. */
+  /** A server certificate for that name only. */
   cert: string;
   key: string;
 }

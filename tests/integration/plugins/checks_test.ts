@@ -47,7 +47,7 @@ monitorSuite("aws-vip (address)", awsVip, () =>
     for (const table of bench.ec2.tables.slice(0, 2)) for (const route of table.routes) route.eniId = ENI;
     return {
       options: { ip: VIP, vpc: VPC, eni: ENI },
-      // Certain although EC2 does not answer: the address is a matter of this machine.
+      // A certain failure although EC2 does not respond, because the address is checked locally.
       breakIt: async () => {
         bench.ec2.cutOff();
         await bench.os.removeAddress(VIP, signal);
@@ -84,7 +84,7 @@ function pinging(pingTimeout: string): () => Promise<CheckSubject> {
       const near = join(bench.folder, "reach", "10.0.0.1");
       await Deno.writeTextFile(near, "1");
       return {
-        // One that never answers does no harm as long as another does.
+        // An address that never responds does no harm as long as another does.
         options: { addresses: ["10.0.0.1", "10.0.0.2"], pingTimeout },
         breakIt: () => Deno.remove(near),
         hang: () => Deno.remove(near),
@@ -92,11 +92,11 @@ function pinging(pingTimeout: string): () => Promise<CheckSubject> {
       };
     });
 }
-// The wait for a silent address has to be longer than the moment at which the suite calls the check off.
+// The ping timeout has to be longer than the time after which the suite aborts the check.
 monitorSuite("ip", ip, pinging("130ms"), ["hideIt"]);
 quorumSuite("ping", quorumPing, pinging("130ms"), ["hideIt"]);
 
-/** A listener on a port of its own, whose backlog answers without anybody accepting. */
+/** A listener on a free port. Its backlog completes connections without an accept. */
 function listening(): () => Promise<CheckSubject> {
   return async () => {
     const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -122,7 +122,7 @@ function listening(): () => Promise<CheckSubject> {
 monitorSuite("tcp", tcp, listening(), ["hideIt", "hang"]);
 quorumSuite("tcp", quorumTcp, listening(), ["hideIt", "hang"]);
 
-/** A name service that is down says nothing about the port. */
+/** An unresolvable host: a DNS failure says nothing about the port. */
 function nameless(): () => Promise<CheckSubject> {
   return async () => {
     const subject = await listening()();

@@ -1,4 +1,4 @@
-/** Scripts in the folder `plugins` as monitor types. */
+/** Scripts in the `plugins` directory as monitor types. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { changeOf, secretOptions } from "../../../core/config/change.ts";

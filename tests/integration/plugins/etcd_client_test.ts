@@ -1,4 +1,4 @@
-/** Which members of etcd are asked, and with what, when not all of them answer as they should. */
+/** Which etcd members the client contacts, and with what, when some of them fail. */
 import assert from "node:assert/strict";
 import { createServer, type IncomingMessage, type RequestListener, type ServerResponse } from "node:http";
 import { createServer as createTlsServer } from "node:https";
@@ -22,7 +22,10 @@ const refusing = (status: number, code: number): Member => (_request, response) 
   response.end(JSON.stringify({ message: "no", code }));
 };
 
-/** Members that answer in their own way; null is one that is down. `asked` has who was asked, in order. */
+/**
+ * Runs a test with fake members, where null is a member that is down. `contacted` lists the members that got a request,
+ * in order.
+ */
 async function withMembers(
   members: readonly (Member | null)[],
   work: (client: EtcdClient, asked: number[]) => Promise<void>,
@@ -55,7 +58,7 @@ async function withMembers(
 const write = (client: EtcdClient) => client.put("/baton/c/g", null, "x", signal());
 const read = (client: EtcdClient) => client.get("/baton/c/g", signal());
 
-Deno.test("etcd: a read goes on to the next member, whatever the first one did with it, and later reads begin there", async () => {
+Deno.test("etcd: a failed read moves on to the next member, whatever the failure, and later reads begin there", async () => {
   for (const first of [null, breaking, refusing(503, 14)]) {
     await withMembers([first, sound], async (client, asked) => {
       assert.equal(await read(client), null);
@@ -66,7 +69,7 @@ Deno.test("etcd: a read goes on to the next member, whatever the first one did w
   }
 });
 
-Deno.test("etcd: a write goes on only from a member that can't have got it", async () => {
+Deno.test("etcd: a write moves on only from a member that can't have received it", async () => {
   await withMembers([null, sound], async (client, asked) => {
     assert.equal(await write(client), "7");
     assert.deepEqual(asked, [1]);
@@ -79,7 +82,7 @@ Deno.test("etcd: a write goes on only from a member that can't have got it", asy
   }
 });
 
-Deno.test("etcd: what one member refuses for good is asked of no other; when none answers the last one is named", async () => {
+Deno.test("etcd: a permanent refusal is not retried on another member; if none responds, the last one is named", async () => {
   await withMembers([refusing(403, 7), sound], async (client, asked) => {
     await assert.rejects(read(client), /was refused by .* gRPC 7/);
     assert.deepEqual(asked, [0]);
@@ -90,7 +93,7 @@ Deno.test("etcd: what one member refuses for good is asked of no other; when non
   });
 });
 
-Deno.test("etcd: a member that wants a certificate gets the one of this server", () =>
+Deno.test("etcd: a member that requires a client certificate gets this server's", () =>
   inFolder(async (folder) => {
     const { ca, cert, key } = await certificates(folder);
     let from: string | undefined;

@@ -4,7 +4,7 @@ import type { AddressInfo } from "node:net";
 import { postJson } from "../../../plugins/etcd/request.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 
-/** A member of etcd that answers in its own way. */
+/** Runs a test with a fake etcd member that responds through the given handler. */
 async function withMember(
   answer: (request: IncomingMessage, response: ServerResponse) => void,
   work: (url: string) => Promise<void>,
@@ -22,7 +22,7 @@ async function withMember(
 const ask = (url: string, body: unknown = {}, token?: string, signal = new AbortController().signal) =>
   postJson({ url, body, tls: {}, ...(token === undefined ? {} : { token }) }, 20_000, signal);
 
-Deno.test("etcd: a question is JSON with its token, and its answer comes with its status", async () => {
+Deno.test("etcd: a request is JSON with its token, and its response comes with its status", async () => {
   let heard = "";
   await withMember((request, response) => {
     request.on("data", (part) => heard += part);
@@ -38,7 +38,7 @@ Deno.test("etcd: a question is JSON with its token, and its answer comes with it
   });
 });
 
-Deno.test("etcd: who is not there, breaks off, or does not come to an end is an error, and no answer", async () => {
+Deno.test("etcd: a refused connection and a truncated or endless response are errors", async () => {
   await assert.rejects(ask(`http://127.0.0.1:${freePort()}`), /ECONNREFUSED|refused/);
   await withMember((_request, response) => {
     response.writeHead(200, { "Content-Length": "10" });

@@ -1,4 +1,4 @@
-/** The drop-ins that users copy: each passes the suite of its kind, and loads with nothing beside it. */
+/** The example drop-ins: each passes the conformance suite of its kind, and loads without other files. */
 import type { ExecResult } from "../../../core/os/exec_result.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ import { resourceSuite } from "../../conformance/resource_suite.ts";
 const EXAMPLES = fileURLToPath(new URL("../../../examples/plugins/", import.meta.url));
 const never = new Promise<never>(() => {});
 
-/** Never settles by itself, as a program that hangs, or a network that swallows. */
+/** Settles only when `signal` aborts, like a hung program or a network that drops everything. */
 async function hanging(signal: AbortSignal): Promise<never> {
   const { promise, reject } = Promise.withResolvers<never>();
   const onAbort = () => reject(signal.reason);
@@ -38,7 +38,7 @@ const result = (status: number, stdout = "", stderr = ""): ExecResult => ({
   elapsedMs: 3,
 });
 
-/** A context whose programs are `answer`. */
+/** Returns a context in which `answer` fakes every program. */
 function withPrograms(bench: TestBench, answer: (command: readonly string[]) => ExecResult | "hang") {
   return (options: Record<string, unknown>, signal = new AbortController().signal): PluginContext => ({
     ...bench.context(options, { signal }),
@@ -77,7 +77,7 @@ Deno.test("examples: every file is a plugin by its own name, and imports nothing
   });
 });
 
-/** A service whose health is what `health` says; it has no port while that is undefined. */
+/** A service that returns `health`. It does not listen while that is undefined. */
 monitorSuite("example http-health", httpHealth as unknown as MonitorPlugin, async () => {
   const bench = await createBench();
   let health = () => Promise.resolve(new Response('{"status":"ok"}'));
@@ -99,7 +99,7 @@ monitorSuite("example http-health", httpHealth as unknown as MonitorPlugin, asyn
   };
 });
 
-Deno.test("example http-health: degraded and slow are warnings, another text is an error, nobody there too", async () => {
+Deno.test("example http-health: degraded and slow are warnings; another text and a refused connection are errors", async () => {
   const check = (text: string, answerMs = 1, status = 200) =>
     httpHealth.check({
       options: { url: "http://x/", slowMs: 100 },
@@ -132,7 +132,7 @@ monitorSuite("example disk-space", diskSpace as unknown as MonitorPlugin, async 
   };
 });
 
-Deno.test("example disk-space: a real df, and from check to check when it will be full", async () => {
+Deno.test("example disk-space: uses a real df, and predicts from successive checks when the disk will be full", async () => {
   await using bench = await createBench();
   const options = { path: "/", warning: 100, error: 100 };
   const real = await diskSpace.check(bench.context(options));
@@ -184,7 +184,7 @@ monitorSuite("example systemd-unit", systemdUnit as unknown as MonitorPlugin, as
   };
 });
 
-/** Programs that mount into a variable. */
+/** Fake mount programs that keep their state in a variable. */
 resourceSuite("example mount", mount as unknown as ResourcePlugin, async () => {
   const bench = await createBench();
   let mounted: string | undefined;
@@ -219,7 +219,7 @@ resourceSuite("example mount", mount as unknown as ResourcePlugin, async () => {
   };
 });
 
-Deno.test("example mount: who could not look does not know that it is unmounted, neither the agent nor its switch", async () => {
+Deno.test("example mount: a failed query does not count as unmounted, in the agent or in its switch", async () => {
   await using bench = await createBench();
   const options = { device: "/dev/x", path: "/data", fsType: "xfs", mountOptions: ["defaults"] };
   const killed = withPrograms(bench, ([program]) => result(program === "findmnt" ? 137 : 0))(options);
@@ -242,7 +242,7 @@ Deno.test("example mount: who could not look does not know that it is unmounted,
   assert.equal(new TextDecoder().decode(stdout), "umount /data\n");
 });
 
-Deno.test("example mount: somebody else's file system is neither used nor unmounted", async () => {
+Deno.test("example mount: a foreign file system is neither used nor unmounted", async () => {
   await using bench = await createBench();
   const commands: string[] = [];
   const context = withPrograms(bench, ([program = ""]) => {
@@ -254,7 +254,7 @@ Deno.test("example mount: somebody else's file system is neither used nor unmoun
   assert.deepEqual([...new Set(commands)], ["findmnt"]);
 });
 
-/** A board that is turned off by programs; `ipmitool` is a script that keeps the power in a file. */
+/** A fake BMC: `ipmitool` is a script that keeps the power state in a file. */
 async function board(bench: TestBench): Promise<{ program: string; power: string; calls: string }> {
   const [program, power, calls] = ["ipmitool", "power", "calls"].map((name) => join(bench.folder, name)) as [
     string,
@@ -278,7 +278,7 @@ esac
   return { program, power, calls };
 }
 
-Deno.test("example power-off: off for certain, promptly, and no password among the arguments", async () => {
+Deno.test("example power-off: confirms the power-off promptly, with no password among the arguments", async () => {
   await using bench = await createBench();
   const { program, power, calls } = await board(bench);
   const fence = powerOff as unknown as FencePlugin;
@@ -290,7 +290,7 @@ Deno.test("example power-off: off for certain, promptly, and no password among t
     });
   assert.equal((await fence.ready(contextOf())).status, "normal");
   assert.equal((await Deno.readTextFile(power)).trim(), "on", "to be ready stops nobody");
-  // A switch that takes the order and does nothing.
+  // A BMC that accepts the command and does nothing.
   await Deno.writeTextFile(`${power}.stuck`, "");
   await assert.rejects(fence.stop(contextOf(AbortSignal.timeout(400))), { name: "TimeoutError" });
   await Deno.remove(`${power}.stuck`);

@@ -12,7 +12,7 @@ import { createBench, type TestBench } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";
 
-/** A plugin as an author would write it, in the language of a shell. */
+/** A plugin written as a shell script. */
 const PROGRAM = `#!/bin/sh
 flag="$BATON_OPTION_FLAG"
 case "$1" in
@@ -90,7 +90,7 @@ Deno.test("exec: facts and options arrive as variables, and as one document of J
   }
 });
 
-Deno.test("exec: a start that fails is a fault with the program, its status and its last word", async () => {
+Deno.test("exec: a failed start is a fault with the program, its status and its last output", async () => {
   await using bench = await createBench();
   const command = ["sh", "-c", "echo no licence >&2; exit 4"];
   await assert.rejects(
@@ -105,7 +105,7 @@ Deno.test("exec: two names that become one variable, and relative paths, are ref
   assert.match(problems[1]!, /the options "a-b" and "a_b" map to the same environment variable BATON_OPTION_A_B/);
 });
 
-Deno.test("exec: the monitor that comes with the resource asks the same program", async () => {
+Deno.test("exec: the resource's own monitor runs the same program", async () => {
   await using bench = await createBench();
   const { flag, options } = await program(bench);
   const companion = resource.companion!(options as { command: string[] }, "thing1");
@@ -135,7 +135,7 @@ Deno.test("preflight looks for every program that a type would start", async () 
   assert.deepEqual(await found(fence.preflight, { command: missing }), [error]);
 });
 
-Deno.test("preflight warns of a program that everybody may change, as the agent runs it with its own rights", async () => {
+Deno.test("preflight warns of a world-writable program, because the agent runs it with its own privileges", async () => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const program = join(dir, "start");

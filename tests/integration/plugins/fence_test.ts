@@ -1,4 +1,4 @@
-/** Both fence types through the suite that every fence passes. */
+/** Runs the fence conformance suite on both fence types. */
 import assert from "node:assert/strict";
 import { addedVariables } from "../os/added_variables.ts";
 import { join } from "node:path";
@@ -35,7 +35,7 @@ fenceSuite("aws-stop", awsStop, async () => {
   };
 });
 
-/** The target is a file; the program removes it, unless there is a reason not to. */
+/** A fake power switch: the target is a file, which the program removes unless a marker file prevents that. */
 const SWITCH = `
 case "$BATON_ACTION" in
   ready) exec test ! -e "$1/forbidden" ;;
@@ -64,7 +64,7 @@ fenceSuite("script", script, async () => {
   };
 });
 
-Deno.test("fence script: the program is told whom to stop, by the options of the target", async () => {
+Deno.test("fence script: the program gets the target's name and options", async () => {
   await using bench = await createBench();
   const out = join(bench.folder, "out");
   const command = ["sh", "-c", 'env | grep ^BATON_ | sort >"$0"; echo done', out];
@@ -113,7 +113,7 @@ Deno.test("fence script: its children are killed with it at the deadline", async
 
 async function isAlive(pid: number): Promise<boolean> {
   try {
-    // A process that nobody has waited for yet is dead all the same.
+    // A zombie counts as dead.
     return !/^State:\s+Z/m.test(await Deno.readTextFile(`/proc/${pid}/status`));
   } catch {
     return false;

@@ -32,7 +32,7 @@ const deactivate = (
   until = signal,
 ) => resource.deactivate(deactivateContext(bench.context({ ...OPTIONS, ...options }, { signal: until }), reason));
 
-/** Begins to deactivate, and gives up some time after the first warning. */
+/** Starts a deactivation, and aborts it some time after the first warning. */
 async function givenUp(bench: TestBench, reason: DeactivationReason, options: Partial<FilesystemOptions> = {}) {
   const before = bench.warnings.length;
   const patience = new AbortController();
@@ -47,7 +47,7 @@ async function givenUp(bench: TestBench, reason: DeactivationReason, options: Pa
 
 const mounted = async (bench: TestBench) => (await bench.os.volumes.mounts(signal)).map(({ path }) => path);
 
-/** Writes a file of the simulated machine that says something about a path. */
+/** Writes a marker file that sets the state of a path on the simulated machine. */
 async function say(bench: TestBench, folder: string, name: string, text = ""): Promise<void> {
   await Deno.mkdir(join(bench.folder, folder), { recursive: true });
   await Deno.writeTextFile(join(bench.folder, folder, encodeURIComponent(name)), text);
@@ -91,7 +91,7 @@ Deno.test("filesystem: a disk that does not answer in time is broken, not unknow
   const context = bench.context({ ...OPTIONS, answer: 100 });
   const verdict = await monitor.check(context);
   assert.deepEqual([verdict.status, verdict.code, verdict.symptom], ["error", FAULT_CODES.fileSystem, "disk-failed"]);
-  // The quick look asks only the table of mounts.
+  // The quick local probe reads only the mount table.
   assert.equal((await monitor.look!(context)).status, "normal");
 });
 
@@ -106,7 +106,7 @@ Deno.test("filesystem: one that became read-only is broken, and one that was mou
   await activate(bench, { mountOptions: ["ro"] });
 });
 
-Deno.test("filesystem: a stop names who uses it, waits for its patience, then ends them", async () => {
+Deno.test("filesystem: a stop names the processes that use it, waits for `patience`, then terminates them", async () => {
   await using bench = await createBench();
   await activate(bench);
   await say(bench, "users", "/srv/data", "bash (process 4711)\n");
@@ -121,7 +121,7 @@ Deno.test("filesystem: a stop names who uses it, waits for its patience, then en
   assert.deepEqual(await mounted(bench), []);
 });
 
-Deno.test("filesystem: a stop asks those who use it to end only once, because some take a second signal for haste", async () => {
+Deno.test("filesystem: a stop signals its users only once, because some treat a second signal as a forced exit", async () => {
   await using bench = await createBench();
   await activate(bench);
   await say(bench, "users", "/srv/data", "dockerd (process 4711)\n");
@@ -136,12 +136,12 @@ Deno.test("filesystem: a stop asks those who use it to end only once, because so
   running.catch(() => {});
   while (!sent.includes("force")) await pause(10, signal);
   until.abort();
-  // Whatever it is doing at its deadline, it says who uses the file system.
+  // Whatever it is doing at its deadline, the error names the processes that use the file system.
   await assert.rejects(running, /used by dockerd/);
   assert.equal(sent.filter((how) => how === "ask").length, 1);
 });
 
-Deno.test("filesystem: an emergency stop leaves the killing to the agent, whose command frees the file system", async () => {
+Deno.test("filesystem: self-fencing leaves the killing to the agent, whose command frees the file system", async () => {
   await using bench = await createBench();
   await activate(bench);
   await say(bench, "users", "/srv/data", "bash (process 4711)\n");
@@ -170,13 +170,13 @@ Deno.test("filesystem: it is not down while its disk is mounted at another place
   await activate(bench);
   await bench.os.volumes.mount({ ...PLAN, path: "/var/lib/app" }, signal);
   await assert.rejects(givenUp(bench, "stop"), /is still used by the mount \/var\/lib\/app/);
-  // What somebody else has mounted is named, but only he can know whether it may go.
+  // A foreign mount is reported but kept, because only its owner knows whether it may be removed.
   assert.deepEqual(await mounted(bench), ["/var/lib/app"]);
   await bench.os.volumes.unmount("/var/lib/app", signal);
   await deactivate(bench);
 });
 
-Deno.test("filesystem: an image file is unmounted, which the kernel shows as a loop device", async () => {
+Deno.test("filesystem: an image file is unmounted, although the kernel shows it as a loop device", async () => {
   await using bench = await createBench();
   await bench.os.volumes.mount({ ...PLAN, device: "/dev/loop7" }, signal);
   const image = { device: "/srv/images/data.img", mountOptions: ["loop"] };
@@ -185,7 +185,7 @@ Deno.test("filesystem: an image file is unmounted, which the kernel shows as a l
   assert.deepEqual(await mounted(bench), []);
 });
 
-Deno.test("filesystem: without its volume, a server keeps what somebody else has mounted there", async () => {
+Deno.test("filesystem: a server without the volume keeps a foreign mount at the path", async () => {
   await using bench = await createBench();
   await say(bench, "missing", "vol-0a1b2c3d");
   for (const device of ["/dev/sdz", "tmpfs"]) {
@@ -211,7 +211,7 @@ Deno.test("filesystem: a mount inside it is named", async () => {
   await assert.rejects(givenUp(bench, "stop", { patience: 60_000 }), /the mount \/srv\/data\/cache/);
 });
 
-Deno.test("filesystem: what somebody else has mounted there is neither used nor unmounted", async () => {
+Deno.test("filesystem: a foreign mount at the path is neither used nor unmounted", async () => {
   await using bench = await createBench();
   await bench.os.volumes.mount({ ...PLAN, device: "/dev/sdz" }, signal);
   await assert.rejects(activate(bench), /another file system is already mounted at \/srv\/data: \/dev\/sdz/);
@@ -228,7 +228,7 @@ Deno.test("filesystem: a file system whose disk was taken away is still unmounte
   await assert.rejects(activate(bench), (error) => error instanceof Fault && error.symptom === "not-on-server");
 });
 
-Deno.test("filesystem: a check before the mount, only if it is wanted", async () => {
+Deno.test("filesystem: fsck runs before the mount only if configured", async () => {
   await using bench = await createBench();
   const repaired: string[] = [];
   bench.os.volumes.repair = ({ name }) => {
@@ -244,7 +244,7 @@ Deno.test("filesystem: a check before the mount, only if it is wanted", async ()
   assert.deepEqual(repaired, ["/dev/nvme1n1"]);
 });
 
-Deno.test("filesystem: the preflight finds a missing disk, unless the group brings it", async () => {
+Deno.test("filesystem: preflight finds a missing disk, unless the group attaches it", async () => {
   await using bench = await createBench();
   await say(bench, "missing", "vol-0a1b2c3d");
   const options = { ...OPTIONS, device: "vol-0a1b2c3d" };

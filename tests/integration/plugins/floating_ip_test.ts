@@ -72,7 +72,7 @@ for (
   });
 }
 
-Deno.test("floating-ip tells the neighbours as often as it is asked to, also when the address was here already", async () => {
+Deno.test("floating-ip announces the address as often as configured, even if it was already here", async () => {
   await using bench = await createBench();
   await activate(bench, { announcements: 3 });
   assert.equal(await announced(bench), "eth0 192.0.2.20\n".repeat(3));
@@ -100,7 +100,7 @@ Deno.test("floating-ip refuses an address that another machine answers for, and 
   }
 });
 
-Deno.test("floating-ip does not ask the network for an address that it has itself", async () => {
+Deno.test("floating-ip does not probe the network for an address that it already has", async () => {
   await using bench = await createBench();
   await activate(bench);
   await occupy(bench, FOUR);
@@ -108,7 +108,7 @@ Deno.test("floating-ip does not ask the network for an address that it has itsel
   assert.deepEqual(await bench.addresses(), [FOUR]);
 });
 
-Deno.test("floating-ip goes on the NIC of its subnet, or says that there is none", async () => {
+Deno.test("floating-ip uses the NIC of its subnet, or reports that there is none", async () => {
   await using bench = await createBench();
   const nics = bench.os.nics.bind(bench.os);
   bench.os.nics = async (both) => {
@@ -135,7 +135,7 @@ Deno.test("floating-ip goes on the NIC of its subnet, or says that there is none
   );
 });
 
-Deno.test("floating-ip: without link is well where nobody asks for it", async () => {
+Deno.test("floating-ip: a missing link is fine with `link: false`", async () => {
   await using bench = await createBench();
   await bench.os.addAddress("eth0", FOUR, signal);
   await Deno.writeTextFile(join(bench.folder, "nics", "eth0", "link"), "down");

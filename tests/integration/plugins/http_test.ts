@@ -17,7 +17,7 @@ import { Stopwatch } from "../../unit/stopwatch.ts";
 
 type Answer = (request: Request) => Response | Promise<Response>;
 
-/** A web server on a port of its own; it is closed once only, and answers that hang end with it. */
+/** A web server on a free port. Closing it is idempotent, and ends hanging responses. */
 class Web implements AsyncDisposable {
   readonly asked: { method: string; connection: string | null }[] = [];
   readonly #end = new AbortController();
@@ -83,7 +83,7 @@ function web(): () => Promise<CheckSubject> {
 monitorSuite("http", monitorHttp, web());
 quorumSuite("http", quorumHttp, web());
 
-/** Asks with options as they are written in the file. */
+/** Probes as a tie-breaker (`device`) or as a monitor, with options as they are written in cluster.yaml. */
 async function ask(kind: "device" | "monitor", written: Record<string, unknown>): Promise<Verdict> {
   await using bench = await createBench();
   const specs = kind === "device" ? quorumHttp.options : monitorHttp.options;
@@ -93,7 +93,7 @@ async function ask(kind: "device" | "monitor", written: Record<string, unknown>)
   return kind === "device" ? await quorumHttp.probe(context) : await monitorHttp.check(context);
 }
 
-Deno.test("http: what is an answer to a device, and what is well to a monitor", async () => {
+Deno.test("http: which responses count as reachable for a tie-breaker, and as healthy for a monitor", async () => {
   await using server = new Web((request) =>
     new Response(null, { status: Number(new URL(request.url).pathname.slice(1)) })
   );
@@ -124,7 +124,7 @@ Deno.test("http: what is an answer to a device, and what is well to a monitor", 
   assert.equal(code, FAULT_CODES.requestFailed);
 });
 
-Deno.test("http: each question is one request on a connection of its own, and a redirect is not followed", async () => {
+Deno.test("http: each probe is one request on its own connection, and a redirect is not followed", async () => {
   const other = new Web(() => new Response("you were not to come here"));
   await using server = new Web(() => Response.redirect(`http://127.0.0.1:${other.port}/`, 302));
   try {
@@ -139,7 +139,7 @@ Deno.test("http: each question is one request on a connection of its own, and a 
 Deno.test("http: a text is found wherever it lies in the first 64 KiB, and not after them", async () => {
   let body = "";
   await using server = new Web(() => {
-    // In parts, so that the text lies across two of them.
+    // Send it in chunks, so that the text spans two of them.
     const bytes = new TextEncoder().encode(body);
     const parts = Array.from(
       { length: Math.ceil(bytes.length / 1_000) },
@@ -178,7 +178,7 @@ Deno.test("http: a body without an end is not waited for", async () => {
   assert.equal((await ask("monitor", { url, contains: "z" })).status, "error");
 });
 
-Deno.test("http: silence ends with the timeout of its own, as an error", async () => {
+Deno.test("http: a silent server is an error after the request timeout", async () => {
   await using server = new Web(() => new Response());
   server.hang();
   const watch = new Stopwatch();
@@ -188,7 +188,7 @@ Deno.test("http: silence ends with the timeout of its own, as an error", async (
   assert.ok(watch.ownMs < 2_000);
 });
 
-Deno.test("http: what is no HTTP is no answer", async () => {
+Deno.test("http: a response that is not HTTP does not count", async () => {
   using listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const serving = (async () => {
     for await (const connection of listener) {
@@ -224,7 +224,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     assert.match(otherName.message, /the TLS certificate of \S+ can't be verified/);
     assert.equal(server.asked.length, count, "nothing was asked of a server that can't prove who it is");
 
-    // A file that this server can't read says nothing about the device.
+    // A file that this server can't read says nothing about the tie-breaker.
     await Deno.writeTextFile(join(folder, "empty.pem"), "");
     for (const name of ["missing.pem", "empty.pem"]) {
       const verdict = await ask("monitor", { url: at("localhost"), caFile: join(folder, name) });
@@ -237,7 +237,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
   }
 });
 
-Deno.test("http: what the file can't mean is said", () => {
+Deno.test("http: invalid options are reported", () => {
   const base = { url: "https://device/", method: "HEAD", requestTimeout: 1_000 } as const;
   const problems = (more: Partial<Parameters<NonNullable<typeof quorumHttp.validate>>[0]>) =>
     quorumHttp.validate!({ ...base, ...more });

@@ -1,4 +1,4 @@
-/** The work of an agent for a mirror that its file does not name any more. DRBD and its folder are played. */
+/** How an agent removes a mirror that is no longer configured. DRBD and its configuration directory are fakes. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { clearRemoved, type RemovedMirrors } from "../../../core/features/mirror/mirrors.ts";
@@ -10,14 +10,14 @@ import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts"
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
 import { REMOVAL, REMOVAL_FILE, RESOURCE_FOLDER, writeRemoval } from "../../../plugins/mirror-disk/linux/mod.ts";
 
-/** A server with mirrors in its state folder, and what its DRBD was told. */
+/** A server with mirrors in its state directory, which records the commands to its fake DRBD. */
 class Server implements AsyncDisposable {
   readonly told: Reason[] = [];
   readonly #stop = new AbortController();
 
   private constructor(readonly folder: string) {}
 
-  /** `state`: what DRBD says of each mirror. */
+  /** `state` is the state that DRBD reports for each mirror. */
   static async start(state: string): Promise<Server> {
     const server = new Server(await Deno.makeTempDir({ prefix: "baton-removal-" }));
     const { folder } = server;
@@ -29,7 +29,7 @@ class Server implements AsyncDisposable {
     return server;
   }
 
-  /** Adds a mirror, with a file of DRBD that begins with `first` and names the handler in `home`. */
+  /** Adds a mirror whose DRBD resource file begins with `first` and names the handler in `home`. */
   async mirror(name: string, first = WRITTEN_BY_BATON, home = join(this.folder, "mirrors", name)): Promise<void> {
     const own = join(this.folder, "mirrors", name);
     await Deno.mkdir(own, { recursive: true });
@@ -68,7 +68,7 @@ class Server implements AsyncDisposable {
   }
 }
 
-/** Returns the context of the mirror `name` in a folder, whose copy is on `dataPartition`. */
+/** Returns the context of the mirror `name` in a directory, whose replica is on `dataPartition`. */
 function contextOf(folder: string, name: string, dataPartition: string): PluginContext<MirrorDiskOptions> {
   const { signal } = new AbortController();
   return {
@@ -83,7 +83,7 @@ const exists = (path: string) => Deno.stat(path).then(() => true, () => false);
 const IDLE = "exists resource name:old role:Secondary suspended:no\n" +
   "exists connection name:old peer-node-id:0 conn-name:peer connection:Connected role:Primary\n";
 
-Deno.test("a mirror that the file does not name any more is taken down, and others are not", async () => {
+Deno.test("a mirror that is no longer configured is taken down, and others are not", async () => {
   await using server = await Server.start(IDLE);
   for (const name of ["old", "md"]) await server.mirror(name);
   await server.remove("md");
@@ -115,7 +115,7 @@ Deno.test("files of DRBD that this agent has not written are left alone", async 
   for (const name of ["old", "twin"]) assert.equal(await exists(server.file(name)), true, name);
 });
 
-Deno.test("a copy whose disk has failed gets no new trust when its mirror gets another name", async () => {
+Deno.test("a replica whose disk has failed stays untrusted when its mirror is renamed", async () => {
   await using server = await Server.start("exists -\n");
   const { folder } = server;
   const home = (name: string) => join(folder, "mirrors", name);

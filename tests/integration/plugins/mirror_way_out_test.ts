@@ -1,6 +1,6 @@
 /**
- * When the way out of a mirror gives up writes. The script is the real one; the programs that it starts, and the files
- * of the kernel, are played.
+ * When the script that demotes a mirror discards pending writes. The script is real, but the programs that it runs and
+ * the kernel's files are fakes.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
@@ -17,14 +17,14 @@ class Server implements AsyncDisposable {
 
   private constructor(readonly folder: string) {}
 
-  /** `programs`: what they do, in the language of the shell. */
+  /** `words` is the state in /proc/drbd, and `programs` has the shell text of each fake program. */
   static async start(words: string, programs: Record<string, string>): Promise<Server> {
     const server = new Server(await Deno.makeTempDir({ prefix: "baton-way-out-" }));
     await server.write("drbd", ` 0: ${words}\n`);
     await server.write("mounts", "/dev/drbd0 /data ext4 rw 0 0\n");
     const all = { drbdadm: "", drbdsetup: "", fuser: "", umount: ": >mounts", ...programs };
     for (const [name, does] of Object.entries(all)) {
-      // Each change of the state is one rename, so that nobody reads half of it.
+      // Each state change is one rename, so that no reader sees a partial state.
       const text = `#!/bin/sh
 cd '${server.folder}'
 echo "${name} $*" >>did
@@ -80,14 +80,14 @@ const RESUME = "drbdsetup resume-io 0";
 const FAILS = 'if [ "$1" = detach ]; then becomes s/ds:UpToDate/ds:Failed/; fi';
 const CLOSES = 'if [ "$1" = detach ]; then becomes s/ds:UpToDate/ds:Diskless/; fi';
 
-Deno.test("way out: without a deadline it waits for a slow disk, and gives nothing up", async () => {
+Deno.test("demotion: without a deadline it waits for a slow disk, and discards nothing", async () => {
   for (const reason of ["stop", "sweep", "emergency-stop"] as const) {
     await using server = await Server.start(CONNECTED, { umount: "sleep 1; : >mounts" });
     assert.deepEqual(await server.leave(reason), { code: 0, did: ["umount /data", "drbdadm secondary md"] });
   }
 });
 
-Deno.test("way out: a sweep gives up the writes that the mirror holds back, with and without a mount", async () => {
+Deno.test("demotion: startup cleanup discards the writes that the mirror holds back, with and without a mount", async () => {
   for (const mounts of ["/dev/drbd0 /data ext4 rw 0 0\n", ""]) {
     await using server = await Server.start(HELD, {
       umount: "while [ ! -e resumed ]; do sleep 0.05; done; : >mounts",
@@ -102,7 +102,7 @@ Deno.test("way out: a sweep gives up the writes that the mirror holds back, with
   }
 });
 
-Deno.test("way out: a loss after the last write is no reason to give anything up", async () => {
+Deno.test("demotion: a replica loss after the last write is no reason to discard anything", async () => {
   await using server = await Server.start(CONNECTED, {
     umount: ": >mounts; becomes 's/Connected/WFConnection/; s/r-----/s-----/'",
   });
@@ -110,7 +110,7 @@ Deno.test("way out: a loss after the last write is no reason to give anything up
   assert.deepEqual([code, did], [0, ["umount /data", "drbdadm secondary md"]]);
 });
 
-Deno.test("way out: with a deadline, an unmount that still writes is given up, although the mount is gone", async () => {
+Deno.test("demotion: with a deadline, an unmount that still writes is aborted, although the mount is gone", async () => {
   await using server = await Server.start(CONNECTED, {
     umount: ": >mounts; while [ ! -e resumed ]; do sleep 0.05; done",
     drbdsetup: `${CLOSES}; if [ "$1" = resume-io ]; then : >resumed; fi`,
@@ -128,7 +128,7 @@ Deno.test("way out: with a deadline, an unmount that still writes is given up, a
   ]);
 });
 
-Deno.test("way out: writes stay frozen if the disk can't be taken from the mirror", async () => {
+Deno.test("demotion: writes stay held if the disk can't be detached from the mirror", async () => {
   await using server = await Server.start(HELD, {});
   const { code, did } = await server.leave("emergency-stop");
   assert.notEqual(code, 0);
@@ -136,7 +136,7 @@ Deno.test("way out: writes stay frozen if the disk can't be taken from the mirro
   assert.equal(await server.has("leaving"), false);
 });
 
-Deno.test("way out: writes fail only when the failed disk is closed, or after a moment", async () => {
+Deno.test("demotion: writes fail only when the failed disk is closed, or after a moment", async () => {
   await using server = await Server.start(HELD, {
     drbdsetup: `${FAILS}
 if [ "$1" = detach ]; then (sleep 0.1; becomes s/ds:Failed/ds:Diskless/) & fi
@@ -152,7 +152,7 @@ if [ "$1" = resume-io ]; then cp drbd then; fi`,
   assert.ok((await slow.leave("emergency-stop")).did.includes(RESUME));
 });
 
-Deno.test("way out: an unmount that an earlier try has begun is given up too", async () => {
+Deno.test("demotion: an unmount that an earlier attempt has begun is aborted too", async () => {
   await using server = await Server.start(CONNECTED, {
     drbdsetup: `${CLOSES}; if [ "$1" = resume-io ]; then : >resumed; fi`,
     drbdadm: 'if [ "$1" = secondary ] && [ ! -e resumed ]; then becomes s/ro:Secondary/ro:Primary/; exit 1; fi',
@@ -164,7 +164,7 @@ Deno.test("way out: an unmount that an earlier try has begun is given up too", a
   assert.deepEqual(did.slice(-5), [KILL, DETACH, "drbdadm disconnect --force md", RESUME, "drbdadm secondary md"]);
 });
 
-Deno.test("way out: a stranger who keeps the file system busy is asked to end, and then killed", async () => {
+Deno.test("demotion: a foreign process that keeps the file system busy is asked to exit, and then killed", async () => {
   await using server = await Server.start(CONNECTED, {
     umount: "if [ -e killed ]; then : >mounts; fi",
     fuser: 'if [ "$3" != -TERM ]; then : >killed; fi',
@@ -179,7 +179,7 @@ Deno.test("way out: a stranger who keeps the file system busy is asked to end, a
   ]);
 });
 
-Deno.test("way out: it waits through Detaching of DRBD 9, as through Failed", async () => {
+Deno.test("demotion: it waits through DRBD 9's Detaching state, as through Failed", async () => {
   const drbdsetup = `case $1 in
   detach) echo Detaching >disk ;;
   resume-io) : >mounts; echo Secondary >role ;;
@@ -194,14 +194,14 @@ esac`;
   assert.deepEqual([code, did.includes(RESUME)], [0, true]);
 });
 
-Deno.test("way out: a file that drbdadm can't read does not keep the data here", async () => {
+Deno.test("demotion: a resource file that drbdadm can't read does not prevent it", async () => {
   const drbdsetup = 'if [ "$1" = secondary ]; then becomes s/ro:Primary/ro:Secondary/; fi';
   await using server = await Server.start(CONNECTED, { drbdsetup });
   await server.write("drbdadm", "#!/bin/sh\nexit 10\n");
   assert.deepEqual(await server.leave("stop"), { code: 0, did: ["umount /data", "drbdsetup secondary 0"] });
 });
 
-Deno.test("way out: no write goes on until every volume has lost its disk, and the inner one is unmounted first", async () => {
+Deno.test("demotion: no write resumes until every volume has lost its disk, and the inner one is unmounted first", async () => {
   const held = (disk: string) => `cs:StandAlone ro:Primary/Unknown ds:${disk}/DUnknown   s-----`;
   await using server = await Server.start(`${held("Diskless")}\n 1: ${held("UpToDate")}`, {
     drbdsetup: 'if [ "$1" = detach ]; then becomes "/ $2:/s/UpToDate/Diskless/"; fi',
@@ -223,7 +223,7 @@ Deno.test("way out: no write goes on until every volume has lost its disk, and t
   });
 });
 
-Deno.test("way out: a kill fails writes only if they are held, and may be repeated", async () => {
+Deno.test("demotion: a kill fails writes only if they are held, and may be repeated", async () => {
   await using connected = await Server.start(CONNECTED, {});
   assert.deepEqual(await connected.leave("kill"), { code: 0, did: [KILL] });
   await using held = await Server.start(HELD, { drbdsetup: CLOSES });
@@ -231,12 +231,12 @@ Deno.test("way out: a kill fails writes only if they are held, and may be repeat
   assert.deepEqual(await held.leave("kill"), { code: 0, did: [KILL, DETACH, RESUME, KILL] });
 });
 
-Deno.test("way out: it keeps the disk if the link comes back while the users are killed", async () => {
+Deno.test("demotion: it keeps the disk if the link comes back while the users are killed", async () => {
   await using server = await Server.start(HELD, { fuser: "becomes s/s-----/r-----/" });
   assert.deepEqual((await server.leave("emergency-stop")).did, [KILL, "umount /data", "drbdadm secondary md"]);
 });
 
-Deno.test("way out: a shutdown waits for the other server's promotion only after a handover", async () => {
+Deno.test("demotion: a shutdown waits for the other server's promotion only after a handover", async () => {
   const events = `n=$(grep -c events2 did); role=Secondary; [ "$n" -lt 3 ] || role=Primary
 echo "exists resource name:md role:Secondary"; echo "exists connection name:md connection:Connected role:$role"`;
   for (const [hasHandedOver, looks] of [[false, 1], [true, 3]] as const) {

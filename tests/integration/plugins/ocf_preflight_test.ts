@@ -1,4 +1,4 @@
-/** The findings of a preflight from the answers that an OCF agent gives to validate-all. */
+/** How preflight maps the exit status of an OCF agent's validate-all to findings. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { createOs } from "../../../core/os/mod.ts";
@@ -25,7 +25,7 @@ case "$1" in
 esac
 `;
 
-Deno.test("preflight of an OCF agent: what does not run yet is well, what it refuses is not, what it can't check is unclear", async () => {
+Deno.test("preflight of an OCF agent: not running is fine, a rejection is not, and a failure to validate is inconclusive", async () => {
   await using bench = await createBench();
   const root = join(bench.folder, "ocf");
   await Deno.mkdir(join(root, "resource.d", "own"), { recursive: true });
@@ -39,7 +39,7 @@ Deno.test("preflight of an OCF agent: what does not run yet is well, what it ref
     return `${validated!.status}: ${validated!.message}`;
   };
   for (const well of [0, 7]) assert.match(await said(well), /^ok: the OCF agent \S*Door accepts its parameters$/);
-  // 137: the kernel without memory has ended it.
+  // 137 means that the OOM killer has killed it.
   for (const unclear of [3, 127, 137]) {
     assert.match(
       await said(unclear),

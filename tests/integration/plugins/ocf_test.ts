@@ -1,4 +1,4 @@
-/** OCF agents, with one written here; the real ones of a distribution are driven in tests/ocf. */
+/** OCF support, tested with a purpose-written agent. tests/ocf runs a distribution's real agents. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
@@ -66,7 +66,7 @@ const touch = (path: string) => Deno.writeTextFile(path, "");
 const contextOf = (bench: TestBench) => (options: Record<string, unknown>, signal?: AbortSignal) =>
   bench.context(options, signal === undefined ? {} : { signal });
 
-// The suites want a plugin when they are registered, so its agent lies there as long as this file runs.
+// The suites need a plugin when they are registered, so its agent exists for as long as this file runs.
 const shared = await Deno.makeTempDir({ prefix: "baton-ocf-test-" });
 globalThis.addEventListener("unload", () => Deno.removeSync(shared, { recursive: true }));
 const { root: shownRoot } = await agents({ folder: shared });
@@ -120,7 +120,7 @@ Deno.test("ocf: meta-data becomes options, defaults and deadlines", () => {
   assert.deepEqual([intervalMs, timeoutMs, timing], [15_000, 5_000, "active"]);
 });
 
-Deno.test("ocf: an agent finds the environment that the standard wants, and no default of its own", async () => {
+Deno.test("ocf: an agent gets the environment that the standard requires, without its own defaults", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "flag");
   const context = bench.context({ file, ocf_timeout: "7" });
@@ -140,7 +140,7 @@ Deno.test("ocf: an agent finds the environment that the standard wants, and no d
   assert.ok(!env.some((line) => line.startsWith("OCF_RESKEY_count")));
 });
 
-Deno.test("ocf: an agent is told the time that its call has, and its stop that of the file", async () => {
+Deno.test("ocf: an agent gets its call's timeout, and for a stop the configured one", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "flag");
   const told = async (ms: number, call: (context: ReturnType<typeof bench.context>) => Promise<unknown>) => {
@@ -168,7 +168,7 @@ Deno.test("ocf: a start that says degraded has succeeded", async () => {
   await flagResource.activate({ ...context, reason: "start", epoch: 1 });
 });
 
-Deno.test("ocf: the monitor that comes with a resource asks for the instance of that resource", () => {
+Deno.test("ocf: a resource's own monitor checks that resource's instance", () => {
   const companion = flagResource.companion!({ file: "/x" }, "flag1");
   assert.deepEqual(companion, { type: "ocf:own:Flag", options: { file: "/x", instance: "flag1" } });
   assert.ok(Object.hasOwn(flagMonitor.options, "instance"));
@@ -221,7 +221,7 @@ Deno.test("ocf: the reason that an agent gives comes before what it logs", () =>
   assert.equal(ocfVerdict("Flag", result).message, "Flag: generic error: no disk");
 });
 
-Deno.test("ocf: stop of what does not run is no failure, another one is", async () => {
+Deno.test("ocf: stopping a resource that is not running is no failure, but another error is", async () => {
   await using bench = await createBench();
   const stopping = (status: number) => ({
     ...bench.context({ file: "/x" }),
@@ -232,7 +232,7 @@ Deno.test("ocf: stop of what does not run is no failure, another one is", async 
   await assert.rejects(flagResource.deactivate({ ...stopping(5), reason: "stop" }), { code: FAULT_CODES.internal });
 });
 
-Deno.test("ocf: names that leave the folder, missing agents and other kinds are refused with what would be right", async () => {
+Deno.test("ocf: names that escape the directory, missing agents and other plugin kinds are refused with a remedy", async () => {
   await assert.rejects(
     load("resource", shownRoot, "ocf:own:../own/Flag"),
     /is not a valid OCF agent name; use ocf:PROVIDER:NAME/,
@@ -245,7 +245,7 @@ Deno.test("ocf: names that leave the folder, missing agents and other kinds are 
   assert.deepEqual(await ocfTypes(shownRoot), ["ocf:own:Flag"]);
 });
 
-Deno.test("ocf: what is no meta-data is refused", () => {
+Deno.test("ocf: invalid meta-data is refused", () => {
   for (const text of ["", "usage: x", "<other/>", "<resource-agent>", META_DATA.replace('name="file"', 'name="a=b"')]) {
     assert.throws(() => parseMetaData(text), Error, text.slice(0, 20));
   }
@@ -253,7 +253,7 @@ Deno.test("ocf: what is no meta-data is refused", () => {
   assert.equal(logged.parameters.length, 4);
 });
 
-Deno.test("ocf: times are seconds, or in their unit; none, nought and what is no time are none", () => {
+Deno.test("ocf: times are in seconds unless they have a unit; missing, zero and invalid ones are ignored", () => {
   const timesOf = (written: string) =>
     parseMetaData(META_DATA.replace('name="start" timeout="40"', `name="start" ${written}`)).actions.get("start");
   assert.deepEqual(timesOf('timeout="40"'), { timeoutMs: 40_000 });
@@ -263,9 +263,9 @@ Deno.test("ocf: times are seconds, or in their unit; none, nought and what is no
   }
 });
 
-Deno.test("ocf: every key that a resource or a monitor has already is known, so that no parameter takes its place", () => {
+Deno.test("ocf: all built-in keys of resources and monitors are reserved, so that no parameter can shadow one", () => {
   const taken = new Set(TAKEN_KEYS);
-  // A key that came later gives way to a parameter.
+  // A key that a later release added yields to a parameter of the same name.
   const keys = [RESOURCES_SHAPE.of, MONITORS_SHAPE.of]
     .flatMap(({ keys, later }) => Object.keys(keys).filter((key) => !later?.includes(key)));
   assert.deepEqual(keys.filter((key) => !taken.has(key)), []);

@@ -1,4 +1,7 @@
-/** Changes in a cloud are tried in place until their deadline, with growing pauses, and are seen before they count. */
+/**
+ * Cloud changes are retried within one activation until its deadline, with growing delays. They count only once a read
+ * confirms them.
+ */
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import type { ResourcePlugin } from "../../../core/plugin/contract.ts";
@@ -48,19 +51,19 @@ for (const [type, resource, options, call, there] of types) {
   const activate = (bench: TestBench, signal?: AbortSignal) =>
     resource.activate(activateContext(bench.context(options, signal ? { signal } : {}), "failover", 7));
 
-  Deno.test(`${type}: a second of errors inside AWS costs a second, and one activation`, async () => {
+  Deno.test(`${type}: a second of internal AWS errors costs a second, and needs only one activation`, async () => {
     await using bench = await createBench();
     for (const each of EVERY) bench.ec2.failing.set(each, uncertain("it failed inside AWS"));
     const over = setTimeout(() => bench.ec2.failing.clear(), 1_000);
     await activate(bench);
     clearTimeout(over);
     assert.ok(there(bench));
-    // With pauses between them: four at once were over in 50 ms.
+    // The retries must be spaced out: four immediate ones would be used up in 50 ms.
     assert.ok(bench.ec2.calls.length < 60, `${bench.ec2.calls.length} calls`);
     assert.ok(bench.warnings.some((text) => /retrying .*: it failed inside AWS/.test(text)));
   });
 
-  Deno.test(`${type}: a change whose answer is lost is looked for, and one that a read does not show is made again`, async () => {
+  Deno.test(`${type}: a change whose response is lost is verified by a read, and repeated if the read does not show it`, async () => {
     await using bench = await createBench();
     const original = (bench.ec2[call] as (...asked: unknown[]) => Promise<unknown>).bind(bench.ec2);
     let times = 0;
@@ -76,7 +79,7 @@ for (const [type, resource, options, call, there] of types) {
     assert.ok(times >= 2 && times <= 4, `${times} changes`);
   });
 
-  Deno.test(`${type}: what is denied ends the activation at once, and the deadline ends it with the latest failure`, async () => {
+  Deno.test(`${type}: a denial fails the activation at once, and the deadline fails it with the latest error`, async () => {
     await using bench = await createBench();
     const denied = Object.assign(new Error("no"), {
       Code: "UnauthorizedOperation",
@@ -93,7 +96,7 @@ for (const [type, resource, options, call, there] of types) {
   });
 }
 
-Deno.test("aws-eip: an operator's stop goes on until EC2 has taken the address off, also where a late call put it back", async () => {
+Deno.test("aws-eip: an operator's stop continues until EC2 has removed the address, even if a late call put it back", async () => {
   await using bench = await createBench();
   const options = { allocation: EIP, eni: ENI };
   await eip.activate(activateContext(bench.context(options), "start", 1));
@@ -110,7 +113,7 @@ Deno.test("aws-eip: an operator's stop goes on until EC2 has taken the address o
   await bench.ec2.associateAddress({ allocationId: EIP, eniId: PEER_ENI }, { signal: new AbortController().signal });
 });
 
-Deno.test("pauses between attempts grow, and end with the signal", async () => {
+Deno.test("delays between attempts grow, and end with the signal", async () => {
   const times: number[] = [];
   const { signal } = new AbortController();
   await persist("it", { signal, log }, () => {
@@ -118,7 +121,7 @@ Deno.test("pauses between attempts grow, and end with the signal", async () => {
     return times.length < 5 ? Promise.reject(uncertain("not yet")) : Promise.resolve();
   });
   const pauses = times.slice(1).map((ms, index) => ms - times[index]!);
-  // At least half of 200, 400, 800 and 1,600 ms; how much longer is the machine's affair.
+  // At least half of 200, 400, 800 and 1,600 ms. The upper bound depends on the machine.
   for (const [index, ms] of pauses.entries()) assert.ok(ms >= 0.5 * 200 * 2 ** index - 2, pauses.join());
   await assert.rejects(
     persist("the thing", { signal: AbortSignal.timeout(50), log }, () => Promise.reject(uncertain("not yet"))),
@@ -126,7 +129,7 @@ Deno.test("pauses between attempts grow, and end with the signal", async () => {
   );
 });
 
-Deno.test("a mistake of ours is never tried again, and a read that fails makes no change be made again", async () => {
+Deno.test("a bug in Baton is never retried, and a failed read does not repeat the change", async () => {
   const { signal } = new AbortController();
   let calls = 0;
   await assert.rejects(persist("it", { signal, log }, () => Promise.reject(new TypeError(`mistake ${++calls}`))), /1/);

@@ -9,7 +9,7 @@ import { createBench, EIP, ENI, type TestBench, VIP, VPC } from "../../conforman
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { type ResourceSubject, resourceSuite } from "../../conformance/resource_suite.ts";
 
-/** A subject on a bench; `parts` says what is special. */
+/** Returns a subject for the conformance suite. `parts` supplies what is specific to the type. */
 async function onBench(parts: (bench: TestBench) => Omit<ResourceSubject, "context" | typeof Symbol.asyncDispose>) {
   const bench = await createBench();
   return {

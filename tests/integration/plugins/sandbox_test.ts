@@ -17,7 +17,7 @@ const VIP = "10.1.0.20";
 const VPC = "vpc-1234abcd";
 const ALLOCATION = "eipalloc-1234abcd";
 
-/** The routes of the VIP as the cloud has them. */
+/** Returns the VIP's routes in the sandbox. */
 const routesOf = ({ sandbox }: SandboxBench) =>
   sandbox.region.routeTables.flatMap((table) => table.routes).filter((route) => route.destination === `${VIP}/32`);
 const point = (bench: SandboxBench, eniId: string) => routesOf(bench).forEach((route) => route.eniId = eniId);
@@ -83,7 +83,7 @@ monitorSuite("aws-eip on the sandbox", awsEipMonitor, async () => {
     options: eipOptions(bench),
     context: bench.context,
     breakIt: () => void (association.eniId = bench.peerEni),
-    // Denied is as silent about the address as no answer at all.
+    // Like a timeout, a denial says nothing about the address.
     hideIt: () => void bench.sandbox.faults.add({ kind: "error", code: "UnauthorizedOperation", status: 403 }),
     hang: () => bench.hang("DescribeAddresses"),
     errorCode: FAULT_CODES.address,
@@ -113,7 +113,7 @@ Deno.test("aws-vip on the sandbox: every table that routes the VIP leads here, w
   assert.deepEqual(routesOf(bench).map((route) => route.eniId), [bench.eni, bench.eni, bench.eni]);
 });
 
-Deno.test("aws-eip on the sandbox: an address that a NAT gateway has is somebody else's, not a matter of credentials", async () => {
+Deno.test("aws-eip on the sandbox: an address that a NAT gateway has is reported as foreign, not as a credentials problem", async () => {
   await using bench = await createSandboxBench(eipTopology());
   bench.sandbox.region.addresses.forEach((address) => address.managed = true);
   await assert.rejects(

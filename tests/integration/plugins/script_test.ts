@@ -6,7 +6,7 @@ import scriptMonitor from "../../../plugins/script/monitor.ts";
 import script from "../../../plugins/script/resource.ts";
 import { createBench } from "../../conformance/bench.ts";
 
-Deno.test("script: the programs know what happens to what, by Baton's names and the guide's", async () => {
+Deno.test("script: the programs get the event and the resource in variables, under Baton's names and the guide's", async () => {
   await using bench = await createBench();
   const out = join(bench.folder, "out");
   const dump = ["sh", "-c", 'env | grep -E "^(BATON|CLP)_" | sort >"$0"', out];
@@ -52,7 +52,7 @@ Deno.test("script: a daemon that start leaves behind with its pipes does not hol
   Deno.kill(pid, "SIGKILL");
 });
 
-Deno.test("script: a failure names the program, the status and the last thing it said", async () => {
+Deno.test("script: a failure names the program, the status and its last output", async () => {
   await using bench = await createBench();
   const start = ["sh", "-c", "echo first >&2; echo no licence >&2; exit 4"];
   await assert.rejects(
@@ -74,7 +74,7 @@ const cases: [
 ][] = [
   ["echo ready", { status: "normal", message: "ready" }],
   ["exit 0", { status: "normal", message: "sh exited with status 0" }],
-  // `pgrep` and `kill -0` say 1 of what does not run, `systemctl is-active` 3.
+  // For a service that is not running, `pgrep` and `kill -0` exit with 1, and `systemctl is-active` with 3.
   ["echo none; exit 1", { status: "error", code: 1, symptom: "program-failed", message: "none" }],
   ["exit 3", { status: "error", code: 3, symptom: "program-failed", message: "sh exited with status 3" }],
   ["echo down >&2; exit 2", { status: "error", code: 2, symptom: "program-failed", message: "down" }],
@@ -132,7 +132,7 @@ Deno.test("script monitor: a program that is not there says nothing about the se
   assert.equal(verdict.status, "unknown");
 });
 
-Deno.test("script monitor: lists say what exit statuses mean, each of them in one place", async () => {
+Deno.test("script monitor: lists map exit statuses to verdicts, and a status may be in only one list", async () => {
   await using bench = await createBench();
   const lists = { normal: [0, 3], warning: [1], unknown: [2, 4] };
   const of = async (status: number, more = {}) =>
@@ -140,7 +140,7 @@ Deno.test("script monitor: lists say what exit statuses mean, each of them in on
   assert.deepEqual(await Promise.all([0, 1, 2, 3, 4, 5, 127].map((status) => of(status))), [
     ...["normal", "warning", "unknown", "normal", "unknown", "error", "unknown"],
   ]);
-  // What is listed counts, also where it is unknown by default.
+  // A listed status applies even if its default is unknown.
   assert.equal(await of(137, { warning: [137] }), "warning");
   assert.deepEqual(scriptMonitor.validate?.({ command: ["true"], ...lists }), []);
   assert.match(
@@ -149,7 +149,7 @@ Deno.test("script monitor: lists say what exit statuses mean, each of them in on
   );
 });
 
-Deno.test("script: one from EXPRESSCLUSTER finds its folder, and the preflight names the vendor's commands", async () => {
+Deno.test("script: one from EXPRESSCLUSTER finds its directory, and preflight names the vendor's commands", async () => {
   await using bench = await createBench();
   const file = join(bench.folder, "start.sh");
   const text = `#!/bin/sh

@@ -66,7 +66,7 @@ for (const [type, more] of [["postgresql", {}], ["mysql", {}], ["tcp", { expect:
   });
 }
 
-Deno.test("checks: a refused connection of a helper is an error, and a mistake of the drop-in is not", async () => {
+Deno.test("checks: a refused connection in a helper is an error, and a bug in the drop-in is not", async () => {
   await using bench = await createBench();
   const { http, tcp, signal } = bench.context({});
   const port = freePorts(1)[0]!;
@@ -80,7 +80,7 @@ Deno.test("checks: a refused connection of a helper is an error, and a mistake o
   assert.deepEqual(statuses, ["error", "error", "unknown", "unknown"]);
 });
 
-Deno.test("recipes: every check needs an answer, and fails within 10 s by the values in the recipe", () => {
+Deno.test("recipes: every check requires a response, and fails within 10 s with the recipe's values", () => {
   for (const [name, text] of Object.entries(RECIPES)) {
     const { groups, monitors } = parse(text);
     const { type, expect, interval, requestTimeout, timeout = requestTimeout, retries } =

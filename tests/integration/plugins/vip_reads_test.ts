@@ -1,6 +1,5 @@
 /**
- * The effect of reads of route tables on a failover: one that fails ends none, and what was seen decides what is
- * written.
+ * How route table reads affect a failover: a failed read does not abort it, and what was read decides what is written.
  */
 import type { AwsVipOptions } from "../../../plugins/lib/aws_options.ts";
 import assert from "node:assert/strict";
@@ -16,7 +15,7 @@ const { signal } = new AbortController();
 const activate = (bench: TestBench, options = OPTIONS) =>
   awsVip.activate(activateContext(bench.context(options), "failover", 7));
 
-/** Lets these reads of the tables, counted from 1, be throttled. */
+/** Throttles these route table reads, counted from 1. */
 function throttleReads({ ec2 }: TestBench, ...throttled: number[]): { count: number } {
   const routeTables = ec2.routeTables.bind(ec2);
   const reads = { count: 0 };
@@ -28,15 +27,15 @@ function throttleReads({ ec2 }: TestBench, ...throttled: number[]): { count: num
 }
 
 for (const prepared of [false, true]) {
-  Deno.test(`a throttled read-back ends no failover${prepared ? ", also of routes that were written ahead" : ""}`, async () => {
+  Deno.test(`a throttled read-back aborts no failover${prepared ? ", even of routes that were written early" : ""}`, async () => {
     await using bench = await createBench();
     if (prepared) await awsVip.prepare!(bench.context(OPTIONS));
-    // The first read finds the tables; those after it are of what was written.
+    // The first read finds the tables. The later ones verify the writes.
     const reads = throttleReads(bench, 2, 3);
     await activate(bench);
     assert.equal(reads.count, 4);
     assert.deepEqual(bench.ec2.tables.slice(0, 2).map(({ routes }) => routes[0]?.eniId), [ENI, ENI]);
-    // The read was the trouble, not the activation: it is not begun anew.
+    // Only the read failed, so the activation is not restarted.
     assert.deepEqual(bench.warnings, []);
   });
 }

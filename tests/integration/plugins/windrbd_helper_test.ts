@@ -1,4 +1,4 @@
-/** The work of a mirror on Windows without its agent, in a real folder, with a DRBD that the test plays. */
+/** The helper that acts for a mirror on Windows outside the agent, tested in a real directory with a fake DRBD. */
 import assert from "node:assert/strict";
 import { Questions } from "../../../core/features/mirror/questions.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
@@ -33,7 +33,7 @@ async function mirror() {
   };
 }
 
-Deno.test("windrbd: writes go on after a yes, and not without an agent, in time, or while the data leaves", async () => {
+Deno.test("windrbd: writes resume after an approval, but not without an agent, after a timeout, or during a demotion", async () => {
   await using one = await mirror();
   const questions = new Questions(one.folder);
   const asked = async (answer: (ids: string[]) => Promise<unknown>) => {
@@ -51,7 +51,7 @@ Deno.test("windrbd: writes go on after a yes, and not without an agent, in time,
   assert.deepEqual(one.marks(), ["agent"]);
 });
 
-Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has taken it", async () => {
+Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has detached it", async () => {
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/leaving`, "");
   await help(one.parts, "local-io-error");
@@ -63,7 +63,7 @@ Deno.test("windrbd: a failed disk is marked and cut off, unless Baton has taken 
   ]]);
 });
 
-Deno.test("windrbd: an orderly stop unmounts its own volume, and no other", async () => {
+Deno.test("windrbd: a graceful stop unmounts its own volume, and no other", async () => {
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/volume`, "ours");
   for (const [there, unmount] of [["ours", ["mountvol.exe D: /P"]], ["theirs", []]] as const) {
@@ -74,7 +74,7 @@ Deno.test("windrbd: an orderly stop unmounts its own volume, and no other", asyn
   }
 });
 
-Deno.test("windrbd: a volume that stays mounted is no success, and only an emergency demotes under it", async () => {
+Deno.test("windrbd: a volume that stays mounted is a failure, and only an emergency demotes despite it", async () => {
   await using one = await mirror();
   await Deno.writeTextFile(`${one.folder}/volume`, "ours");
   one.server.does["mountvol.exe D: /L"] = () => ({ stdout: "ours" });
@@ -89,7 +89,7 @@ Deno.test("windrbd: a volume that stays mounted is no success, and only an emerg
   await assert.rejects(one.leave(true), /D: is still mounted/);
 });
 
-Deno.test("windrbd: writes that wait go on only when they can reach neither disk", async () => {
+Deno.test("windrbd: held writes resume only when they can reach neither disk", async () => {
   await using one = await mirror();
   const held = () => one.server.becomes({ role: "Primary", suspended: "fencing", disk: "UpToDate" });
   for (const leave of [() => one.leave(true), () => one.leave(false, 0)]) {

@@ -1,7 +1,4 @@
-/**
- * A preflight looks at what an activation will do: by the same description, so that neither knows of more than the
- * other.
- */
+/** Preflight checks exactly what an activation will do, because both work from the same description. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { exec } from "../../../core/os/exec.ts";
@@ -56,7 +53,7 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
   assert.deepEqual(routed(bench.sandbox.region), [...before, ...said].sort());
 });
 
-Deno.test("createRoute: a gateway's table that is listed is found before the activation fails on it", () =>
+Deno.test("createRoute: preflight finds a listed gateway table before the activation fails on it", () =>
   onBench("vip", {
     file: [["ip: 10.1.0.20,", `ip: 10.1.0.20, createRoute: true, tables: [rtb-0000ab01, ${GATEWAY}],`]],
     world: (bench) => addTables(region(bench)),
@@ -72,7 +69,7 @@ Deno.test("createRoute: a gateway's table that is listed is found before the act
     );
   }));
 
-Deno.test("sourceDestCheck: disable: what activation switches off is tried, and only where it is on", async () => {
+Deno.test("sourceDestCheck: disable: preflight tests the call that turns the check off, and only where it is on", async () => {
   const file: [string, string][] = [["ip: 10.1.0.20,", "ip: 10.1.0.20, sourceDestCheck: disable,"]];
   const action = "ModifyNetworkInterfaceAttribute";
   const eniOf = (bench: PreflightBench) => region(bench).networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!;
@@ -93,7 +90,7 @@ Deno.test("sourceDestCheck: disable: what activation switches off is tried, and 
   await onBench("vip", { file, allow }, async (bench) => assertFound(await bench.run()));
 });
 
-Deno.test("preflight of an Elastic IP finds that the standby's own one would be displaced for good", () =>
+Deno.test("preflight of an Elastic IP finds that the standby would permanently lose its own Elastic IP", () =>
   onBench("eip", {
     world: (bench) => {
       const eni = region(bench).networkInterfaces.find(({ id }) => id === EIP_ENI)!;
@@ -112,7 +109,7 @@ Deno.test("preflight of an Elastic IP finds that the standby's own one would be 
       /will lose its own Elastic IP 203\.0\.113\.9 \(eipalloc-0000000e\) when the group starts here, and Baton will not restore it\. The private address [\d.]+ on eni-\w+ can have only one Elastic IP, and the group's Elastic IP \(eipalloc-1234abcd\) will take that place; associate one of the two/,
     ])));
 
-Deno.test("preflight of an Elastic IP tries the very association that is wanted, with its private address", async () => {
+Deno.test("preflight of an Elastic IP tests the exact association, including its private address", async () => {
   const wrong = "privateIp: 10.0.99.99 ";
   const own = `eni: ${EIP_ENI} }`;
   await onBench("eip", { file: [[own, `eni: ${EIP_ENI}, ${wrong}}`]] }, async ({ run }) =>
@@ -122,7 +119,7 @@ Deno.test("preflight of an Elastic IP tries the very association that is wanted,
       "awseip1",
       /privateIp 10\.0\.99\.99 is not an address of eni-3c8a1e5f, which has 10\.\S+; EC2 will reject the association; correct privateIp for server2/,
     ]));
-  // A second address that the interface has.
+  // A secondary address that the interface has.
   await onBench("eip", {
     file: [[own, `eni: ${EIP_ENI}, ${wrong}}`]],
     world: (bench) =>
@@ -134,7 +131,7 @@ Deno.test("preflight of an Elastic IP tries the very association that is wanted,
   });
 });
 
-Deno.test("preflight of an Elastic IP knows of the private address that comes with the group", () =>
+Deno.test("preflight of an Elastic IP knows about a private address that the group itself assigns", () =>
   onBench("eip", {
     file: [
       [`eni: ${EIP_ENI} }`, `eni: ${EIP_ENI}, privateIp: 10.0.20.77 }`],
@@ -186,7 +183,7 @@ for (
     }, async ({ run }) => assertFound(await run(), ...(wanted === undefined ? [] : [[...wanted] as never]))));
 }
 
-Deno.test("a script that Windows wrote is told by preflight and by its start: it is there, its interpreter is not", async () => {
+Deno.test("preflight and start both report that a script with CRLF line endings exists, but its interpreter does not", async () => {
   const path = (folder: string) => join(folder, "start.sh");
   await onBench("vip", {
     world: ({ folder }) => Deno.writeTextFile(path(folder), "#!/bin/sh\r\nexit 0\r\n"),
@@ -208,7 +205,7 @@ Deno.test("a script that Windows wrote is told by preflight and by its start: it
         return true;
       },
     );
-    // As a name that is looked up, too.
+    // The same for a name that is looked up in PATH.
     await assert.rejects(
       () => exec(["start.sh"], { env: { PATH: folder }, signal: new AbortController().signal }),
       /start\.sh exists, but its first line ends with a carriage return/,

@@ -1,7 +1,7 @@
-/** The guide's two clusters in the sandbox, as server2 sees them before it has to carry anything. */
+/** A fixture for preflight tests: the guide's two clusters in the AWS sandbox, as the standby server2 sees them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-// Loaded before the clock of any call runs: on a busy machine loading the SDK takes longer than a call may.
+// Import the SDK before any call's deadline starts: on a busy machine, loading it takes longer than the call timeout.
 import "../../../core/aws/sdk.ts";
 import type { PreflightReport, ReportedFinding } from "../../../core/agent/reports.ts";
 import { bounded } from "../../../core/base/deadline.ts";
@@ -23,17 +23,17 @@ import { readRecord } from "../../../core/agent/votes/witness_record.ts";
 export const SELF = "server2";
 const NAT = "10.0.10.100";
 
-/** The things that are broken before the preflight. */
+/** What to break before the preflight. */
 export interface Break {
-  /** In the file: text in place of other text. */
+  /** Text replacements in cluster.yaml. */
   file?: [string, string][];
   /** Actions that the role may use. */
   allow?: string[];
   /** Roles of other accounts, by their ARNs. */
   roles?: Record<string, RoleSpec>;
-  /** The agent finds the sandbox by its environment, and these variables are in it besides. */
+  /** If set, the agent finds the sandbox through the environment, with these extra variables. */
   env?: Record<string, string>;
-  /** In the cloud and on the machine. */
+  /** Changes the cloud or the machine. */
   world?: (bench: PreflightBench) => void | Promise<void>;
 }
 
@@ -113,7 +113,7 @@ export async function onBench(
           thorough,
           run: 1,
           bootMs,
-          // How quick the disk of a test is, is nobody's concern.
+          // The speed of the test machine's disk must not cause a finding.
           slowDiskMs: Infinity,
           peers,
           context: (subject, signal) => made.preflight(subject, thorough, signal),
@@ -149,7 +149,9 @@ export function notWell({ findings }: PreflightReport): ReportedFinding[] {
   return findings.filter(({ status }) => status !== "ok");
 }
 
-/** Fails unless exactly the wanted things are not well: status, number, subject, and a part of what is said. */
+/**
+ * Asserts that the findings that are not ok are exactly `wanted`: status, code, subject, and a pattern for the text.
+ */
 export function assertFound(
   report: PreflightReport,
   ...wanted: [status: FindingStatus, code: number, subject: string, said: RegExp][]

@@ -11,7 +11,7 @@ const secondary = (ip: string, more: Partial<Break> = {}): Break => ({
 const tried = ({ sandbox }: PreflightBench) =>
   sandbox.calls.list().filter(({ action }) => !action.startsWith("Describe"));
 
-Deno.test("preflight of a secondary address: all well, and nothing is assigned", () =>
+Deno.test("preflight of a secondary address finds no problem, and assigns nothing", () =>
   onBench("vip", secondary("10.0.120.50"), async (bench) => {
     assert.deepEqual(notWell(await bench.run()), []);
     assert.ok(!tried(bench).some(({ action }) => action.startsWith("Assign")), "EC2 has no dry run for it");
@@ -23,7 +23,7 @@ Deno.test("preflight of a secondary address finds one of another subnet", () =>
     assertFound(await bench.run(), ["error", 7, "awsvip1", /10\.0\.110\.50 is outside subnet-0000002b/]);
   }));
 
-Deno.test("preflight of a secondary address finds somebody else who has it", () =>
+Deno.test("preflight of a secondary address finds a foreign interface that has it", () =>
   onBench("vip", {
     ...secondary("10.0.120.50"),
     world: ({ sandbox }) => {

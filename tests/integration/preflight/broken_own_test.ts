@@ -1,4 +1,4 @@
-/** The findings of a preflight on the machine itself, before an agent or a recovery would. */
+/** Problems on the machine itself that preflight finds before an agent or a recovery would hit them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertFound, type Break, onBench } from "./bench.ts";
@@ -48,7 +48,7 @@ finds("a script before a failover that may not be executed", {
   /the program \S+baton\.key, set in `recovery\.before\.failover`, is not executable; chmod \+x/,
 ]);
 
-finds("a state folder that everybody may write into", {
+finds("a state directory that everybody may write into", {
   world: async ({ folder }) => {
     await Deno.mkdir(join(folder, "state"), { recursive: true });
     await Deno.chmod(join(folder, "state"), 0o777);
@@ -71,7 +71,7 @@ finds("a watchdog that is not required and not there", {
   file: [watched(", required: false")],
 }, ["warning", 310, "watchdog /dev/watchdog", /until then the agent runs without a watchdog/]);
 
-Deno.test("preflight of the machine says what is there, and leaves the watchdog closed", () =>
+Deno.test("preflight of the machine lists what is present, and leaves the watchdog closed", () =>
   onBench("vip", {
     file: [watched(""), recovering("script: { command: [sh, FOLDER/start.sh] }")],
     world: async ({ folder }) => {

@@ -17,7 +17,7 @@ function finds(
     onBench("vip", broken, async (bench) => assertFound(await bench.run(), ...wanted)));
 }
 
-Deno.test("preflight of the guide's cluster with a VIP has nothing to say, and changes nothing", () =>
+Deno.test("preflight of the guide's cluster with a VIP finds no problem, and changes nothing", () =>
   onBench("vip", {}, async (bench) => {
     const before = structuredClone(region(bench));
     const report = await bench.run();
@@ -133,7 +133,7 @@ finds("that other servers may not be stopped", {
   allow: ["ec2:Describe*", "ec2:ReplaceRoute"],
 }, ["error", 5, "fence of server1", /ec2:StopInstances/]);
 
-finds("that the zone may not be asked for", {
+finds("that the zone's state may not be read", {
   allow: [
     "ec2:DescribeV*",
     "ec2:DescribeR*",
@@ -177,7 +177,7 @@ finds("a network ACL that denies heartbeats", {
   /acl-0000ba70 of subnet-0000002b.*rule 50 denies it.*number below 50: allow UDP, port 7710/,
 ]);
 
-Deno.test("preflight of a VIP finds that EC2 is not reached", () =>
+Deno.test("preflight of a VIP finds that EC2 is unreachable", () =>
   onBench("vip", {
     file: [["timeout: 3s }\nservers", "timeout: 300ms }\nservers"]],
     world: ({ sandbox }) => void sandbox.faults.add({ kind: "unreachable" }),

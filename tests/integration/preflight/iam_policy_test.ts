@@ -1,4 +1,4 @@
-/** The policy of a file is what its types call: neither more nor less, as the sandbox's log of calls shows. */
+/** The IAM policy for a configuration allows exactly the calls that its types make, as the sandbox's call log shows. */
 import assert from "node:assert/strict";
 import { activateContext, deactivateContext } from "../../../core/plugin/context.ts";
 import { iamPolicy } from "../../../core/features/cloudformation/iam_policy.ts";
@@ -10,7 +10,7 @@ import { notWell, onBench, type PreflightBench, SELF } from "./bench.ts";
 const never = new AbortController().signal;
 const actionsOf = (bench: PreflightBench) => iamPolicy(bench.config, {}).actions.map(({ action }) => action);
 
-/** A failover, a look of every monitor, a fence's readiness, an orderly stop: everything but a real fence. */
+/** Exercises everything except real fencing: a failover, every monitor, the fence's readiness and a graceful stop. */
 async function live({ config, folder }: PreflightBench): Promise<void> {
   const os = new SimulatedOs(join(folder, "machine"), () => {});
   const contexts = new Contexts(SELF, os, config.aws, () => ({ debug() {}, info() {}, warn() {} }), () => 60_000);
@@ -64,7 +64,7 @@ for (const kind of ["vip", "eip"] as const) {
   });
 }
 
-Deno.test("iam-policy names what AWS lets be named, in the region and account of the cluster", () =>
+Deno.test("iam-policy restricts resources wherever AWS allows it, to the cluster's region and account", () =>
   onBench("eip", {}, ({ config }) => {
     const { document } = iamPolicy(config, { region: "cn-north-1", account: "123456789012" });
     const of = (action: string) => document.Statement.find(({ Action }) => Action.includes(action));
@@ -76,12 +76,12 @@ Deno.test("iam-policy names what AWS lets be named, in the region and account of
     assert.equal(of("ec2:DescribeAddresses")?.Resource, "*");
     assert.ok([of("ec2:StopInstances")?.Resource].flat().every((arn) => /:instance\/i-\w+$/.test(arn ?? "")));
     assert.ok(document.Statement.every(({ Action }) => Action.every((action) => !action.includes("*"))));
-    // What is not known stays in words that IAM refuses.
+    // Unknown values stay as placeholders that IAM rejects.
     assert.match(JSON.stringify(iamPolicy(config, {}).document), /arn:aws:ec2:REGION:ACCOUNT:/);
     return Promise.resolve();
   }));
 
-Deno.test("iam-policy asks for no look at the network when all servers are on one machine", () =>
+Deno.test("iam-policy requests no network inspection when all servers are on one machine", () =>
   onBench("eip", {}, ({ config }) => {
     const looks = (host: string) => {
       const servers = config.servers.map((server) => ({ ...server, interconnect: [{ host, port: 7710 }] }));

@@ -1,4 +1,4 @@
-/** The findings of a preflight about route tables of another account, which a role leads to. */
+/** What preflight finds about route tables in another account, which are accessed by assuming a role. */
 import { assertFound, type Break, notWell, onBench, type PreflightBench } from "./bench.ts";
 import assert from "node:assert/strict";
 
@@ -8,7 +8,7 @@ const THEIRS = "rtb-0000a002";
 const NO_ROUTE =
   /there is no route for 10\.1\.0\.20\/32 in the route tables accessible to the role arn:\S+; add the route .*createRoute: true/;
 
-/** A cluster whose file has `options` at its VIP, and a table of another account with or without a route for it. */
+/** Runs a test with `options` on the VIP, and a table in another account with or without a route for it. */
 function withTheirs(
   options: string,
   { routed, theirs = true, allow = [] }: { routed: boolean; theirs?: boolean; allow?: string[] },
@@ -24,7 +24,7 @@ function withTheirs(
   };
 }
 
-Deno.test("preflight of a VIP names the tables that a role leads to", () =>
+Deno.test("preflight of a VIP names the tables that a role can access", () =>
   onBench(
     "vip",
     withTheirs(`assumeRole: ["${ROLE}"]`, { routed: true, allow: ["ec2:ReplaceRoute"] }),
@@ -35,7 +35,7 @@ Deno.test("preflight of a VIP names the tables that a role leads to", () =>
     },
   ));
 
-Deno.test("preflight of a VIP finds a role that leads to a table without a route for it", () =>
+Deno.test("preflight of a VIP finds a role whose table has no route for it", () =>
   onBench("vip", withTheirs(`assumeRole: ["${ROLE} ${THEIRS}"]`, { routed: false }), async (bench) => {
     const report = await bench.run();
     assert.ok(
@@ -45,7 +45,7 @@ Deno.test("preflight of a VIP finds a role that leads to a table without a route
     );
   }));
 
-Deno.test("preflight of a VIP takes a table of another account for well that its activation adds the route to", () =>
+Deno.test("preflight of a VIP accepts a table in another account if the activation will add the route", () =>
   onBench(
     "vip",
     withTheirs(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: false, allow: ["ec2:CreateRoute"] }),
@@ -70,7 +70,7 @@ for (
     "CreateRoute",
   ]] as const
 ) {
-  Deno.test(`preflight of a VIP finds a role that may look at its tables and not do ${action}`, () =>
+  Deno.test(`preflight of a VIP finds a role that may read its tables but not call ${action}`, () =>
     onBench("vip", withTheirs(`${options}assumeRole: ["${ROLE}"]`, { routed }), async (bench) => {
       const denied = new RegExp(`${ROLE}: .*${THEIRS}.*UnauthorizedOperation.*allow the action ec2:${action}`);
       assertFound(await bench.run(), ["error", 5, "awsvip1", denied]);

@@ -63,7 +63,7 @@ const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) 
   }],
 ];
 
-Deno.test("route server: each mistake gives one finding, with the rights of the least policy", async () => {
+Deno.test("route server: each mistake gives one finding, with the least-privilege policy", async () => {
   const file: [string, string][] = [["db1:", RESOURCE]];
   let allow: string[] = [];
   await onBench("vip", { file }, ({ config }) => {
@@ -85,7 +85,7 @@ Deno.test("route server: each mistake gives one finding, with the rights of the 
   });
 });
 
-Deno.test("route server: the monitor says what is installed, and never reports an error", async () => {
+Deno.test("route server: the monitor reports what is installed, and never an error", async () => {
   await using bench = await createSandboxBench(vipTopology());
   const { region, faults, calls } = bench.sandbox;
   const server = addRouteServer(region);

@@ -13,7 +13,7 @@ import { answers, withSandbox } from "./helpers.ts";
 const EIP = "eipalloc-1234abcd";
 const [ENI1, ENI2] = ["eni-249f6c6d", "eni-3c8a1e5f"];
 
-Deno.test("AssociateAddress moves the address by itself, and not when it is told not to", () =>
+Deno.test("AssociateAddress reassociates the address by default, and not when that is disallowed", () =>
   withSandbox(async (_sandbox, client) => {
     const associate = (NetworkInterfaceId: string, AllowReassociation?: boolean) =>
       client.send(
@@ -35,7 +35,7 @@ Deno.test("AssociateAddress moves the address by itself, and not when it is told
     assert.notEqual((await associate(ENI1!)).AssociationId, AssociationId, "left out, it moves too");
   }, { topology: eipTopology() }));
 
-Deno.test("DisassociateAddress hits only the association it names", () =>
+Deno.test("DisassociateAddress removes only the association that it names", () =>
   withSandbox(async (_sandbox, client) => {
     const old = (await client.send(new DescribeAddressesCommand({}))).Addresses![0]!.AssociationId!;
     await client.send(

@@ -33,7 +33,7 @@ Deno.test("control: faults come and go", () =>
     assert.deepEqual((await ask("GET", "/calls?server=server2")).body, []);
   }));
 
-Deno.test("control: faults that make no sense are refused whole, with a sentence", () =>
+Deno.test("control: a list with an invalid fault is rejected as a whole, with a message", () =>
   withSandbox(async (sandbox) => {
     const ask = control(sandbox);
     const refused = async (fault: unknown, sentence: RegExp) => {

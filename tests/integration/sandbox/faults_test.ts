@@ -21,13 +21,13 @@ function target(sandbox: Sandbox): string | undefined {
   return table?.routes.find((one) => one.destination === "10.1.0.20/32")?.eniId;
 }
 
-/** A failure that is not an answer of EC2. */
+/** Expects a failure that is not an EC2 response. */
 async function fails(call: Promise<unknown>): Promise<void> {
   const error = await call.then(() => undefined, (reason: unknown) => reason);
   assert(error instanceof Error && !(error instanceof EC2ServiceException), `expected no answer, got ${error}`);
 }
 
-Deno.test("throttling and errors hit the actions they name, as often as they say", () =>
+Deno.test("throttling and errors affect the named actions, the given number of times", () =>
   withSandbox(async (sandbox, client) => {
     sandbox.faults.add({ kind: "throttle", action: "Describe*", count: 2 });
     sandbox.faults.add({ kind: "error", code: "InternalError", action: "ReplaceRoute", count: 1 });
@@ -58,7 +58,7 @@ Deno.test("latency delays the answer, not the effect", () =>
     assert(sandbox.calls.list()[0]!.latencyMs >= 499);
   }));
 
-Deno.test("hang: no effect, no answer, until the client leaves", () =>
+Deno.test("hang: no effect and no response, until the client disconnects", () =>
   withSandbox(async (sandbox, client) => {
     const id = sandbox.faults.add({ kind: "hang" });
     const leave = new AbortController();
@@ -70,7 +70,7 @@ Deno.test("hang: no effect, no answer, until the client leaves", () =>
     await client.send(vpcs());
   }));
 
-Deno.test("lost: it took effect, but nobody says so", () =>
+Deno.test("lost: the call takes effect, but gets no response", () =>
   withSandbox(async (sandbox, client) => {
     sandbox.faults.add({ kind: "lost", count: 1 });
     await fails(client.send(MOVE));
@@ -90,7 +90,7 @@ Deno.test("late: it takes effect after the client has given up", () =>
     await eventually("it takes effect", () => target(sandbox) === "eni-5a3a7902");
   }));
 
-Deno.test("unreachable: one server's calls fail, the other's don't; also on connections that were open", () =>
+Deno.test("unreachable: only one server's calls fail, even on connections that were open", () =>
   withSandbox(async (sandbox, client) => {
     const other = clientFor(sandbox, "server2");
     try {
@@ -106,7 +106,7 @@ Deno.test("unreachable: one server's calls fail, the other's don't; also on conn
     }
   }));
 
-Deno.test("stale: reads see the past for as long as it says, writes see the present", () =>
+Deno.test("stale: reads return old data for the given time, while writes see the current state", () =>
   withSandbox(async (sandbox, client) => {
     const read = async () => {
       const { RouteTables } = await client.send(new DescribeRouteTablesCommand({ RouteTableIds: ["rtb-0000a002"] }));

@@ -30,7 +30,7 @@ async function tokenOf(base: string, ttl = "60"): Promise<{ status: number; text
   });
 }
 
-Deno.test("metadata: nothing without a token, all with one", () =>
+Deno.test("metadata: every request needs a token", () =>
   withMetadata(async (sandbox, base) => {
     assert.equal((await ask(`${base}/latest/meta-data/instance-id`)).status, 401);
     for (const bad of ["0", "21601", "soon"]) assert.equal((await tokenOf(base, bad)).status, 400);
@@ -54,7 +54,7 @@ Deno.test("metadata: nothing without a token, all with one", () =>
     assert.equal(await get("meta-data/mac"), 401);
   }));
 
-Deno.test("metadata: a token ends after its time", () =>
+Deno.test("metadata: a token expires after its TTL", () =>
   withMetadata(async (_sandbox, base) => {
     const token = await tokenOf(base, "1");
     const get = () =>
@@ -77,7 +77,7 @@ Deno.test("metadata: silent and unreachable", () =>
     assert.equal((await tokenOf(base)).status, 200);
   }));
 
-Deno.test("credentials of the role open EC2 until they expire", () =>
+Deno.test("the role's credentials work for EC2 until they expire", () =>
   withMetadata(async (sandbox, base) => {
     const token = (await tokenOf(base)).text;
     const answer = await ask(`${base}/latest/meta-data/iam/security-credentials/baton-server`, {

@@ -12,7 +12,7 @@ const InstanceIds = [instanceId];
 const instanceOf = ({ region }: Sandbox): Region["instances"][number] =>
   region.instances.find(({ id }) => id === instanceId)!;
 
-/** Resolves once it is in that state, which a machine with much else to do takes its time for. */
+/** Resolves once the instance is in this state, which can take a while on a busy machine. */
 async function reach(sandbox: Sandbox, state: string, ms = 30_000): Promise<void> {
   const startedMs = performance.now();
   while (instanceOf(sandbox).state !== state) {
@@ -21,9 +21,9 @@ async function reach(sandbox: Sandbox, state: string, ms = 30_000): Promise<void
   }
 }
 
-Deno.test("an instance that is not asked to shut down stops sooner, and a stop in flight is hastened", () =>
+Deno.test("an instance that skips its shutdown stops sooner, and a stop in progress can be sped up", () =>
   withSandbox(async (sandbox, client) => {
-    // Within less than the 60 s of one that is asked.
+    // Sooner than the 60 s that a shutdown takes.
     await client.send(new StopInstancesCommand({ InstanceIds, SkipOsShutdown: true }));
     await reach(sandbox, "stopped");
     await client.send(new StartInstancesCommand({ InstanceIds }));
@@ -34,7 +34,7 @@ Deno.test("an instance that is not asked to shut down stops sooner, and a stop i
     await reach(sandbox, "stopped");
   }, { topology, options: { instanceDelayMs: 60_000, skipShutdownDelayMs: 30 } }));
 
-Deno.test("an operating system that hangs is only got off by force, or by not asking it", () =>
+Deno.test("an instance whose operating system hangs stops only by force, or by skipping the shutdown", () =>
   withSandbox(async (sandbox, client) => {
     instanceOf(sandbox).wedged = true;
     await client.send(new StopInstancesCommand({ InstanceIds }));
@@ -44,7 +44,7 @@ Deno.test("an operating system that hangs is only got off by force, or by not as
     await reach(sandbox, "stopped");
   }, { topology, options: { instanceDelayMs: 20, forceDelayMs: 60 } }));
 
-Deno.test("what can't be stopped so is refused with EC2's code, and stays as it is", () =>
+Deno.test("an unsupported stop is refused with EC2's code, and changes nothing", () =>
   withSandbox(async (sandbox, client) => {
     instanceOf(sandbox).instanceType = "m4.large";
     const xen = await answers(
@@ -61,7 +61,7 @@ Deno.test("what can't be stopped so is refused with EC2's code, and stays as it 
     assert.equal(instanceOf(sandbox).state, "running");
   }, { topology }));
 
-Deno.test("termination ends in a state that nothing leaves", () =>
+Deno.test("termination is final", () =>
   withSandbox(async (sandbox, client) => {
     const { TerminatingInstances } = await client.send(new TerminateInstancesCommand({ InstanceIds }));
     assert.equal(TerminatingInstances![0]!.CurrentState?.Name, "shutting-down");
@@ -86,7 +86,7 @@ Deno.test("the metadata service of a server that is off does not answer", () =>
     assert.equal(await ask(), 401);
   }, { topology }));
 
-Deno.test("an instance is stopped only when the machine that plays it is off, and runs once it is on", async () => {
+Deno.test("an instance is stopped only once its backing machine is off, and running once that is on", async () => {
   const told: string[] = [];
   let release = () => {};
   const off = new Promise<void>((resolve) => release = resolve);
@@ -112,7 +112,7 @@ Deno.test("an instance is stopped only when the machine that plays it is off, an
   });
 });
 
-Deno.test("a machine that can't be turned off leaves its instance on its way, and nothing is left at the end", () =>
+Deno.test("an instance whose machine can't be turned off stays in stopping, and nothing leaks", () =>
   withSandbox(async (sandbox, client) => {
     await client.send(new StopInstancesCommand({ InstanceIds }));
     await new Promise((resolve) => setTimeout(resolve, 80));

@@ -16,7 +16,7 @@ const [server1] = topology.servers;
 Deno.test("an instance stops and starts over time, and routes to it are black holes while it is stopped", () =>
   withSandbox(async (sandbox, client) => {
     const InstanceIds = [server1!.instanceId];
-    /** Its way takes a minute, and is cut short here. */
+    /** Completes the transition, which would take a minute. */
     const arrive = (state: "running" | "stopped") => {
       sandbox.region.instances.find(({ id }) => id === server1!.instanceId)!.transitions = [{ state, at: 0 }];
     };

@@ -11,7 +11,7 @@ import assert from "node:assert/strict";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { answers, withSandbox } from "./helpers.ts";
 
-/** Two in one subnet, one in another. */
+/** Two ENIs in one subnet, and one in another. */
 const [ENI, PEER, FAR] = ["eni-4bc00502", "eni-6d1f8803", "eni-5a3a7902"] as const;
 
 function topology() {
@@ -49,7 +49,7 @@ Deno.test("AssignPrivateIpAddresses takes an address from another interface only
     assert.equal((await client.send(some)).AssignedPrivateIpAddresses?.length, 2);
   }, { topology: topology() }));
 
-Deno.test("UnassignPrivateIpAddresses hits only the interface it names, never a first address, and frees its EIP", () =>
+Deno.test("UnassignPrivateIpAddresses affects only the named interface, never a primary address, and frees its EIP", () =>
   withSandbox(async (sandbox, client) => {
     const unassign = (NetworkInterfaceId: string, ip: string) =>
       client.send(new UnassignPrivateIpAddressesCommand({ NetworkInterfaceId, PrivateIpAddresses: [ip] }));

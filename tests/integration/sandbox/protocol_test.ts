@@ -139,7 +139,7 @@ Deno.test("DryRun: every action says that it would have succeeded, and changes n
     assert.deepEqual(sandbox.region, before);
   }, { topology }));
 
-Deno.test("a role that may only describe is told which action it lacks, also by a dry run", () =>
+Deno.test("the error for a read-only role names the missing action, even in a dry run", () =>
   withSandbox(async (_sandbox, client) => {
     assert.equal((await client.send(new DescribeVpcsCommand({}))).Vpcs?.length, 2);
     const denied = await answers("UnauthorizedOperation", client.send(DRY.ReplaceRoute));

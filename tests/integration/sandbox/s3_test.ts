@@ -1,4 +1,6 @@
-/** The sandbox's S3 is what a witness takes it for: the suite that real stores pass, and S3's own words and codes. */
+/**
+ * The sandbox's S3 behaves as a witness expects: it passes the same suite as real stores, with S3's messages and codes.
+ */
 import { GetObjectCommand, PutObjectCommand } from "@aws-sdk/client-s3";
 import assert from "node:assert/strict";
 import s3 from "../../../plugins/s3.ts";
@@ -18,7 +20,7 @@ Deno.test("sandbox: S3 answers with the codes of S3", async () => {
   }
 });
 
-Deno.test("sandbox: S3 refuses what the policy does not allow, and whom it does not know", async () => {
+Deno.test("sandbox: S3 refuses actions that the policy does not allow, and unknown access keys", async () => {
   const allow = ["s3:GetObject", "s3:PutObject"];
   const options = { servers: ["server1"], buckets: ["baton-votes"], allow: { server1: allow } };
   const sandbox = await startSandbox(vipTopology(), options);
@@ -30,10 +32,10 @@ Deno.test("sandbox: S3 refuses what the policy does not allow, and whom it does 
     const { ETag } = await client.send(new PutObjectCommand({ ...object, Body: "x" }));
     assert.deepEqual([...sandbox.buckets.get("baton-votes")!.keys()], ["a/../b"]);
     assert.equal(await s3Code(stranger.send(new GetObjectCommand(object))), "403 InvalidAccessKeyId");
-    // Without the right to list, what does not exist can't be told from what may not be read.
+    // Without the list permission, a missing key looks like a denied read.
     assert.equal(await s3Code(client.send(new GetObjectCommand({ ...object, Key: "none" }))), "403 AccessDenied");
     assert.equal(await put({ IfMatch: ETag }), "ok");
-    // Who compares has to be allowed to read.
+    // A conditional write needs the read permission.
     allow.shift();
     assert.equal(await put({ IfMatch: ETag }), "403 AccessDenied");
     assert.equal(await put({}), "ok");
@@ -44,7 +46,7 @@ Deno.test("sandbox: S3 refuses what the policy does not allow, and whom it does 
   }
 });
 
-Deno.test("sandbox: an agent's environment leads to its S3, by the credentials of the instance's role", async () => {
+Deno.test("sandbox: an agent's environment reaches its S3, with the credentials of the instance's role", async () => {
   const sandbox = await startSandbox(vipTopology(), { servers: ["server1"], buckets: ["baton-votes"] });
   sandbox.faults.add({ kind: "error", code: "SlowDown", status: 503, action: "GetObject", count: 1 });
   try {

@@ -10,7 +10,7 @@ import {
 import assert from "node:assert/strict";
 import { answers, withSandbox } from "./helpers.ts";
 
-/** Looks until the volume is in this state: it takes a while to be attached and detached. */
+/** Polls until the volume is in this state, because attaching and detaching take a while. */
 async function becomes(client: EC2Client, id: string, state: string): Promise<void> {
   for (let look = 0; look < 400; look++) {
     const { Volumes } = await client.send(new DescribeVolumesCommand({ VolumeIds: [id] }));
@@ -33,7 +33,7 @@ Deno.test("a volume with a mounted file system stays on an instance that runs, u
     const volume = () => sandbox.region.volumes.find((one) => one.id === id)!;
     assert.equal(State, "creating");
     await becomes(client, id, "available");
-    // A busy machine may not ask before it is ready.
+    // On a busy machine the volume could otherwise be ready before the next request.
     volume().readyAt = Infinity;
     await answers("IncorrectState", attach());
     volume().readyAt = 0;

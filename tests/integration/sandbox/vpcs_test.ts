@@ -2,7 +2,7 @@ import { DescribeAvailabilityZonesCommand, DescribeSubnetsCommand, DescribeVpcsC
 import assert from "node:assert/strict";
 import { answers, withSandbox } from "./helpers.ts";
 
-Deno.test("DescribeVpcs tells the blocks of the guide's VPC", () =>
+Deno.test("DescribeVpcs returns the blocks of the guide's VPC", () =>
   withSandbox(async (sandbox, client) => {
     sandbox.region.vpcs[0]!.cidrBlocks.push("10.9.0.0/16");
     const { Vpcs } = await client.send(new DescribeVpcsCommand({ VpcIds: ["vpc-1234abcd"] }));
@@ -46,7 +46,7 @@ Deno.test("DescribeSubnets filters by VPC and zone, several values are alternati
     );
   }));
 
-Deno.test("DescribeAvailabilityZones tells state and messages, and refuses a zone that isn't there", () =>
+Deno.test("DescribeAvailabilityZones returns state and messages, and refuses an unknown zone", () =>
   withSandbox(async (sandbox, client) => {
     Object.assign(sandbox.region.zones[1]!, { state: "impaired", messages: ["power & cooling <down>"] });
     const { AvailabilityZones } = await client.send(new DescribeAvailabilityZonesCommand({}));

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Wire } from "../../../sandbox/demo/wire.ts";
 
-/** Runs `use` with a connection through a wire, and with its other end. */
+/** Runs `use` with both ends of a connection through a `Wire`, the demo's link that can be cut. */
 async function connected(use: (wire: Wire, near: Deno.TcpConn, far: Deno.TcpConn) => Promise<void>): Promise<void> {
   const server = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const wire = await Wire.open(server.addr.port);
@@ -15,7 +15,7 @@ async function connected(use: (wire: Wire, near: Deno.TcpConn, far: Deno.TcpConn
   }
 }
 
-Deno.test("demo: a connected server learns of the end of the other, but not through a cut wire", async () => {
+Deno.test("demo: a connected server sees its peer close, but not through a cut wire", async () => {
   await connected(async (_wire, near, far) => {
     far.close();
     assert.equal(await near.read(new Uint8Array(1)), null);
@@ -28,7 +28,7 @@ Deno.test("demo: a connected server learns of the end of the other, but not thro
     await new Promise((resolve) => setTimeout(resolve, 100));
     assert.equal(ended, false);
     wire.cut = false;
-    // As with a machine that has started again, the first packet shows that the connection is gone.
+    // As after a reboot of the peer, the first packet shows that the connection is gone.
     await near.write(new Uint8Array(1));
     await reading;
   });

@@ -7,7 +7,7 @@ import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 
-/** Key -> the changes that were tried and helped. */
+/** Returns the changes that were tried and helped, by configuration key. */
 function adviceOn(question: Question): Record<string, string[]> {
   const advice = advise(question, answer(question));
   return Object.fromEntries(advice.map(({ keyPath, tried }) => [keyPath.join("."), tried.map(({ label }) => label)]));
@@ -19,13 +19,13 @@ function withGroup(spec: ClusterSpec, change: Partial<ClusterSpec["groups"][numb
 
 const CRASH_BOTH: Fault = { kind: "crash", servers: ["server1", "server2"] };
 
-Deno.test("where nothing is wrong there is nothing to say", () => {
+Deno.test("a harmless fault gets no advice", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("three"), [CUT])), {});
   assert.deepEqual(adviceOn(whatIf(specOf("three"), [CRASH])), {}, "nothing is faster than fast");
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [{ kind: "stop", group: "failover1" }])), {});
 });
 
-Deno.test("a single server is told of a second one", () => {
+Deno.test("a single server is advised to add a second one", () => {
   const spec = specOf("two");
   const one = { ...withGroup(spec, { servers: ["server1"] }), servers: ["server1"] };
   assert.deepEqual(adviceOn(whatIf(one, [CRASH])), {
@@ -33,7 +33,7 @@ Deno.test("a single server is told of a second one", () => {
   });
 });
 
-Deno.test("two servers without a further vote are told of one", () => {
+Deno.test("two servers without a third vote are advised to add one", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
     quorum: [
       "with a witness (a vote stored in S3, DynamoDB or etcd)",
@@ -44,7 +44,7 @@ Deno.test("two servers without a further vote are told of one", () => {
   });
 });
 
-Deno.test("a weak vote that both had: what is sound is named, and was tried", () => {
+Deno.test("a weak vote that both sides got: the strong alternatives are named, and were simulated", () => {
   const question = whatIf(specOf("two-and-tie-breaker"), [CUT]);
   const [advice, ...others] = advise(question, answer(question));
   assert.deepEqual(others, []);
@@ -59,12 +59,12 @@ Deno.test("a weak vote that both had: what is sound is named, and was tried", ()
   }
 });
 
-Deno.test("a vote that was lost with the link: a witness would have been lost as well, a third server not", () => {
+Deno.test("a witness that was lost with the link: only a third server is advised", () => {
   const question = whatIf(specOf("two-and-witness"), [{ kind: "witness-outage" }, CUT]);
   assert.deepEqual(adviceOn(question), { quorum: ["with a third server instead of the quorum witness"] });
 });
 
-Deno.test("slow detection: the faster timings, with what they would give", () => {
+Deno.test("slow detection: the faster timings are advised, with their results", () => {
   const relaxed = whatIf(specOf("three", { timing: TIMING_PRESETS.relaxed }), [CRASH]);
   const [advice] = advise(relaxed, answer(relaxed));
   assert.deepEqual(advice?.keyPath, ["timing"]);
@@ -73,12 +73,12 @@ Deno.test("slow detection: the faster timings, with what they would give", () =>
   assert.ok(outages[0]![1] < 11_000 && outages[1]![1] < 3_300, JSON.stringify(outages));
 });
 
-Deno.test("an outage that is activation is not blamed on the timing", () => {
+Deno.test("an outage that is caused by slow activation is not blamed on the timing", () => {
   const times = { ...DEFAULT_TIMES, activationMs: 60_000 };
   assert.deepEqual(adviceOn(whatIf(specOf("three", { timing: TIMING_PRESETS.standard }), [CRASH], { times })), {});
 });
 
-Deno.test("a machine that stood still: a fence, or a timing that covers it", () => {
+Deno.test("a stalled machine: fencing is advised, or a timing that covers the stall", () => {
   const still: Fault = { kind: "pause", server: "server1", forMs: 9_000 };
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
   assert.deepEqual(fence, [
@@ -93,7 +93,7 @@ Deno.test("a machine that stood still: a fence, or a timing that covers it", () 
   );
 });
 
-Deno.test("a fence that takes long or does not work: votes that do not wait for it", () => {
+Deno.test("slow or failing fencing: votes that need no fencing are advised", () => {
   const sound = [
     "with a witness (a vote stored in S3, DynamoDB or etcd)",
     "with a third server instead of the quorum tie-breaker",
@@ -106,7 +106,7 @@ Deno.test("a fence that takes long or does not work: votes that do not wait for 
   assert.deepEqual(adviceOn(always), { "fence.wait": ["with `fence.wait: auto`"] });
 });
 
-Deno.test("what the file leaves to operators", () => {
+Deno.test("settings that wait for an operator: the automatic ones are advised", () => {
   const byHand = whatIf(withGroup(specOf("three"), { failover: "manual" }), [CRASH]);
   assert.deepEqual(adviceOn(byHand), { "groups.failover1.failover": ["with `failover: auto`"] });
   const started = whatIf(withGroup(specOf("three"), { startup: "manual" }), [CRASH]);
@@ -116,7 +116,7 @@ Deno.test("what the file leaves to operators", () => {
   assert.deepEqual(adviceOn(two)["survivor"], ["with `survivor: server1`"]);
 });
 
-Deno.test("who may carry it: servers of the group, exclusions, healthy", () => {
+Deno.test("placement limits: advice on the group's servers, exclusions and `healthy`", () => {
   const few = whatIf(withGroup(specOf("five"), { servers: ["server1", "server2"] }), [CRASH_BOTH]);
   assert.deepEqual(adviceOn(few), {
     "groups.failover1.servers": ["with server3, server4 and server5 among the group's servers"],
@@ -149,7 +149,7 @@ function says(server: string): Fault {
   return { kind: "monitor", monitor: "azw", server, status: "error" };
 }
 
-Deno.test("monitors: healthy servers that are none, and a final action too much", () => {
+Deno.test("monitors: advice when no server is healthy, and when a final action shuts all of them down", () => {
   const monitorIntervals = new Map([["azw", 1_000]]);
   const healthy = { monitors: ["azw"], otherwise: "none" as const };
   const spec = withGroup({ ...specOf("three"), monitors: [MONITOR] }, { healthy });
@@ -167,19 +167,19 @@ Deno.test("monitors: healthy servers that are none, and a final action too much"
   assert.deepEqual(adviceOn(all)["monitors.azw.recovery.finalAction"], ["with `finalAction: none`"]);
 });
 
-Deno.test("stopping that takes longer than it may: time for it, and a machine that comes back", () => {
+Deno.test("a stop that exceeds its time limit: a longer detection time is advised", () => {
   const times = { ...DEFAULT_TIMES, deactivationMs: 4_000 };
   const advice = adviceOn(whatIf(specOf("two"), [CUT], { times, healMs: 30_000 }));
   assert.equal(advice["timing"]?.length, 1);
   assert.match(advice["timing"][0]!, /^with `timing: \{ detection: \d+s \}`$/);
 });
 
-Deno.test("two of three servers in one zone: one of them elsewhere", () => {
+Deno.test("two of three servers in one zone: moving one of them is advised", () => {
   const zone: Fault = { kind: "crash", servers: ["server1", "server2"], zone: "a" };
   assert.deepEqual(adviceOn(whatIf(specOf("three"), [zone])), { servers: ["with server2 in another zone"] });
 });
 
-Deno.test("the same advice on several questions is said once, with each of them", () => {
+Deno.test("the same advice for several scenarios is given once, and lists each of them", () => {
   const spec = specOf("two");
   const reports = [whatIf(spec, [CRASH]), whatIf(spec, [{ kind: "isolate", server: "server1" }])].map((question) =>
     report(question)

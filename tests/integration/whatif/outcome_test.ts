@@ -22,8 +22,8 @@ function assertNear(actualMs: number, fromMs: number, toMs: number, what: string
 }
 
 /**
- * Silence counts from the last heartbeat that was heard, at most an interval before the crash; it is noticed within an
- * interval, and a claim needs a round trip and then the activation.
+ * Returns the bounds of the outage after a crash. Silence counts from the last heartbeat received, at most an interval
+ * before the crash. It is noticed within an interval, and the takeover then needs a round trip and the activation.
  */
 function crashBounds({ detectionMs, intervalMs }: Timing): [number, number] {
   return [detectionMs - intervalMs - ROUND_TRIP_MS, detectionMs + intervalMs + 2 * ROUND_TRIP_MS];
@@ -47,12 +47,12 @@ Deno.test("a fence that has to be waited for makes the outage longer by its time
   const spec = specOf("two-and-fence");
   const [least, most] = crashBounds(spec.timing);
   const group = groupOf(whatIf(spec, [CRASH], { times }));
-  // Before it may fence, the other one gets a head start.
+  // The other server gets a head start before this one may fence.
   assertNear(group.outageMs, least + 8_000, most + 8_000 + 2_100, "outage");
   assert.match(group.decides, /server1 is confirmed to be off/);
 });
 
-Deno.test("the link of two servers is cut: only a weak vote lets two carry", () => {
+Deno.test("a cut link between two servers causes split brain only with a weak vote", () => {
   for (const seed of SEEDS) {
     for (const kind of ["two-and-witness", "two-and-fence", "two-and-tie-breaker-and-fence", "three"] as const) {
       const group = groupOf(whatIf(specOf(kind), [CUT], { seed }));
@@ -69,7 +69,7 @@ Deno.test("the link of two servers is cut: only a weak vote lets two carry", () 
   }
 });
 
-Deno.test("two carriers end when they hear each other, and nobody serves after that", () => {
+Deno.test("a split brain ends when the servers reach each other, and the group then stays down", () => {
   const outcome = answer(whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 }));
   const group = outcome.groups[0]!;
   assertNear(group.two?.untilMs ?? NaN, 10_000, 13_000, "the end");
@@ -78,7 +78,7 @@ Deno.test("two carriers end when they hear each other, and nobody serves after t
   assert.ok(failed(outcome));
 });
 
-Deno.test("two servers without a further vote: no failover, and back when all is mended", () => {
+Deno.test("two servers without a third vote: no failover, and the group returns once the fault is repaired", () => {
   const spec = specOf("two");
   const down = answer(whatIf(spec, [CRASH]));
   assert.deepEqual([down.groups[0]?.down, down.off, failed(down)], [true, ["server1"], true]);
@@ -91,7 +91,7 @@ Deno.test("two servers without a further vote: no failover, and back when all is
   assertNear(healed.groups[0]!.outageMs, 5_000, 15_000, "outage");
 });
 
-Deno.test("who is isolated serves nobody from then on, and is down before another begins", () => {
+Deno.test("an isolated server serves no clients, and has stopped the group before another starts it", () => {
   for (const kind of ["two-and-tie-breaker", "two-and-witness", "three"] as const) {
     const group = groupOf(whatIf(specOf(kind), [{ kind: "isolate", server: "server1" }]));
     assert.deepEqual([group.outages[0]?.fromMs, group.after, group.two], [0, ["server2"], null], kind);
@@ -105,7 +105,7 @@ Deno.test("a killed agent's group is taken down by its switch, then taken over",
   assertNear(group.outages[0]!.untilMs ?? NaN, ...crashBounds(spec.timing), "the failover");
 });
 
-Deno.test("a machine that stands still: not noticed, or two hold the group; never with a fence that is waited for", () => {
+Deno.test("a stalled machine goes unnoticed or causes split brain, but never the latter if failovers wait for fencing", () => {
   const still = (forMs: number): Fault => ({ kind: "pause", server: "server1", forMs });
   const spec = specOf("three");
   const short = groupOf(whatIf(spec, [still(spec.timing.pauseMs)]));
@@ -123,7 +123,7 @@ Deno.test("a machine that stands still: not noticed, or two hold the group; neve
   assert.equal(suspended.two?.why, "standstill");
 });
 
-Deno.test("the group of an agent that hangs is served until its switch takes it down, and never by two", () => {
+Deno.test("the group of an agent that hangs is served until its switch takes it down, and never by two servers", () => {
   for (const kind of ["two-and-tie-breaker", "two-and-witness", "three"] as const) {
     const spec = specOf(kind);
     const { leaseMs, pauseMs, stopMs, intervalMs } = spec.timing;
@@ -149,7 +149,7 @@ Deno.test("operators: a move costs a stop and a start, a stop is no failure, a l
   assertNear(left.groups[0]!.outageMs, 0, 500, "outage");
 });
 
-Deno.test("a monitor in error counts at its own pace, and a server that it reboots comes back", () => {
+Deno.test("a failing monitor counts at its own interval, and a server that it reboots comes back", () => {
   const monitor = {
     name: "dbw",
     timing: "always" as const,
@@ -166,7 +166,7 @@ Deno.test("a monitor in error counts at its own pace, and a server that it reboo
   const fault = { kind: "monitor", monitor: "dbw", server: "server1", status: "error" } as const;
   const question: Question = {
     ...whatIf(spec, [], { monitorIntervals: new Map([["dbw", 4_000]]), runMs: 90_000 }),
-    // It is well again before it comes back.
+    // The monitor recovers before the server comes back.
     faults: [{ atMs: 0, fault }, { atMs: 8_100, fault: { ...fault, status: "normal" } }],
   };
   const outcome = answer(question);
@@ -185,7 +185,7 @@ Deno.test("a fence that does not work keeps the group down, and says so", () => 
   assert.match(group.decides, /server1 must be fenced first/);
 });
 
-Deno.test("what happens later is counted from the beginning, and the same question has the same answer", () => {
+Deno.test("later faults are timed from the beginning, and the same scenario gives the same result", () => {
   const question: Question = {
     ...whatIf(specOf("two-and-witness"), []),
     faults: [{ atMs: 0, fault: { kind: "tie-breaker" } }, { atMs: 20_000, fault: CRASH }],
@@ -197,7 +197,7 @@ Deno.test("what happens later is counted from the beginning, and the same questi
   assert.notDeepEqual(outcome.trace, answer({ ...question, seed: 2 }).trace);
 });
 
-Deno.test("with sound votes and machines that don't stand still two never carry, whatever happens", () => {
+Deno.test("with strong votes and no stalls there is never split brain, whatever happens", () => {
   const server = fc.constantFrom("server1", "server2");
   const fault: fc.Arbitrary<Fault> = fc.oneof(
     server.map((name): Fault => ({ kind: "kill", server: name })),

@@ -27,7 +27,7 @@ function whatIf(before: (world: World, ask: (request: OperatorRequest) => void) 
   });
 }
 
-Deno.test("what if: it begins where the groups are, and with whom operators have stopped or drained", () => {
+Deno.test("what if: it starts from the groups' current servers, and from operators' stops and drains", () => {
   const { groups } = whatIf((_, ask) => {
     ask({ op: "move", group: "failover1", to: "server2", by: "alice" });
     ask({ op: "drain", server: "server3", force: false, by: "alice" });
@@ -38,7 +38,7 @@ Deno.test("what if: it begins where the groups are, and with whom operators have
   assert.deepEqual([second!.before, second!.after], [[], []]);
 });
 
-Deno.test("what if: a server that is away is missing, and one that has left still has its vote elsewhere", () => {
+Deno.test("what if: an unreachable server's vote is missing, and that of a server that left gracefully stays transferred", () => {
   const lost = whatIf((world) => {
     world.machine("server3").crash();
     world.run(5_000);

@@ -6,12 +6,12 @@ function request(interval: number, by: string) {
   return { text: fileWith(interval), without: [], mayMove: false, by };
 }
 
-Deno.test("applies on several servers at once: exactly one wins everywhere, and the others say whose file it was", async () => {
+Deno.test("concurrent applies on several servers: exactly one wins everywhere, and the others name the winner", async () => {
   for (let round = 0; round < 12; round++) {
     await withServers(async (servers) => {
       const applying = servers.slice(0, round % 2 === 0 ? 2 : 3);
       const results = await Promise.allSettled(applying.map(async ({ coordinator, name }, at) => {
-        // Who is first differs from round to round.
+        // Vary which server goes first.
         await new Promise((resolve) => setTimeout(resolve, Math.random() * 10));
         return await coordinator.apply(request(at + 2, name), AbortSignal.timeout(20_000));
       }));
@@ -20,7 +20,7 @@ Deno.test("applies on several servers at once: exactly one wins everywhere, and 
       assert.equal(won.length, 1, `round ${round}: ${won.length} have won; ${said.join(" | ")}`);
       const winner = applying[won[0]!]!;
       for (const text of said) {
-        // A file that came a moment later finds the next generation already.
+        // An apply that came a moment later already finds the next generation.
         assert.match(
           text,
           /server\d is currently applying another configuration|another change was committed in the meantime \(configuration generation \d+\)|already has generation \d+/,
@@ -33,7 +33,7 @@ Deno.test("applies on several servers at once: exactly one wins everywhere, and 
   }
 });
 
-Deno.test("two applies on one server: the second says for whom the first is", () =>
+Deno.test("two applies on one server: the second is refused with the name of the first one's operator", () =>
   withServers(async ([server1]) => {
     const first = server1!.coordinator.apply(request(2, "alice"), AbortSignal.timeout(20_000));
     await assert.rejects(
@@ -43,14 +43,14 @@ Deno.test("two applies on one server: the second says for whom the first is", ()
     assert.equal((await first).generation, 1);
   }, 20));
 
-Deno.test("the door is held before anything is awaited, for one file, and not for ever", () => {
+Deno.test("the apply lock is taken synchronously, holds one configuration, and expires", () => {
   let nowMs = 0;
   const hold = new Hold(() => nowMs);
   const first = hold.acquire("server1", "a");
   assert.throws(() => hold.acquire("server2", "b"), Busy);
   assert.equal(hold.release("b"), false);
   assert.equal(hold.has(first), true);
-  // The same server gives another one: what it gave before is over.
+  // A new configuration from the same server replaces its previous one.
   const second = hold.acquire("server1", "c");
   assert.equal(hold.release(first), false);
   assert.equal(hold.has(second), true);

@@ -1,4 +1,4 @@
-/** A file that comes while the one before is being taken up takes more of the servers that are behind. */
+/** A second apply must also meet the conditions of servers that have not yet loaded the first one. */
 import assert from "node:assert/strict";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
 
@@ -6,14 +6,14 @@ const request = (text: string, mayMove = false) => ({ text, without: [], mayMove
 const soon = () => AbortSignal.timeout(20_000);
 const intent = { version: 1, run: true, by: "test" };
 
-/** `text` is on all disks, and only server1 runs it; then server2 carries a group. */
+/** Commits `text` on all servers, but loads it only on server1. Then server2 runs a group. */
 async function behind(servers: readonly FileServer[], text: string, mayMove = false): Promise<void> {
   await servers[0]!.coordinator.apply(request(text, mayMove), soon());
   await servers[0]!.takeUp();
   for (const server of servers) server.groups = [{ name: "g", carrier: "server2", intent }];
 }
 
-Deno.test("a second file waits for groups that are down as long as a server is behind with a file that needs it", () =>
+Deno.test("a second apply needs the groups stopped while a lagging server has yet to load a change that needs that", () =>
   withServers(async (servers) => {
     await behind(servers, fileWith(1, "timing: relaxed"));
     const next = fileWith(2, "timing: relaxed");
@@ -26,19 +26,19 @@ Deno.test("a second file waits for groups that are down as long as a server is b
     assert.equal((await servers[0]!.coordinator.apply(request(next), soon())).generation, 2);
   }));
 
-Deno.test("a second file needs --allow-restart where a carrier has yet to start again for the first", () =>
+Deno.test("a second apply needs --allow-restart while an active server has yet to restart for the first", () =>
   withServers(async (servers) => {
     await behind(servers, fileWith(1, "emergencyStop: reboot"), true);
     const next = fileWith(2, "emergencyStop: reboot");
     await assert.rejects(
       servers[0]!.coordinator.apply(request(next), soon()),
-      // server3 has to start again as well, and carries nothing.
+      // server3 has to restart too, but runs no group.
       /^ApplyRefused: nothing was changed: server2 did not accept the change \(the change requires an agent restart, which would interrupt the group g on server2.*--allow-restart\)$/,
     );
     assert.equal((await servers[0]!.coordinator.apply(request(next, true), soon())).reach, "live");
   }));
 
-Deno.test("a group that only the servers ahead know is stopped before a file without it comes", () =>
+Deno.test("a group that only the up-to-date servers know must be stopped before an apply removes it", () =>
   withServers(async (servers) => {
     const [one, two] = servers;
     await one!.coordinator.apply(

@@ -1,11 +1,11 @@
-/** A server that was away when a file was applied. */
+/** A server that was down during an apply catches up. */
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
 import { warning } from "../../../../core/cluster/reasons.ts";
 import { eventually, sleep } from "../../../unit/agent/helpers.ts";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
 
-Deno.test("a server that hears of a newer file fetches it, and says so in its journal", () =>
+Deno.test("a server that learns of a newer configuration fetches it, and journals that", () =>
   withServers(async ([one, , three]) => {
     three!.away = true;
     const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
@@ -23,7 +23,7 @@ Deno.test("a server that hears of a newer file fetches it, and says so in its jo
     assert.deepEqual(three!.journal[0], warning({ kind: "file-fetched", generation: 1, peer: "server1" }));
   }));
 
-/** Applies a file without server3, which then hears of it. Resolves when its journal says something. */
+/** Applies a configuration without server3, which then learns of it. Resolves when server3 journals something. */
 async function missed([one, , three]: FileServer[], meanwhile: () => unknown): Promise<void> {
   three!.away = true;
   const request = { text: fileWith(2), without: ["server3"], mayMove: false, by: "test" };
@@ -34,13 +34,13 @@ async function missed([one, , three]: FileServer[], meanwhile: () => unknown): P
   await eventually("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
 }
 
-Deno.test("a server fetches the committed configuration of a peer, and not what somebody has edited there", () =>
+Deno.test("a server fetches a peer's committed configuration, and not the peer's edited cluster.yaml", () =>
   withServers(async (servers) => {
     await missed(servers, () => Deno.writeTextFile(servers[0]!.path, fileWith(3)));
     assert.equal(await Deno.readTextFile(servers[2]!.path), fileWith(2));
   }));
 
-Deno.test("an edit that a fetched file replaces is set aside", () =>
+Deno.test("a local edit is saved aside when a fetched configuration replaces it", () =>
   withServers(async (servers) => {
     const { path, applying: { versions: { store } } } = servers[2]!;
     await missed(servers, () => Deno.writeTextFile(path, fileWith(3)));
@@ -48,7 +48,7 @@ Deno.test("an edit that a fetched file replaces is set aside", () =>
     assert.equal(await Deno.readTextFile(store.setAsidePath), fileWith(3));
   }));
 
-Deno.test("a server with a frozen group keeps its file until the thaw, and says so", () =>
+Deno.test("a server with a frozen group keeps its configuration until the thaw, and reports that", () =>
   withServers(async (servers) => {
     const three = servers[2]!;
     await missed(servers, () => three.groups = [{ name: "web", frozen: { server: "server3" } }]);
@@ -57,7 +57,7 @@ Deno.test("a server with a frozen group keeps its file until the thaw, and says 
     assert.equal(await Deno.readTextFile(three.path), fileWith(1));
   }));
 
-Deno.test("the end of an agent waits for the file that is being fetched, so that nothing is written after it", () =>
+Deno.test("a stopping agent waits for a fetch in progress, so that nothing is written after it has stopped", () =>
   withServers(async ([one]) => {
     const { host, board, news } = one!.applying;
     const [asked, answer] = [Promise.withResolvers<void>(), Promise.withResolvers<never>()];
@@ -76,7 +76,7 @@ Deno.test("the end of an agent waits for the file that is being fetched, so that
     await closing;
   }));
 
-Deno.test("a file that is in place already may be put there again, but no other one of the same generation", () =>
+Deno.test("committing the same configuration again is allowed, but not another one of the same generation", () =>
   withServers(async ([one, two]) => {
     const request = { text: fileWith(2), without: [], mayMove: false, by: "test" };
     await one!.coordinator.apply(request, AbortSignal.timeout(20_000));

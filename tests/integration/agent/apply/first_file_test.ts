@@ -1,11 +1,11 @@
-/** The first configuration of a server binds it from the moment at which it sees a quorum. */
+/** A server commits to its first configuration as soon as it sees a quorum. */
 import assert from "node:assert/strict";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { fileWith, withServers } from "./servers.ts";
 
 const turn = () => new Promise((resolve) => setTimeout(resolve));
 
-Deno.test("first file: the step that brings the quorum stores it, however recent the latest look is", () =>
+Deno.test("first configuration: the step that gains quorum stores it, even right after a periodic check", () =>
   withServers(async ([server]) => {
     server.lacksQuorum = true;
     await server.restart("first");
@@ -15,7 +15,7 @@ Deno.test("first file: the step that brings the quorum stores it, however recent
     performance.now = () => nowMs;
     try {
       applying.look();
-      // A look without a quorum ends with its findings about the edited file.
+      // Without quorum, the periodic check ends by reporting the edited file.
       await eventually("the look has ended", () => applying.view.waits !== null);
       assert.equal(await store.committed(), undefined);
       assert.equal((await store.provisional())?.text, fileWith(1));
@@ -31,7 +31,7 @@ Deno.test("first file: the step that brings the quorum stores it, however recent
     assert.equal(await store.provisional(), undefined);
   }));
 
-Deno.test("first file: an apply before it is stored keeps it for a rollback", () =>
+Deno.test("first configuration: an apply that comes before it is stored keeps it for a rollback", () =>
   withServers(async ([server]) => {
     await server.restart("first");
     const request = { text: fileWith(2), without: [], mayMove: false, by: "test" };

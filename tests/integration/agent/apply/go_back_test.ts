@@ -1,4 +1,4 @@
-/** A server that can't start with a new file has all servers go back to the one before. */
+/** A server that can't start with a new configuration rolls all servers back to the previous one. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Applying } from "../../../../core/features/apply/participant.ts";
@@ -15,7 +15,7 @@ const NEW = fileWith(2);
 
 type Asked = Parameters<Parameters<typeof Applying.open>[0]["apply"]>[0];
 
-/** A server that runs BEFORE, as no agent could start with NEW; `silent`: a server that is not heard. */
+/** A server that runs BEFORE because its agent could not start with NEW. `silent` names an unreachable peer. */
 async function rejecting(
   work: (
     at: { applying: Applying; asked: Asked[]; notes: Reason[]; heard(): void },
@@ -78,7 +78,7 @@ async function rejecting(
   });
 }
 
-Deno.test("go back: the file before is given to all, as it was, and with who could not start and why", () =>
+Deno.test("rollback: all servers get the previous configuration unchanged, with the failing server and the reason", () =>
   rejecting(async ({ asked }) => {
     await eventually("all are asked", () => asked.length > 0);
     assert.deepEqual(asked[0], {
@@ -92,7 +92,7 @@ Deno.test("go back: the file before is given to all, as it was, and with who cou
     });
   }));
 
-Deno.test("go back: waits for a server that has the new file and is not heard, and says so", () =>
+Deno.test("rollback: waits for an unreachable server that has the new configuration, and reports that", () =>
   rejecting(async ({ applying, asked, heard }) => {
     await eventually("that it waits", () => applying.view.waits !== null);
     assert.match(
@@ -104,13 +104,13 @@ Deno.test("go back: waits for a server that has the new file and is not heard, a
     await eventually("all are asked", () => asked.length > 0);
   }, { silent: "server2" }));
 
-Deno.test("go back: what is refused is told once, and not tried again at once", () =>
+Deno.test("rollback: a refusal is reported once, and not retried immediately", () =>
   rejecting(async ({ applying, asked, notes }) => {
     await eventually(
       "that it has failed",
       () => /could not roll back the other servers: not now\. Fix that/.test(applying.view.waits?.text ?? ""),
     );
-    // Three looks at the files.
+    // Long enough for three periodic checks of the configuration.
     await sleep(800);
     assert.equal(asked.length, 1);
     assert.equal(notes.filter(({ kind }) => kind === "file-not-taken-up").length, 1);

@@ -15,7 +15,7 @@ const request = (interval: number, more = {}) => ({
 const soon = () => AbortSignal.timeout(20_000);
 const servers = ["server1", "server2", "server3"];
 
-/** Prepares `fileWith(2)` on a server, for server1. */
+/** Prepares `fileWith(2)` on a server, with server1 as the coordinator. */
 async function prepare({ applying }: FileServer, more = {}) {
   const text = fileWith(2), digest = await digestOf(text);
   const edition = { ...NO_EDITION.edition, generation: 1, digest, servers };
@@ -25,7 +25,7 @@ async function prepare({ applying }: FileServer, more = {}) {
   return applied;
 }
 
-Deno.test("a prepared file outlasts other files while its coordinator is silent, unless that never returns", () =>
+Deno.test("a prepared configuration blocks other applies while its coordinator is unreachable, unless that is gone for good", () =>
   withServers(async ([one, two, three]) => {
     const { digest } = await prepare(three);
     one.away = true;
@@ -47,7 +47,7 @@ Deno.test("a prepared file outlasts other files while its coordinator is silent,
     for (const { path } of [two, three]) assert.equal(await Deno.readTextFile(path), fileWith(3));
   }));
 
-Deno.test("a server that restarts during an apply keeps the prepared file for its coordinator", () =>
+Deno.test("a server that restarts during an apply keeps the prepared configuration for its coordinator", () =>
   withServers(async ([, two, three]) => {
     const applied = await prepare(three);
     await three.restart();
@@ -69,7 +69,7 @@ Deno.test("the abort of an apply reaches a server that has restarted", () =>
     await two.coordinator.apply(request(3), soon());
   }));
 
-Deno.test("a server that has missed the commit fetches the file from any peer at once", () =>
+Deno.test("a server that has missed the commit fetches the configuration from any peer at once", () =>
   withServers(async ([, two, three]) => {
     await prepare(three);
     await two.applying.commit(await prepare(two));
@@ -103,7 +103,7 @@ Deno.test("a server prepares an undo only while it watches the group", () =>
     assert.equal(three.applying.versions.prepared, undefined);
   }));
 
-/** The agent of `server` begins to stop while it stamps. */
+/** Makes the agent of `server` begin to stop while it writes the stamp (the new revision, in the witness record). */
 function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): void {
   server.stamping = () => {
     server.leaving = true;
@@ -111,7 +111,7 @@ function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): voi
   };
 }
 
-/** The next agent of `server` reads the stamp of its own apply. Resolves when it has committed the file. */
+/** Restarts `server`, which finds the stamp of its own apply. Resolves when it has committed the configuration. */
 async function readsItsStamp(server: FileServer): Promise<void> {
   server.leaving = false;
   await server.restart();
@@ -121,7 +121,7 @@ async function readsItsStamp(server: FileServer): Promise<void> {
   assert.equal(await Deno.readTextFile(server.path), fileWith(2));
 }
 
-Deno.test("a coordinator that can't commit a stamped file lets the others commit it, and follows later", () =>
+Deno.test("a coordinator that can't commit a stamped configuration lets the others commit it, and follows later", () =>
   withServers(async ([one, ...others]) => {
     stopsWhileStamping(one, "done");
     const { late } = await one.coordinator.apply(request(2), soon());
@@ -131,7 +131,7 @@ Deno.test("a coordinator that can't commit a stamped file lets the others commit
     await readsItsStamp(one);
   }));
 
-Deno.test("all servers keep a file whose stamp may have arrived, and the operator is told so", () =>
+Deno.test("all servers keep a configuration whose stamp may have been written, and the operator is told so", () =>
   withServers(async (all) => {
     const [one] = all;
     stopsWhileStamping(one, "waits");
@@ -146,7 +146,7 @@ Deno.test("all servers keep a file whose stamp may have arrived, and the operato
     for (const server of all) await readsItsStamp(server);
   }));
 
-Deno.test("a coordinator that can't commit a file without some server aborts the apply", () =>
+Deno.test("a coordinator that can't commit a configuration that leaves out a server aborts the apply", () =>
   withServers(async ([one, two, three]) => {
     three.away = true;
     stopsWhileStamping(one, "done");

@@ -16,7 +16,7 @@ Deno.test({
       const modes = [0o644, 0o640, 0o600];
       for (const [at, { path }] of servers.entries()) {
         await Deno.chmod(path, modes[at]!);
-        // Only root can give files away.
+        // Only root can change a file's owner.
         if (root) await Deno.chown(path, 12_345, 23_456);
       }
       const before = await Promise.all(servers.map(({ path }) => rightsOf(path)));

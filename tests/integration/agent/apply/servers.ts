@@ -1,5 +1,6 @@
 /**
- * Servers that give each other files, without agents around them: their files are real, what is between them is not.
+ * A fixture of three servers that run the `baton apply` protocol without agents. Their files are real, but their
+ * engines and the network are fakes.
  */
 import { dirname, join } from "node:path";
 import { Applying } from "../../../../core/features/apply/participant.ts";
@@ -16,10 +17,10 @@ import { read, yaml } from "../../../unit/config/fakes.ts";
 
 const NAMES = ["server1", "server2", "server3"];
 
-/** The engine of a cluster in which server3 has an earlier release, so that files have no editions. */
+/** A fake engine for a cluster in which server3 runs an earlier release, so that configurations have no revisions. */
 const decide = ({ generation }) => ({ generation: generation + 1, proposal: null, old: ["server3"], obstacles: [] });
 
-/** The engine of `me` in a cluster whose files have editions. */
+/** A fake engine for `me` in a cluster whose configurations have revisions. */
 const decideOn = (me: string) => ({ generation, digest, absent }) => {
   const edition = { ...NO_EDITION.edition, generation: generation + 1, digest, servers: NAMES };
   const asked = [me, ...NAMES.filter((name) => name !== me && !absent.includes(name))];
@@ -27,25 +28,25 @@ const decideOn = (me: string) => ({ generation, digest, absent }) => {
   return { generation: generation + 1, proposal, old: [], obstacles: [] };
 };
 
-/** One of them. */
+/** One server of the fixture. */
 export interface FileServer {
   name: string;
   path: string;
   coordinator: Coordinator;
   applying: Applying;
-  /** It runs what it has committed from now on. */
+  /** Loads the committed configuration. */
   takeUp(): Promise<void>;
-  /** Replaces its agent by a new one with the same folder. */
+  /** Simulates an agent restart, keeping the directory. */
   restart(origin?: Startup["origin"]): Promise<void>;
   /** Its engine has no quorum. */
   lacksQuorum?: boolean;
-  /** The files and stamps that its engine knows. */
+  /** The revisions and witness stamps that its engine knows. */
   editions: Editions;
-  /** If set, files have editions, and the coordinator asks this how far their stamps are. */
+  /** If set, configurations have revisions, and the coordinator calls this for the progress of the witness stamp. */
   stamping?: () => Stamping;
   /** Its agent is stopping. */
   leaving?: boolean;
-  /** The others don't hear it. */
+  /** It is unreachable for the others. */
   away: boolean;
   /** Its journal. */
   journal: Reason[];
@@ -53,7 +54,7 @@ export interface FileServer {
   groups: Pick<View["groups"][number], "name" | "carrier" | "intent" | "frozen">[];
 }
 
-/** A file of the three servers with a monitor of this interval, and more lines. */
+/** Returns a configuration of the three servers with this monitor interval. `top` adds lines. */
 export function fileWith(interval: number, top = ""): string {
   return yaml({
     top,
@@ -62,7 +63,7 @@ export function fileWith(interval: number, top = ""): string {
   });
 }
 
-/** Three servers with the file of `fileWith(1)`; checking a file and a question take up to `slowMs`. */
+/** Runs `work` with three servers on `fileWith(1)`. Each validation and each RPC takes up to `slowMs`. */
 export async function withServers(work: (servers: FileServer[]) => Promise<void>, slowMs = 0): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
   const servers = new Map<string, FileServer>();

@@ -1,28 +1,28 @@
-/** Attacks without the key, by somebody between two servers or beside them. */
+/** Attacks on the channel (the encrypted RPC connection between agents) by a party without the cluster key. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { handler } from "../../../../core/agent/channel/question.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
 
-/** The end of a head. Most bytes before it may be changed without any effect. */
+/** The end of the HTTP headers. Most bytes before it can be changed without any effect. */
 const BODY = "\r\n\r\n";
 
-/** Ends the connection of the next question when something of it goes this way. */
+/** Closes the connection of the next RPC as soon as data flows in this direction. */
 function cutFirstQuestion(relay: Relay, way: "out" | "back"): void {
   let cuts = 0;
   relay.alter = (part, going, connection) =>
     going === way && relay.stepOf(connection) === "question" && cuts++ === 0 ? undefined : part;
 }
 
-Deno.test("channel: what was changed on its way is refused, in every message and in both directions", () => {
+Deno.test("channel: tampered data is rejected, in every message and in both directions", () => {
   let handled = 0;
   const counting = handler(echo, (text) => {
     handled++;
     return text;
   });
   return overRelay([counting], async (one, relay) => {
-    // The hello and the ticket stand in the head of their request.
+    // The hello and the ticket travel in the request headers.
     const changes = [
       { step: "hello", way: "out", after: "ion: ", bytes: 55 },
       { step: "hello", way: "back", after: BODY, bytes: 20 },
@@ -32,7 +32,7 @@ Deno.test("channel: what was changed on its way is refused, in every message and
     ] as const;
     for (const { step, way, after, bytes } of changes) {
       let changed = false;
-      // Each try is changed, in whatever parts it comes.
+      // Tamper with every attempt, however it is split into chunks.
       relay.alter = (part, going, connection) => {
         if (going !== way || relay.stepOf(connection) !== step) return part;
         const all = Buffer.concat(relay.passed[connection]![way]);
@@ -53,7 +53,7 @@ Deno.test("channel: what was changed on its way is refused, in every message and
   });
 });
 
-Deno.test("channel: what was recorded asks nothing a second time, and a question without its answer is not asked twice", () => {
+Deno.test("channel: a replayed request is not executed again, nor is a retry after a lost response", () => {
   let handled = 0;
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay, _two, to) => {
@@ -63,14 +63,14 @@ Deno.test("channel: what was recorded asks nothing a second time, and a question
       assert.match(answer, /^HTTP\/1\.1 (200|409) /);
     }
     assert.equal(handled, 1);
-    // The question arrives, and the connection breaks before its answer: the client sends it again.
+    // The request arrives, but the connection breaks before the response, so the client resends it.
     cutFirstQuestion(relay, "back");
     await assert.rejects(one.ask("server2", echo, "x", soon()), /the request may or may not have been executed/);
     assert.equal(handled, 2);
   });
 });
 
-Deno.test("channel: an answer that breaks off in its middle is none, and is not waited for", () =>
+Deno.test("channel: a truncated response is a failure, and is not waited for", () =>
   overRelay([echoing], async (one, relay) => {
     let parts = 0;
     let first: number | undefined;
@@ -83,7 +83,7 @@ Deno.test("channel: an answer that breaks off in its middle is none, and is not 
     assert.equal(parts, 2);
   }));
 
-Deno.test("channel: a question that did not arrive is sent again, and carried out once", () => {
+Deno.test("channel: a request that did not arrive is resent, and executed once", () => {
   let handled = 0;
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay) => {
@@ -92,7 +92,7 @@ Deno.test("channel: a question that did not arrive is sent again, and carried ou
   });
 });
 
-Deno.test("channel: the answer to another question is none", () =>
+Deno.test("channel: a replayed response to another request is rejected", () =>
   overRelay([echoing], async (one, relay) => {
     assert.equal(await one.ask("server2", echo, "yes", soon()), "yes");
     const [hello, question] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
@@ -102,7 +102,7 @@ Deno.test("channel: the answer to another question is none", () =>
     }
   }));
 
-Deno.test("channel: who only holds connections, or never ends a request, keeps nobody out", () =>
+Deno.test("channel: idle connections and unfinished requests lock no server out", () =>
   pair([echoing], async (one, _two, { host, port }) => {
     const held: Deno.Conn[] = [];
     const half = new TextEncoder().encode("POST / HTTP/1.1\r\nContent-Length: 100000\r\nAuth");
@@ -113,7 +113,7 @@ Deno.test("channel: who only holds connections, or never ends a request, keeps n
         if (count % 2 === 0) await conn.write(half);
       }
       assert.equal(await one.ask("server2", echo, "still there?", soon()), "still there?");
-      // Each is ended, by the time for a head at the latest.
+      // Each is closed, at the latest when the header timeout expires.
       await Promise.all(held.map(async (conn) => {
         const read = await conn.read(new Uint8Array(1)).catch(() => null);
         assert.equal(read, null);
@@ -123,17 +123,17 @@ Deno.test("channel: who only holds connections, or never ends a request, keeps n
     }
   }, { two: { limits: { connections: 8, headMs: 300 } } }));
 
-Deno.test("channel: a flood of requests on many connections does not keep other things waiting", () =>
+Deno.test("channel: a flood of requests on many connections does not block other work", () =>
   pair([echoing], async (one, _two, to) => {
     const requests = new TextEncoder().encode("GET / HTTP/1.1\r\nHost: a\r\n\r\n".repeat(2_400));
     const sent = Promise.all(Array.from({ length: 100 }, () => sendRaw(to, requests)));
     assert.equal(await one.ask("server2", echo, "still there?", soon()), "still there?");
     const answers = await sent;
-    // One request of each was looked at.
+    // At most one request per connection was handled.
     assert.ok(answers.every((answer) => answer.split("HTTP/1.1").length <= 2));
   }));
 
-Deno.test("channel: what is no request is not answered, what is none of a server not in words, and no body is read", () =>
+Deno.test("channel: garbage gets no response, an unauthenticated request gets only a status, and no body is read", () =>
   pair([echoing], async (_one, _two, to) => {
     const ask = (request: string) => sendRaw(to, new TextEncoder().encode(`${request}\r\n\r\n`));
     const long = `Authorization: ${"x".repeat(3_000)}`;
@@ -158,7 +158,7 @@ Deno.test("channel: what is no request is not answered, what is none of a server
     }
   }));
 
-Deno.test("channel: who does not come from the address of a server is not read at all, and that is said", () =>
+Deno.test("channel: a connection from an address that is not a server's is not read, and is reported", () =>
   pair([echoing], async (_one, _two, to, refused) => {
     assert.equal(await sendRaw(to, new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n")), "");
     await eventually("it is said", () => refused.length > 0);

@@ -9,7 +9,7 @@ import { at, echo, echoing, KEY, open, overRelay, pair, Relay, soon } from "./he
 
 const OTHER_KEY = new TextEncoder().encode("z".repeat(64));
 
-Deno.test("channel: a question gets its answer, of any size up to a megabyte, and nothing of it can be read on the wire", () =>
+Deno.test("channel: RPCs of up to a megabyte work, and are unreadable on the wire", () =>
   overRelay([echoing], async (one, relay) => {
     const secret = "the secret of failover1 ".repeat(100);
     assert.equal(await one.ask("server2", echo, secret, soon()), secret);
@@ -20,7 +20,7 @@ Deno.test("channel: a question gets its answer, of any size up to a megabyte, an
     for (const word of ["secret", "echo", "server1", "server2", "xxxxxxxx"]) assert.ok(!wire.includes(word), word);
   }));
 
-Deno.test("channel: who answers knows who asks; its refusal is told; what it does not know, or is asked in another way, too", () =>
+Deno.test("channel: a handler knows its caller; its errors, unknown request types and schema mismatches are reported", () =>
   pair([
     handler(echo, (text, { server }) => {
       if (text === "") throw new Error("there is nothing to say");
@@ -50,13 +50,13 @@ Deno.test("channel: who answers knows who asks; its refusal is told; what it doe
     );
   }));
 
-Deno.test("channel: another key is named as such, at both ends, and nothing is asked", () =>
+Deno.test("channel: a wrong key is reported at both ends, and no handler runs", () =>
   pair([handler(echo, () => assert.fail("it was asked"))], async (one, _two, _at, refused) => {
     await assert.rejects(one.ask("server2", echo, "x", soon()), /server2 rejects the cluster key of server1/);
     assert.deepEqual(refused, [{ kind: "traffic-refused", what: "question", why: { kind: "no-key" } }]);
   }, { one: { keys: new KeyRing([OTHER_KEY]) } }));
 
-Deno.test("channel: a question of another cluster, or of a server that is not in the file, is refused", async () => {
+Deno.test("channel: a request from another cluster, or from a server that is not configured, is refused", async () => {
   const refuse = [handler(echo, () => assert.fail("it was asked"))];
   await pair(
     refuse,
@@ -70,7 +70,7 @@ Deno.test("channel: a question of another cluster, or of a server that is not in
   });
 });
 
-Deno.test("channel: while the key changes both ends go on asking, whichever has the new one first", async () => {
+Deno.test("channel: RPCs keep working during a key rotation, whichever end has the new key first", async () => {
   const rings = [new KeyRing([KEY]), new KeyRing([KEY])] as const;
   await pair([echoing], async (one) => {
     const hear = () => {
@@ -83,7 +83,7 @@ Deno.test("channel: while the key changes both ends go on asking, whichever has 
     for (const [server, keys] of steps) {
       hear();
       rings[server].replace(keys);
-      // Before and after the news has arrived.
+      // Before and after the peer has learnt of the new key.
       assert.equal(await one.ask("server2", echo, "before", soon()), "before");
       hear();
       assert.equal(await one.ask("server2", echo, "after", soon()), "after");
@@ -91,9 +91,9 @@ Deno.test("channel: while the key changes both ends go on asking, whichever has 
   }, { one: { keys: rings[0] }, two: { keys: rings[1] } });
 });
 
-Deno.test("channel: the next address is asked when one does not answer; an agent that starts late is waited for", async () => {
+Deno.test("channel: the next address is tried when one does not respond; an agent that starts late is waited for", async () => {
   const [a, dead, b] = freePorts(3).map(at) as [Endpoint, Endpoint, Endpoint];
-  // Takes connections and never answers: as far as anybody can tell it is a network that loses everything.
+  // Accepts connections and never responds, which looks like a network that drops everything.
   using silent = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const one = await open("server1", [a], { server2: [at(silent.addr.port), dead, b] });
   const asked = one.ask("server2", echo, "are you there?", soon());
@@ -105,10 +105,10 @@ Deno.test("channel: the next address is asked when one does not answer; an agent
   }
 });
 
-Deno.test("channel: a question whose address falls silent after its ticket goes to the next address", async () => {
+Deno.test("channel: a request moves to the next address if the first falls silent after issuing its ticket", async () => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   await using relay = new Relay(() => b);
-  // It passes the ticket, breaks the question off, and swallows all that follows.
+  // Forward the ticket, break off the request, and drop everything that follows.
   relay.alter = (part, _way, connection) => connection === 0 ? part : connection === 1 ? undefined : new Uint8Array();
   const one = await open("server1", [a], { server2: [relay.at, relay.at, b] });
   const two = await open("server2", [b], { server1: [a] }, { handlers: [echoing] });
@@ -119,7 +119,7 @@ Deno.test("channel: a question whose address falls silent after its ticket goes 
   }
 });
 
-Deno.test("channel: a question opens no socket of node:net, because Deno 2.7 never frees one", () =>
+Deno.test("channel: a request opens no node:net socket, because Deno 2.7 never frees one", () =>
   pair([echoing], async (one) => {
     const { connect } = Socket.prototype;
     let opened = 0;
@@ -135,7 +135,7 @@ Deno.test("channel: a question opens no socket of node:net, because Deno 2.7 nev
     assert.equal(opened, 0);
   }));
 
-Deno.test("channel: who can't be reached is not waited for longer than the signal lasts, and the error says why", async () => {
+Deno.test("channel: a request to an unreachable server ends with its signal, and the error gives the cause", async () => {
   const [a, dead] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const one = await open("server1", [a], { server2: [dead] });
   try {
@@ -158,7 +158,7 @@ Deno.test("channel: who can't be reached is not waited for longer than the signa
   }
 });
 
-Deno.test("channel: a connection that is closed without an answer is told in words", async () => {
+Deno.test("channel: a connection that closes without a response gives a readable error", async () => {
   const [a] = freePorts(1).map(at) as [Endpoint];
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const closing = (async () => {
@@ -174,13 +174,13 @@ Deno.test("channel: a connection that is closed without an answer is told in wor
   }
 });
 
-Deno.test("channel: questions that are given up, at whatever moment, leave no connection behind", () =>
+Deno.test("channel: requests that are aborted at any moment leave no connection behind", () =>
   pair([echoing], async (one) => {
     const given = Array.from({ length: 40 }, (_, ms) => one.ask("server2", echo, "x", AbortSignal.timeout(ms)));
     await Promise.allSettled(given);
   }));
 
-Deno.test("channel: a slow answer is waited for; when the agent that works at it ends, the asker hears so at once", async () => {
+Deno.test("channel: a slow response is waited for, but the caller fails at once if the responding agent stops", async () => {
   const working = Promise.withResolvers<string>();
   const [begun, aborted] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const slow = handler(echo, (_text, { signal }) => {
@@ -213,7 +213,7 @@ Deno.test("channel: an IPv6 address works", async () => {
   }
 });
 
-Deno.test("channel: an address that is taken is named", async () => {
+Deno.test("channel: the error for an address in use names it", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   await assert.rejects(
     open("server1", [at(taken.addr.port)], {}),

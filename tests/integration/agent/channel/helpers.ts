@@ -1,4 +1,6 @@
-/** Channels of servers in this process, and what can stand between them. */
+/**
+ * Helpers for testing the channel (the encrypted RPC connection between agents) in one process, and a tampering relay.
+ */
 import type { Trouble } from "../../../../core/cluster/reasons/happening.ts";
 import * as z from "zod/mini";
 import { Channel, type ChannelSettings } from "../../../../core/agent/channel/channel.ts";
@@ -9,10 +11,10 @@ import { freePorts } from "../../../unit/agent/helpers.ts";
 
 export const KEY = new TextEncoder().encode("k".repeat(64));
 
-/** Gets back what it asks. */
+/** An RPC that returns its argument. */
 export const echo: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
 
-/** Each test is over long before. */
+/** Returns a timeout that no passing test reaches. */
 export const soon = (): AbortSignal => AbortSignal.timeout(60_000);
 
 export const at = (port: number): Endpoint => ({ host: "127.0.0.1", port });
@@ -36,7 +38,10 @@ export function open(
   });
 }
 
-/** A server that answers, and one that asks it. `way`: where the first one is for the second. */
+/**
+ * Runs a test with a calling server and a responding one. `way` maps the responder's address to the one that the caller
+ * dials.
+ */
 export async function pair(
   handlers: readonly Handler[],
   work: (asking: Channel, asked: Channel, at: Endpoint, refused: Trouble[]) => Promise<void>,
@@ -59,11 +64,11 @@ export async function pair(
 
 export const echoing = handler(echo, (text) => text);
 
-/** A relay on loopback that writes down what passes, and may change or cut it. */
+/** A relay on loopback that records the traffic, and can alter or cut it. */
 export class Relay {
   /** One entry for each connection: what the client has sent, and what came back. */
   readonly passed: { out: Uint8Array[]; back: Uint8Array[] }[] = [];
-  /** Changes what the client sends, or what comes back; undefined ends the connection. */
+  /** Alters a chunk in either direction. Returning undefined closes the connection. */
   alter: (part: Uint8Array, way: "out" | "back", connection: number) => Uint8Array | undefined = (part) => part;
   readonly #listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   readonly #work: Promise<void>[] = [];
@@ -78,8 +83,8 @@ export class Relay {
   }
 
   /**
-   * Returns the step that a connection carries. Its number does not say that: on a busy machine the client gives up a
-   * slow greeting, and says hello again.
+   * Returns the protocol step of a connection. Its index does not tell: on a busy machine the client abandons a slow
+   * hello and sends another.
    */
   stepOf(connection: number): "hello" | "question" {
     return this.passed[connection]!.out[0]?.[0] === "P".charCodeAt(0) ? "question" : "hello";
@@ -125,7 +130,7 @@ export class Relay {
             for (let done = 0; done < part.length;) done += await to.write(part.subarray(done));
           }
         } catch {
-          // One of the ends has gone.
+          // One end has closed the connection.
         }
         quietly(() => client.close());
         quietly(() => server.close());
@@ -170,7 +175,7 @@ export async function sendRaw({ host, port }: Endpoint, ...bytes: readonly Uint8
       answer += new TextDecoder("latin1").decode(buffer.subarray(0, read));
     }
   } catch {
-    // It was ended at the other side.
+    // The other side closed the connection.
   }
   return answer;
 }
