@@ -55,22 +55,23 @@ const macOf = async (...where: string[]) => JSON.parse(await run("ip", ...where)
 const clientKnows = async (ip: string) =>
   (JSON.parse(await run("ip", "-n", "c", "-j", "neigh", "show", "to", ip) || "[]")[0]?.lladdr ?? null) as string | null;
 /**
- * Connects to a closed port again and again until it is refused, which is an answer; prints how many milliseconds it
- * took.
+ * A client program. It connects to a closed port until the connection is refused, which proves that the address is
+ * reachable, and prints how many milliseconds that took.
  */
 const KNOCK = `
+import { connectTcp } from ${JSON.stringify(import.meta.resolve("../../../core/base/connect.ts"))};
 const startedAt = performance.now();
 let reached = false;
 for (let attempt = 0; attempt < 60 && !reached; attempt++) {
   try {
-    (await Deno.connect({ hostname: Deno.args[0], port: 9, signal: AbortSignal.timeout(300) })).close();
+    (await connectTcp(Deno.args[0], 9, AbortSignal.timeout(300))).close();
   } catch (error) {
     reached = error instanceof Deno.errors.ConnectionRefused;
   }
 }
 console.log(reached ? performance.now() - startedAt : Infinity);
 `;
-/** Milliseconds until the client's connections are answered. */
+/** Returns the milliseconds until the client can reach `ip`. */
 async function reached(ip: string): Promise<number> {
   const knock = await run("ip", "netns", "exec", "c", Deno.execPath(), "eval", KNOCK, ip);
   return Number(knock);
@@ -95,7 +96,7 @@ for (const [family, ip] of [["four", "192.0.2.20"], ["six", "fd00:2::20"]] as co
     (error) => error instanceof Fault ? error.code : String(error),
   );
   saw.refused = refused;
-  // The kernel's own detection, where there is one.
+  // The kernel's own duplicate address detection, which exists only for IPv6.
   if (family === "six") {
     const detected = os.addAddress("nic-a", ip, signal, { detect: true });
     saw.detected = await detected.then(() => "added", (error) => error instanceof Fault ? error.code : String(error));
