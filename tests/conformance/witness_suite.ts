@@ -253,7 +253,7 @@ const STEPS: Record<string, Step> = {
       const fault = await failure(call());
       assert.equal(fault.uncertain, true);
       assert.match(fault.message, /was denied|was refused|failed authentication/);
-      assert.match(fault.remedy, /check that the access key exists|user/);
+      assert.match(fault.remedy, /access key|user/);
     }
   },
 };

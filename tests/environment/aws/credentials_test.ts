@@ -12,62 +12,50 @@ import { Fault } from "../../../core/base/fault.ts";
 import type { Sandbox } from "../../../sandbox/mod.ts";
 import { faultOf, withBench } from "../../integration/aws/helpers.ts";
 import { withEnv } from "../variables.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 // The SDK's credential lookup can't be aborted, so it may still open files during the next test.
 Deno.test.sanitizer({ ops: false });
 
 const { signal } = new AbortController();
 
-/** The reasons why the role's credentials can be missing, and the expected fault for each. */
-const cases: [what: string, breakIt: (sandbox: Sandbox) => void, said: RegExp, remedy: RegExp, hopeless: boolean][] = [
-  [
-    "no role is attached",
-    ({ region }) => region.instances.forEach((instance) => instance.role = ""),
-    /no IAM role is attached to this instance/,
-    /^attach an IAM role/,
-    true,
-  ],
+/** The reasons why the role's credentials can be missing, and whether a retry is hopeless. */
+const cases: [what: string, breakIt: (sandbox: Sandbox) => void, hopeless: boolean][] = [
+  ["no role is attached", ({ region }) => region.instances.forEach((instance) => instance.role = ""), true],
   [
     "the metadata service takes connections and does not answer",
     (sandbox) => void (sandbox.imds("server1").mode = "silent"),
-    /the metadata service did not return credentials for the instance's IAM role/,
-    /(?:a container needs|in a container,) .*hop limit .*2 .*--http-put-response-hop-limit 2/,
     false,
   ],
-  [
-    "the metadata service is not there",
-    (sandbox) => void (sandbox.imds("server1").mode = "unreachable"),
-    /the metadata service did not return credentials for the instance's IAM role/,
-    /check that the instance metadata service is enabled and that no firewall on this server blocks its address/,
-    false,
-  ],
+  ["the metadata service is not there", (sandbox) => void (sandbox.imds("server1").mode = "unreachable"), false],
 ];
 
-for (const [what, breakIt, said, remedy, hopeless] of cases) {
+for (const [what, breakIt, hopeless] of cases) {
   for (const callTimeoutMs of [900, 8_000]) {
-    Deno.test(`no credentials because ${what}: not mistaken for an unreachable endpoint (calls of ${callTimeoutMs} ms)`, () =>
+    Deno.test(`no credentials because ${what}: not mistaken for an unreachable endpoint (calls of ${callTimeoutMs} ms)`, (t) =>
       withBench(async ({ sandbox, ec2 }) => {
         breakIt(sandbox);
         const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
         assert.deepEqual([fault.code, fault.uncertain], [5, true]);
         assert.match(fault.message, /CredentialsProviderError/);
-        assert.match(fault.message, said);
-        assert.match(fault.remedy, remedy);
+
         assert.doesNotMatch(fault.remedy, /NAT|endpoint is reachable|port 443/);
         assert.equal(isHopeless(fault), hopeless);
         assert.ok(callTimeoutMs < 1_000 || lacksRights(fault));
         const [shown] = causesOf(meaningOf(fault.code)!.entry, { symptom: fault.symptom!, type: "aws-vip" }).shown;
-        assert.match(shown!.what, hopeless ? /no AWS credentials: the instance has no IAM role/ : /metadata service/);
+        await wording(t, [fault.message.replace(/(IAM role): .*/, "$1: CAUSE"), fault.remedy, shown!.what]);
         assert.equal(sandbox.calls.list().length, 0);
       }, { env: {}, sdk: { callTimeoutMs } }));
   }
 }
 
-Deno.test("a witness store reports missing credentials in the same way, and names an invalid profile", () =>
+Deno.test("a witness store reports missing credentials in the same way, and names an invalid profile", (t) =>
   withBench(async ({ sandbox }) => {
     sandbox.region.instances.forEach((instance) => instance.role = "");
     const s3 = () => new S3Objects("votes", { region: "ap-northeast-1", imds: createImds() });
-    assert.match((await faultOf(s3().get("k", signal))).message, /no IAM role is attached/);
+    await wording(t, (await faultOf(s3().get("k", signal))).message);
     await withEnv({ AWS_PROFILE: "nosuchprofile" }, async () => {
       const fault = await faultOf(s3().get("k", signal));
       assert.match(fault.message, /nosuchprofile|from any providers/);
@@ -75,13 +63,13 @@ Deno.test("a witness store reports missing credentials in the same way, and name
     });
   }, { env: {} }));
 
-Deno.test("assuming a role in another account without credentials reports that they are missing", () =>
+Deno.test("assuming a role in another account without credentials reports that they are missing", (t) =>
   withBench(async ({ sandbox, ec2 }) => {
     sandbox.region.instances.forEach((instance) => instance.role = "");
     const fault = await faultOf(
       ec2.assuming("arn:aws:iam::222233334444:role/other").vpcCidrs("vpc-1234abcd", { signal }),
     );
-    assert.match(fault.message, /no IAM role is attached to this instance/);
+    await wording(t, fault.message);
     assert.equal(sandbox.calls.list().length, 0);
   }, { env: {} }));
 

@@ -4,7 +4,9 @@ import { type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts
 import { faultOf } from "../../integration/aws/helpers.ts";
 import { withEnv } from "../variables.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const topology = vipTopology();
 const TOKEN = "/latest/api/token";
 
@@ -51,7 +53,7 @@ Deno.test("a token that the service has forgotten is fetched again", () =>
     assert.equal(sandbox.imds("server1").requests.get(TOKEN), 2);
   }));
 
-Deno.test("a silent metadata service fails at the deadline and an absent one at once; both faults are uncertain", () =>
+Deno.test("a silent metadata service fails at the deadline and an absent one at once; both faults are uncertain", (t) =>
   withMetadata(async (sandbox, signal) => {
     const imds = createImds({ timeoutMs: 150 });
     sandbox.imds("server1").mode = "silent";
@@ -61,12 +63,12 @@ Deno.test("a silent metadata service fails at the deadline and an absent one at 
     assert(passedMs >= 149 && ownMs < 400, `${passedMs} ms, ${ownMs} ms its own`);
     assert.deepEqual([silent.code, silent.uncertain], [6, true]);
     assert.match(silent.message, /did not respond for meta-data\/instance-id/);
-    assert.match(silent.remedy, /accepts connections, but its responses do not arrive: .*hop limit of 2/);
+    await wording(t, silent.remedy);
     sandbox.imds("server1").mode = "unreachable";
     const absent = await faultOf(createImds().instanceId({ signal }));
     assert.deepEqual([absent.code, absent.uncertain], [6, true]);
     assert.match(absent.message, /failed for meta-data\/instance-id/);
-    assert.match(absent.remedy, /is enabled and that no firewall on this server blocks its address/);
+    await wording(t, absent.remedy);
     sandbox.imds("server1").mode = "normal";
     assert.equal(await imds.instanceId({ signal }), topology.servers[0]!.instanceId, "failures are not cached");
   }));

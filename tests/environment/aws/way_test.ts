@@ -18,7 +18,9 @@ import { type Bench, faultOf, withBench } from "../../integration/aws/helpers.ts
 import { certificates } from "../../integration/plugins/certificates.ts";
 import { withEnv } from "../variables.ts";
 import { type CompanyNetwork, companyNetwork } from "./company_network.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const ROLE = "arn:aws:iam::222233334444:role/baton-routes";
 const ZONE = "Z0000000000000000001";
 const NO_WAY = {
@@ -141,7 +143,7 @@ Deno.test("the proxy tunnel can be tested without an AWS client", () =>
     assert.ok(await tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443) >= 0);
     assert.deepEqual(asked(network), ["ec2.aws.test:443"]);
     network.mood = "HTTP/1.1 403 Forbidden";
-    await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /did not open a tunnel to .*403/);
+    await assert.rejects(tryTunnel({ ...way, proxy: proxy! }, "ec2.aws.test", 443), /ec2\.aws\.test:443.*403/);
   }));
 
 Deno.test("a proxy failure is reported as such, without the proxy's password", () =>
@@ -158,12 +160,12 @@ Deno.test("a proxy failure is reported as such, without the proxy's password", (
     };
     await told("http://127.0.0.1:1", /http:\/\/127\.0\.0\.1:1 \(HTTPS_PROXY\) can't be reached: .*ECONNREFUSED/);
     network.mood = "HTTP/1.1 407 Proxy Authentication Required";
-    await told(network.proxy, /did not open a tunnel to ec2\.aws\.test:443: HTTP\/1\.1 407/);
+    await told(network.proxy, /ec2\.aws\.test:443: HTTP\/1\.1 407/);
     network.mood = "is silent";
     await told(network.proxy, /did not respond within 3 s/);
   }));
 
-Deno.test("the fault for an empty or missing CA file names the file and the setting that refers to it", () =>
+Deno.test("the fault for an empty or missing CA file names the file and the setting that refers to it", (t) =>
   withCompany(({ proxy }) => ({ HTTPS_PROXY: proxy }), async ({ folder }, bench) => {
     await Deno.writeTextFile(join(folder, "empty.pem"), "nothing\n");
     await withEnv({ AWS_CA_BUNDLE: join(folder, "nosuchfile") }, async () => {
@@ -175,10 +177,7 @@ Deno.test("the fault for an empty or missing CA file names the file and the sett
     const fault = await faultOf(askAll(bench, { caBundle: join(folder, "empty.pem") }));
     assert.match(fault.message, /empty\.pem \(set in aws\.caBundle\) contains no PEM certificate/);
     await withEnv({ HTTPS_PROXY: "ftp://proxy" }, async () => {
-      assert.match(
-        (await faultOf(askAll(bench))).message,
-        /the proxy in HTTPS_PROXY must be a proxy URL/,
-      );
+      await wording(t, (await faultOf(askAll(bench))).message);
     });
   }));
 
@@ -203,7 +202,7 @@ Deno.test("a store on localhost bypasses the proxy, but still uses the private C
   }
 });
 
-Deno.test("the proxy is bypassed for exceptions with and without a port, for localhost and for the metadata service", () => {
+Deno.test("the proxy is bypassed for exceptions with and without a port, for localhost and for the metadata service", async (t) => {
   const table: [exceptions: string, host: string, port: number, direct: boolean][] = [
     ["", "ec2.eu-west-1.amazonaws.com", 443, false],
     ["", "127.0.0.1", 443, true],
@@ -228,7 +227,7 @@ Deno.test("the proxy is bypassed for exceptions with and without a port, for loc
   }
   assert.equal(proxyProblem("none"), undefined);
   assert.equal(proxyProblem("https://proxy:3128"), undefined);
-  assert.match(proxyProblem("http://proxy:3128/path") ?? "", /must not contain a path/);
+  await wording(t, proxyProblem("http://proxy:3128/path") ?? "");
   assert.match(proxyProblem("http://user:50%@proxy:3128") ?? "", /write it as %25/);
   assert.throws(() => proxySettings({ proxy: "nonsense://x" }, () => undefined), (error) => error instanceof Fault);
 });

@@ -5,11 +5,15 @@ import { fileURLToPath } from "node:url";
 import { COMMANDS } from "../../../core/app/commands.ts";
 import { main } from "../../../core/app/main.ts";
 import { typeNames } from "../../../core/cli/help_type.ts";
-import { CODES } from "../../../core/explain/codes.ts";
+import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { REASONS } from "../../../core/explain/reasons.ts";
 import { endpointOf } from "../../unit/http/endpoint.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { onGuide, vip } from "../explain/guide_bench.ts";
+import { masked } from "../../integration/messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** Runs the command line in this process; resolves with what it printed. */
 async function baton(...args: string[]): Promise<{ status: number; out: string; err: string }> {
@@ -49,7 +53,7 @@ Deno.test("explain describes each journal code, and rejects an unknown numeric c
   }
   const { status, err } = await baton("explain", "137");
   assert.equal(status, 2);
-  assert.match(err, /137 is not a built-in code: .*a script's exit status/);
+  assert.match(err, /^error: 137 .*script's exit status/);
 });
 
 Deno.test("explain --json has the same content, including the guide's rows", async () => {
@@ -74,7 +78,7 @@ Deno.test("explain 5 groups its causes under headings, and a code with a single 
   assert.ok(!(await baton("explain", "40")).out.includes("This server:"));
 });
 
-Deno.test("explain without an agent looks a name up in the configuration, and reports an unknown name", async () => {
+Deno.test("explain without an agent looks a name up in the configuration, and reports an unknown name", async (t) => {
   const dir = await Deno.makeTempDir({ prefix: "baton-test-" });
   try {
     const file = join(dir, "cluster.yaml");
@@ -90,9 +94,9 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
     const app = await baton("explain", "app", "-c", file);
     assert.equal(app.status, 0, app.err);
     assert.match(app.out, /^app is a resource of type script in group web: /);
-    assert.match(app.out, /No agent is running on this server/);
+    assert.match(app.out, /State: not known\s+No agent/);
     for (
-      const [name, what] of [["web", /failover group with the resources app, which can run on server1/], [
+      const [name, what] of [["web", /group .*\bapp\b.*\bserver1\b/], [
         "server1",
         /a server/,
       ]] as const
@@ -101,7 +105,7 @@ groups: { web: { resources: { app: { type: script, start: ["true"], stop: ["true
     }
     const none = await baton("explain", "nonsense", "-c", file);
     assert.equal(none.status, 1);
-    assert.match(none.err, /nonsense is not a numeric code, a journal code or a name in .*cluster\.yaml/);
+    await wording(t, masked(none.err));
     const near = await baton("explain", "lease-lots", "-c", file);
     assert.match(near.err, /did you mean lease-lost\?/);
     const word = await baton("explain", "lease-lost", "-c", file);
@@ -130,9 +134,10 @@ Deno.test("explain NAME asks the agent's status endpoint", () =>
     try {
       const { status, out } = await baton("explain", "awsvip1", "--url", url);
       assert.equal(status, 0);
-      assert.match(out, /awsvip1 is a resource of the type aws-vip in the group failover1/);
-      assert.match(out, /The VPC ID is wrong, or the VPC is in another region/);
-      assert.match(out, /From the journal:[\s\S]*Failed to start the resource awsvip1\. \(5 : /);
+      assert.match(out, /^awsvip1 .*\baws-vip\b.*\bfailover1\b/m);
+      const [cause] = causesOf(meaningOf(5)!.entry, { symptom: "no-vpc" }).shown;
+      assert.ok(out.replace(/\s+/g, " ").includes(cause!.what), out);
+      assert.match(out, /journal:[\s\S]*awsvip1\. \(5 : /);
       const [json] = JSON.parse((await baton("explain", "awsvip1", "--url", url, "--json")).out);
       assert.deepEqual([json.kind, json.failures[0].code, json.codes[0].code], ["resource", 5, 5]);
       const wrong = await baton("explain", "awsvop1", "--url", url);
@@ -181,7 +186,7 @@ Deno.test("help TYPE knows the drop-ins next to cluster.yaml, and suggests the c
   }
   const { status, err } = await baton("help", "aws-vop");
   assert.equal(status, 2);
-  assert.match(err, /there is no command or type aws-vop; did you mean aws-vip\?/);
+  assert.match(err, /aws-vop; did you mean aws-vip\?/);
 });
 
 Deno.test("no type has the name of a command, so help is unambiguous", () => {

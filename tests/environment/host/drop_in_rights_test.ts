@@ -4,6 +4,9 @@ import { join } from "node:path";
 import { loadPlugin } from "../../../core/plugin/registry.ts";
 import { DEFAULT_SETTINGS } from "../../../core/plugin/settings.ts";
 import { DropInAgent, eventually, latenessDuring } from "../../e2e/drop_in_agent.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** The longest acceptable delay of a heartbeat. */
 const LATE_MS = 50;
@@ -18,7 +21,7 @@ const monitor = (body: string, options = "{}", before = "") =>
 
 const FINE = monitor("return { status: 'normal', message: 'fine' };");
 
-Deno.test("a drop-in can't use environment variables to turn an allowed program into another one", async () => {
+Deno.test("a drop-in can't use environment variables to turn an allowed program into another one", async (t) => {
   const source = monitor(
     `
     const { folder, exec, options } = context;
@@ -32,10 +35,7 @@ Deno.test("a drop-in can't use environment variables to turn an allowed program 
     for (const name of ["PATH", "LD_PRELOAD", "LD_LIBRARY_PATH", "BASH_ENV"]) {
       const { status, message } = await agent.check(plugin, 30_000, { name });
       assert.equal(status, "unknown");
-      assert.ok(
-        message.startsWith(`the drop-in plugin is not allowed to set the environment variable ${name} for true`),
-        message,
-      );
+      await wording(t, message);
     }
     const { message } = await agent.check(plugin, 30_000, { name: "QUEUE" });
     assert.equal(message, "it said: ");
@@ -68,7 +68,7 @@ Deno.test("many concurrent queries about the machine delay no heartbeat", async 
   assert.ok(latenessMs <= LATE_MS, `a heartbeat was ${Math.round(latenessMs)} ms late`);
 });
 
-Deno.test("a check changes neither the machine nor EC2", async () => {
+Deno.test("a check changes neither the machine nor EC2", async (t) => {
   const source = monitor(
     `
     const { os, signal, options } = context;
@@ -90,7 +90,7 @@ Deno.test("a check changes neither the machine nor EC2", async () => {
     for (const way of ["removeAddress", "stopService", "replaceRoute", "assuming"]) {
       const { status, message } = await agent.check(plugin, 30_000, { way });
       assert.equal(status, "unknown");
-      assert.match(message, /^a drop-in plugin is not allowed to call (os|ec2)\.\w+ from a read-only function/);
+      await wording(t, message);
     }
     assert.equal((await agent.check(plugin, 30_000, { way: "nics" })).message, "done");
   });
@@ -151,7 +151,7 @@ Deno.test("drop-ins that are only inspected leave no process, and have the same 
       assert.deepEqual(await hosts(), []);
     }
     const looked = agent.dropIns.describe("bomb", join(agent.folder, "plugins", "bomb.js"));
-    await assert.rejects(looked, /it used \d+ MiB of memory; the limit is 256 MiB/);
+    await assert.rejects(looked, /\d+ MiB .* 256 MiB/);
     await eventually("its process is gone", async () => (await hosts()).length === 0);
   });
 });

@@ -1,15 +1,14 @@
 /** What preflight finds in a cluster with an Elastic IP, on the machine, and in the credentials. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertFound, type Break, notWell, onBench } from "../../integration/preflight/bench.ts";
+import { assertFound, type Break, notWell, onBench, type Wanted } from "../../integration/preflight/bench.ts";
+import { wordingOf } from "../../wording.ts";
 
-function finds(
-  what: string,
-  broken: Break,
-  ...wanted: Parameters<typeof assertFound> extends [unknown, ...infer Rest] ? Rest : never
-) {
-  Deno.test(`preflight of an Elastic IP finds ${what}`, () =>
-    onBench("eip", broken, async (bench) => assertFound(await bench.run(), ...wanted)));
+const wording = wordingOf(import.meta);
+
+function finds(what: string, broken: Break, ...wanted: Wanted[]) {
+  Deno.test(`preflight of an Elastic IP finds ${what}`, (t) =>
+    onBench("eip", broken, async (bench) => await wording(t, assertFound(await bench.run(), ...wanted))));
 }
 
 Deno.test("preflight of the guide's cluster with an Elastic IP finds no problem, and moves nothing", () =>
@@ -25,18 +24,13 @@ Deno.test("preflight of the guide's cluster with an Elastic IP finds no problem,
 
 finds("an allocation that does not exist", {
   file: [["eipalloc-1234abcd", "eipalloc-99999999"]],
-}, ["error", 5, "awseip1", /allocation ID 'eipalloc-99999999' does not exist.*correct 'eipalloc-99999999'/]);
+}, ["error", 5, "awseip1"]);
 
 finds("a standby that can't reach EC2 without the Elastic IP", {
   world: ({ sandbox }) => {
     delete sandbox.region.networkInterfaces.find(({ id }) => id === "eni-3c8a1e5f")!.publicIp;
   },
-}, [
-  "error",
-  47,
-  "awseip1",
-  /no public address of its own.*this server can.t reach the EC2 API while another server has the Elastic IP eipalloc-1234abcd/,
-]);
+}, ["error", 47, "awseip1"]);
 
 finds("another cluster that has the same Elastic IP", {
   world: ({ sandbox }) => {
@@ -45,15 +39,15 @@ finds("another cluster that has the same Elastic IP", {
     region.networkInterfaces.push({ ...foreign, id: "eni-0f0f0f0f", privateIps: ["10.0.10.99"] });
     region.addresses[0]!.association!.eniId = "eni-0f0f0f0f";
   },
-}, ["error", 44, "awseip1", /is associated with eni-0f0f0f0f, which does not belong to any server of this cluster/]);
+}, ["error", 44, "awseip1"]);
 
 finds("that the Elastic IP may not be moved", {
   allow: ["ec2:Describe*", "ec2:StopInstances", "ec2:DisassociateAddress"],
-}, ["error", 5, "awseip1", /allow the action ec2:AssociateAddress/]);
+}, ["error", 5, "awseip1"]);
 
 finds("that the Elastic IP may not be disassociated", {
   allow: ["ec2:Describe*", "ec2:StopInstances", "ec2:AssociateAddress"],
-}, ["error", 5, "awseip1", /allow the action ec2:DisassociateAddress/]);
+}, ["error", 5, "awseip1"]);
 
 finds("a fence that has the instances interchanged", {
   file: [["instance: i-00000000000000001", "instance: i-0"], [
@@ -63,29 +57,24 @@ finds("a fence that has the instances interchanged", {
     "instance: i-0,",
     "instance: i-00000000000000003,",
   ]],
-}, [
-  "error",
-  5,
-  "fence of server1",
-  /server2 runs on the instance i-00000000000000003, but the option `instance` for server2 is i-00000000000000001/,
-]);
+}, ["error", 5, "fence of server1"]);
 
 finds("an availability zone that is impaired", {
   world: ({ sandbox }) => {
     sandbox.region.zones[1]!.state = "impaired";
   },
-}, ["warning", 5, "awsazw1", /AWS reports ap-northeast-1b as impaired/]);
+}, ["warning", 5, "awsazw1"]);
 
 finds("an access key in place of a role", {
   env: { AWS_ACCESS_KEY_ID: "AKIAIOSFODNN7EXAMPLE", AWS_SECRET_ACCESS_KEY: "secret" },
-}, ["warning", 46, "credentials", /a long-term access key is in use \(key ID ending in MPLE\).*attach an IAM role/]);
+}, ["warning", 46, "credentials"]);
 
 Deno.test("preflight of an Elastic IP finds that there are no credentials", () =>
   onBench("eip", { env: { AWS_EC2_METADATA_DISABLED: "true" } }, async ({ run }) => {
     const found = notWell(await run({ thorough: false }));
     assert.ok(
       found.some(({ status, subject, remedy }) =>
-        status === "error" && subject === "credentials" && /has no IAM role, attach one/.test(remedy)
+        status === "error" && subject === "credentials" && /IAM role.* attach/.test(remedy)
       ),
       JSON.stringify(found),
     );
@@ -93,15 +82,15 @@ Deno.test("preflight of an Elastic IP finds that there are no credentials", () =
 
 finds("a key that others can read", {
   world: ({ folder }) => Deno.chmod(join(folder, "baton.key"), 0o644),
-}, ["error", 306, "key FOLDER/baton.key", /other users can read the cluster key; to fix this, run: chmod 600/]);
+}, ["error", 306, "key TMP/baton.key"]);
 
 finds("a key that is missing", {
   world: ({ folder }) => Deno.remove(join(folder, "baton.key")),
-}, ["error", 306, "key FOLDER/baton.key", /does not exist; create one with `baton key/]);
+}, ["error", 306, "key TMP/baton.key"]);
 
 finds("a state directory that is a file", {
   world: ({ folder }) => Deno.writeTextFile(join(folder, "state"), ""),
-}, ["error", 308, "state FOLDER/state", /is not writable.*set `state` in cluster\.yaml/]);
+}, ["error", 308, "state TMP/state"]);
 
 Deno.test("preflight prints no secret", () =>
   onBench(
@@ -116,7 +105,7 @@ Deno.test("preflight prints no secret", () =>
     },
   ));
 
-Deno.test("preflight shows how AWS is reached, and finds a missing proxy and missing certificates", async () => {
+Deno.test("preflight shows how AWS is reached, and finds a missing proxy and missing certificates", async (t) => {
   const way = async (env: Record<string, string>, file: [string, string][] = []) => {
     let said = "";
     await onBench("eip", { env: { ...NO_WAY, ...env }, file }, async ({ run }) => {
@@ -126,7 +115,7 @@ Deno.test("preflight shows how AWS is reached, and finds a missing proxy and mis
     });
     return said;
   };
-  assert.match(await way({}), /^ok {2}AWS is reached directly, without a proxy; the well-known CAs are trusted/);
+  await wording(t, await way({}));
   const proxied = { HTTPS_PROXY: "http://user:geheim@127.0.0.1:1", NO_PROXY: "internal.test" };
   const shown = await way(proxied);
   assert.match(

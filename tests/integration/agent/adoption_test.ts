@@ -5,7 +5,9 @@ import { inspect } from "../../../core/agent/groups/group_startup.ts";
 import type { GroupConfig, MonitorConfig } from "../../../core/config/config.ts";
 import type { Os } from "../../../core/os/os.ts";
 import type { Verdict } from "../../../core/plugin/verdict.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const quiet = { debug() {}, info() {}, warn() {} };
 const never = new AbortController().signal;
 const normal: Verdict = { status: "normal", message: "it runs" };
@@ -51,12 +53,10 @@ Deno.test("adoption: a resource counts as missing after several consecutive fail
   assert.deepEqual([failure, looks], [{ code: 5, message: "vip1: it is gone" }, 4]);
 });
 
-Deno.test("adoption: once the group is thawed, a resource counts as missing after some inconclusive checks", async () => {
-  const failure = {
-    code: 6,
-    message: `The resource "vip1" may still be running, but Baton can't verify that and assumes ` +
-      "that the resource has stopped. Cause: no answer",
-  };
-  assert.deepEqual(await inspectedUntil(2, [silent]), { failure, looks: 10, told: ["vip1"] });
-  assert.deepEqual(await inspectedUntil(12, [silent]), { failure, looks: 12, told: ["vip1"] });
+Deno.test("adoption: once the group is thawed, a resource counts as missing after some inconclusive checks", async (t) => {
+  for (const [thaw, expected] of [[2, 10], [12, 12]] as const) {
+    const { failure, looks, told } = await inspectedUntil(thaw, [silent]);
+    assert.deepEqual([failure?.code, looks, told], [6, expected, ["vip1"]]);
+    await wording(t, failure!.message);
+  }
 });

@@ -14,7 +14,9 @@ import { builtIns } from "../../../plugins/mod.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
 import { eventually, freePorts } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));
 const plugins = pluginLoader({ builtIns, dropInDirs: [] });
 
@@ -81,7 +83,7 @@ ${more}`;
 
 const linesOf = async (dir: string) => (await Deno.readTextFile(join(dir, "log"))).trim().split("\n");
 
-Deno.test("two agents elect one active server, it leaves gracefully, the other takes over, and both exit cleanly", () =>
+Deno.test("two agents elect one active server, it leaves gracefully, the other takes over, and both exit cleanly", (t) =>
   withAgents(async (dir) => {
     using tieBreaker = Deno.listen({ hostname: "127.0.0.1", port: 0 });
     const accepting = (async () => {
@@ -106,7 +108,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.ok(view.paths[0]!.silentMs! < 6_000);
     const files = two.agent.view().file!.others.map(({ server, digest }) => [server, digest]);
     assert.deepEqual(files, [["server1", view.configDigest]]);
-    await eventually("the monitor has looked", () => one.agent.view().checks.port?.verdict.status === "normal");
+    await eventually("the monitor has checked", () => one.agent.view().checks.port?.verdict.status === "normal");
 
     assert.match(
       clause(two.agent.request({ op: "move", group: "failover1", to: "server9", by: "test" })!),
@@ -116,7 +118,7 @@ monitors: { port: { type: tcp, host: 127.0.0.1, port: ${tieBreaker.addr.port}, i
     assert.equal(one.agent.request({ op: "leave", by: "test" }), undefined);
     const ended = await one.agent.ended;
     assert.equal(ended.status, 0);
-    assert.match(ended.reason, /the agent's exit was requested by test/);
+    await wording(t, ended.reason);
     assert.equal(one.os.armed, 0);
     assert.equal(one.agent.request({ op: "leave", by: "test" })?.kind, "agent-stopping");
 
@@ -191,7 +193,7 @@ Deno.test("a restarted server keeps its state, and a group that an operator stop
     const second = await startAgent(dir, "server1", yaml);
     await eventually("it says why", () => second.group().waiting?.text === "zoe stopped the group");
     assert.equal(second.group().epoch, epoch);
-    assert.doesNotMatch(second.agent.view().reasons[0]!.text, /with no saved record of earlier votes/);
+    assert.partialDeepStrictEqual(second.agent.view().reasons[0], { kind: "started", remembers: true });
     second.agent.request({ op: "start", group: "failover1", by: "zoe" });
     await eventually("online", () => second.group().status === "online");
     assert.ok(second.group().epoch > epoch);
@@ -207,7 +209,7 @@ Deno.test("the journal names a torn state file", () =>
     const { agent } = await startAgent(dir, "server1", yaml);
     const [complaint, started] = agent.view().reasons;
     assert.match(complaint!.text, /state\.json is corrupt .*saved as .*state\.json\.torn\.$/);
-    assert.match(started!.text, /with no saved record of earlier votes/);
+    assert.partialDeepStrictEqual(started, { kind: "started", remembers: false });
     agent.request({ op: "leave", by: "test" });
     await agent.ended;
   }));
@@ -215,20 +217,20 @@ Deno.test("the journal names a torn state file", () =>
 Deno.test("an agent on a machine cloned from another's image discards the saved votes, and names their origin", () =>
   withAgents(async (dir) => {
     const yaml = yamlOf(dir, freePorts(1));
-    const said = async (instance: string) => {
+    const journalOn = async (instance: string) => {
       const { agent, group } = await startAgent(dir, "server1", yaml, instance);
-      const texts = agent.view().reasons.map(({ text }) => text).join(" ");
+      const reasons = [...agent.view().reasons];
       await eventually("its state is written", () => group().status === "online");
       agent.request({ op: "leave", by: "test" });
       await agent.ended;
-      return texts;
+      return reasons;
     };
-    await said("i-0aaaaaaaa");
-    assert.doesNotMatch(await said("i-0aaaaaaaa"), /with no saved record of earlier votes/);
-    assert.match(
-      await said("i-0bbbbbbbb"),
-      /was written on EC2 instance i-0aaaaaaaa, and this server is i-0bbbbbbbb.* with no saved record of earlier votes/,
-    );
+    await journalOn("i-0aaaaaaaa");
+    assert.partialDeepStrictEqual((await journalOn("i-0aaaaaaaa"))[0], { kind: "started", remembers: true });
+    const [origin, started] = await journalOn("i-0bbbbbbbb");
+    assert.equal(origin!.kind, "state-elsewhere");
+    assert.match(origin!.text, /i-0aaaaaaaa.*i-0bbbbbbbb/);
+    assert.partialDeepStrictEqual(started, { kind: "started", remembers: false });
   }));
 
 Deno.test("an agent that can't bind its interconnect does not start and holds nothing", () =>
@@ -300,11 +302,8 @@ Deno.test("once a power action is an hour old, the running agent may take anothe
     const time = new Date(Date.now() - POWER_WINDOW_MS + 4_000).toISOString();
     await Deno.writeTextFile(join(state, "power.json"), JSON.stringify([{ time, action: "reboot" }]), { mode: 0o600 });
     const { agent } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1), "maxPowerActions: 1"));
-    const told = () =>
-      agent.view().reasons.filter(({ text }) =>
-        /limit again, so Baton may again shut it down or reboot it as a last resort/.test(text)
-      );
-    await eventually("it is told", () => told().length === 1);
+    const allowed = () => agent.view().reasons.filter(({ kind }) => kind === "power-allowed");
+    await eventually("it is reported", () => allowed().length === 1);
     agent.request({ op: "leave", by: "test" });
     assert.equal((await agent.ended).status, 0);
   }));
@@ -319,7 +318,7 @@ Deno.test("an abandoned agent ends at once and leaves the switch of a running gr
     assert.ok(!(await linesOf(dir)).includes("stop server1 stop"));
   }));
 
-Deno.test("an agent that can't persist its state exits with status 1 and reports why", () =>
+Deno.test("an agent that can't persist its state exits with status 1 and reports why", (t) =>
   withAgents(async (dir) => {
     const { agent, os, home, group } = await startAgent(dir, "server1", yamlOf(dir, freePorts(1)));
     await eventually("online", () => group().status === "online");
@@ -328,8 +327,8 @@ Deno.test("an agent that can't persist its state exits with status 1 and reports
     agent.request({ op: "stop", group: "failover1", by: "test" });
     const ended = await agent.ended;
     assert.equal(ended.status, 1);
-    assert.match(ended.reason, /^the agent can't persist its state: /);
-    assert.ok(agent.view().reasons.some(({ text }) => /It can't vote without persisting its votes/.test(text)));
+    await wording(t, ended.reason.split(":")[0]!);
+    assert.ok(agent.view().reasons.some(({ kind }) => kind === "state-lost"));
     // Stopping a group does not wait for the disk. If the agent exited before the stop was done, the switch takes over.
     assert.ok((await linesOf(dir)).includes("stop server1 stop") || os.armed === 1);
   }));
@@ -340,7 +339,7 @@ Deno.test("the watchdog is fed while a group is up, left to reset when the agent
     const home = join(dir, "server1");
     await assert.rejects(
       startAgent(dir, "server1", yaml),
-      /there is no watchdog device \/dev\/watchdog on this server/,
+      /^WatchdogError: .*\/dev\/watchdog/,
     );
     const fake = await FakeWatchdog.make(home, {});
     const first = await startAgent(dir, "server1", yaml);

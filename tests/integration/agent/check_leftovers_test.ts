@@ -74,7 +74,7 @@ Deno.test({
     assert.equal(seen[MARK_VARIABLE], mark);
     const child = new Deno.Command("sleep", { args: ["60"], env: { [MARK_VARIABLE]: mark } }).spawn();
     try {
-      await eventually("it is told", async () => {
+      await eventually("it is reported", async () => {
         await leftovers.look(never);
         return noted.length > 0;
       });

@@ -93,7 +93,7 @@ timerTest("a killed switch is re-armed while the lease lasts, and no longer", as
   await guard.arm(signal);
   os.ends[0]!();
   await eventually("a new one", () => os.ends.length === 2);
-  await eventually("it is told", () => os.alive.length === 2);
+  await eventually("it is reported", () => os.alive.length === 2);
   lease.leftMs = -50;
   os.ends[1]!();
   await sleep(20);
@@ -168,7 +168,7 @@ timerTest(
     assert.deepEqual(told, [{ kind: "switch-lost", group: "g", message: "no memory" }]);
     os.poor = false;
     await eventually("a new one", () => os.ends.length === 2);
-    await eventually("it is told", () => os.alive.length === 2);
+    await eventually("it is reported", () => os.alive.length === 2);
     await guard.disarm();
     contexts.close();
   },
@@ -223,7 +223,7 @@ timerTest("a stop time that is too short for the stop commands is refused, with 
   const guard = new GroupSwitch(group(...many), contexts, () => ({ pauseMs: 150, stopMs: 597 }));
   await assert.rejects(
     guard.arm(signal),
-    /9 stop commands would have to finish within 257 ms, or 28 ms each/,
+    /\b9 stop commands .* 257 ms.* 28 ms/,
   );
   assert.equal(os.armed, 0);
   contexts.close();

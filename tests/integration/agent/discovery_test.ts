@@ -30,7 +30,7 @@ Deno.test("discovery: the ENI and VPC IDs are cached for the server's own addres
     assert.deepEqual(later.fill(OPTIONS, "server1"), { eni: ids[0], vpc: ids[1] });
     await assert.rejects(
       fresh().find(configOf(folder, "10.0.110.7"), true),
-      /the option `eni` is not set in cluster\.yaml and can't be detected/,
+      /^Fault: .*`eni`.*cluster\.yaml.*metadata service/,
     );
   }));
 
@@ -45,7 +45,7 @@ Deno.test("discovery: the interconnect address decides, and an ambiguity is refu
   for (const addresses of [["10.0.1.10", "10.0.2.10"], ["172.16.0.1"]]) {
     assert.throws(
       () => withIds(AUTO, all, addresses),
-      /can't tell whether to use eni-1 \(10\.0\.1\.10\) or eni-2 \(10\.0\.2\.10\)/,
+      /eni-1 \(10\.0\.1\.10\) or eni-2 \(10\.0\.2\.10\)/,
     );
   }
 });

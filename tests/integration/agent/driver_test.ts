@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { type Clock, SystemClock } from "../../../core/agent/clock.ts";
 import { Driver, type DriverPorts } from "../../../core/agent/driver.ts";
 import { type DurableState, emptyDurableState } from "../../../core/cluster/votes/durable.ts";
@@ -38,7 +37,7 @@ function ports(more: Partial<DriverPorts> = {}) {
       said.push(`accept ${command.do}`);
       return () => said.push(command.do);
     },
-    record: (reasons) => reasons.forEach((reason) => said.push(`note ${sentenceOf(reason)}`)),
+    record: (reasons) => reasons.forEach((reason) => said.push(`note ${reason.kind}`)),
     stepped: () => {},
     onDiskFailure: (error) => said.push(`disk: ${(error as Error).message}`),
     ...more,
@@ -75,7 +74,7 @@ timerTest("nothing waits for the disk: the engine is notified when a write compl
   driver.handle(tick);
   driver.handle(tick);
   assert.deepEqual(said.splice(0), [
-    "note Released g: this server no longer holds the group.",
+    "note released",
     "save 1",
     "accept activate",
     "heartbeat 1",
@@ -291,7 +290,7 @@ timerTest(
     hangs = true;
     driver.handle({ type: "operator", request: { op: "start", group: "g", by: "x" } });
     const before = heartbeats;
-    await eventually("the disk is told to be slow", () => codes.includes("disk-slow"));
+    await eventually("the disk is reported as slow", () => codes.includes("disk-slow"));
     await eventually("heartbeats", () => heartbeats > before + 3);
     assert.equal(engine.view().disk.slow?.kind, "disk-waits");
     assert.deepEqual(done, ["activate"]);
@@ -383,7 +382,7 @@ timerTest("an error in the history is reported, and blocks no event and no comma
     assert.equal(reported.length, 1);
     assert.match(
       reported[0]!,
-      /internal error, please report it as a bug \(debug label "the history"\): no such record/,
+      /"the history".*: no such record/,
     );
   } finally {
     globalThis.removeEventListener("error", listener);

@@ -235,7 +235,7 @@ Deno.test("self-fencing: a process that can't be killed causes a failure that na
     await activate(script("app", "true", "true"));
     os.killMarked = () => Promise.resolve(["nfsd (process 77)"]);
     const { failure } = await emergencyStop();
-    assert.equal(failure, "processes were killed but have not exited: nfsd (process 77)");
+    assert.match(failure ?? "", /: nfsd \(process 77\)$/);
   }));
 
 Deno.test("self-fencing: process marks differ by directory, server and group", () => {

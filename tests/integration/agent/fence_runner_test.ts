@@ -7,6 +7,9 @@ import { Fault } from "../../../core/base/fault.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { contextsOn, eventually, FakeOs, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 interface World {
   fences: FenceRunner;
@@ -96,11 +99,9 @@ timerTest("fences: with --no-power no request stops a server; the fence is still
   return withFences(config, async ({ fences, answers, reasons }) => {
     fences.start();
     await fences.fenceServer("server2", 1);
-    assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [
-      false,
-      "server2 was not fenced, because this agent runs with --no-power",
-    ]);
-    await eventually("it was looked at", () => reasons.some(({ code }) => code === "fence-ready"));
+    assert.equal(answers[0]?.stopped, false);
+    assert.match(answers[0].message, /server2 .*--no-power/);
+    await eventually("it was checked", () => reasons.some(({ code }) => code === "fence-ready"));
   }, true);
 });
 
@@ -187,20 +188,24 @@ timerTest("fences: excess attempts are refused instead of queued", async () => {
   });
 });
 
-timerTest("fences: an unknown server, the server itself and a missing fence get a negative answer", async () => {
-  await withFences(fence({}), async ({ fences, answers }) => {
-    await fences.fenceServer("server1", 1);
-    await fences.fenceServer("nobody", 2);
-    assert.deepEqual(answers.map(({ stopped }) => stopped), [false, false]);
-    assert.match(answers[0]!.message, /server1 is not one of the other servers in the local cluster\.yaml/);
-  });
-  await withFences(undefined, async ({ fences, answers }) => {
-    fences.start();
-    assert.equal(fences.state, null);
-    await fences.fenceServer("server2", 1);
-    assert.deepEqual([answers[0]?.stopped, answers[0]?.message], [false, "no fence is configured in cluster.yaml"]);
-  });
-});
+timerTest(
+  "fences: an unknown server, the server itself and a missing fence get a negative answer",
+  async (_clock, t) => {
+    await withFences(fence({}), async ({ fences, answers }) => {
+      await fences.fenceServer("server1", 1);
+      await fences.fenceServer("nobody", 2);
+      assert.deepEqual(answers.map(({ stopped }) => stopped), [false, false]);
+      await wording(t, answers[0]!.message);
+    });
+    await withFences(undefined, async ({ fences, answers }) => {
+      fences.start();
+      assert.equal(fences.state, null);
+      await fences.fenceServer("server2", 1);
+      assert.equal(answers[0]?.stopped, false);
+      await wording(t, answers[0].message);
+    });
+  },
+);
 
 timerTest("fences: closing the runner aborts an attempt, and answers it", () =>
   withFences(
@@ -238,7 +243,7 @@ timerTest(
       ]);
       fences.start();
       const readiness = () => fences.state!.targets.map(({ ready, code }) => [ready, code]);
-      await eventually("both were looked at", () => readiness().every(([ready]) => ready !== null));
+      await eventually("both were checked", () => readiness().every(([ready]) => ready !== null));
       assert.deepEqual(readiness(), [["normal", null], ["unknown", 106]]);
       allowed = false;
       await eventually("it is noticed", () => readiness()[0]![0] === "error");
@@ -265,7 +270,7 @@ timerTest(
       const config = fence({ ready, prepare: () => Promise.reject(new Error("no way")) }, { timeoutMs: 30 });
       await withFences(config, async ({ fences }) => {
         fences.start();
-        await eventually("looked at", () => fences.state!.targets.every((target) => target.ready === "unknown"));
+        await eventually("checked", () => fences.state!.targets.every((target) => target.ready === "unknown"));
       });
     }
   },

@@ -51,7 +51,7 @@ Deno.test("directory watch: a replaced directory is detected", () =>
     await Deno.mkdir(dir);
     await Deno.writeTextFile(join(dir, "lock"), "");
     await eventually("it is noticed", () => watch.problem !== null);
-    await eventually("what it is", () => watch.problem === "the directory was replaced by another directory");
+    await eventually("what it is", () => /replaced/.test(watch.problem ?? ""));
   }));
 
 Deno.test("directory watch: a directory that is not writable is reported", () =>
@@ -65,9 +65,9 @@ Deno.test("directory watch: a directory that is not writable is reported", () =>
       () => Deno.rename(obstacle, join(dir, "probe")).then(() => true, () => false),
     );
     await eventually("it is noticed", () => watch.problem !== null);
-    assert.match(watch.problem!, /^the directory is not writable \(/);
+    assert.match(watch.problem!, /not writable/);
     await Deno.rename(join(dir, "probe"), obstacle);
-    await eventually("it is well again", () => watch.problem === null);
+    await eventually("it has recovered", () => watch.problem === null);
   }));
 
 Deno.test("directory watch: a probe file left by a killed agent is harmless", () =>

@@ -55,7 +55,7 @@ async function inFolder(work) {
       refuses: (config) =>
         assert.rejects(
           starts(config),
-          /web is running on this server with failover turned off by baton freeze.*restore the previous cluster\.yaml/,
+          /^StateError: .*\bweb\b.*baton freeze.*cluster\.yaml/,
         ),
     });
   } finally {

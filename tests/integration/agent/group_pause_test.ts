@@ -9,7 +9,9 @@ import service from "../../../plugins/service/resource.ts";
 import { emergencyStop, up } from "../../unit/agent/group_orders_bench.ts";
 import { contextsOn, eventually, group, inFolder, resource } from "../../unit/agent/helpers.ts";
 import { programsEnded } from "../os/until.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const TIMING = { stopMs: 60_000, pauseMs: 60_000, killsFirst: true };
 const RESUME = { do: "resume", group: "g", epoch: 1 };
 const on = (options) => ({
@@ -72,24 +74,20 @@ Deno.test("pause: a second pause that overtakes a resume does not forget the add
     assert.deepEqual(state(), ["running", 1]);
   }));
 
-Deno.test("pause: nothing resumes without a lease", () =>
+Deno.test("pause: nothing resumes without a lease", (t) =>
   whilePaused(async ({ order, state, answers, world }) => {
     world.leaseMs = 0;
     await order(RESUME);
-    assert.deepEqual([answers, state()], [[
-      "resumed: server1 regained quorum only briefly, and lost it before the group could resume",
-    ], ["paused", 0]]);
+    assert.deepEqual(state(), ["paused", 0]);
+    await wording(t, answers);
   }));
 
-Deno.test("pause: if another program resumes the service, it is killed, and nothing resumes afterwards", () =>
+Deno.test("pause: if another program resumes the service, it is killed, and nothing resumes afterwards", (t) =>
   whilePaused(async ({ order, state, answers, pause, file }) => {
     await Deno.writeTextFile(file, "running");
     await pause;
     await order(RESUME);
-    assert.match(
-      answers.join(),
-      /^pause-failed: another program resumed or stopped the paused service,self-fenced,emergency-stopped,resumed: Baton had already begun to kill the group's processes$/,
-    );
+    await wording(t, answers);
     assert.deepEqual(state(), ["stopped", 0]);
   }));
 

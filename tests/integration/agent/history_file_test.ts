@@ -6,6 +6,10 @@ import { info } from "../../../core/cluster/reasons.ts";
 import type { HistoryRecord } from "../../../core/features/history/story/record.ts";
 import { eventually, inFolder } from "../../unit/agent/helpers.ts";
 import { line, withFile } from "./history_file.ts";
+import { masked, rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function numbers(dir: string): number[] {
   const store = Store.read(dir);
@@ -67,13 +71,13 @@ Deno.test("history file: a damaged file is set aside, and nothing new is lost", 
     await Deno.writeTextFile(join(dir, HISTORY_FILE), "garbage ".repeat(1_000));
     await withFile(dir, {}, async ({ file, aside }) => {
       file.add(line(1));
-      await eventually("it is told", () => aside.length === 1);
+      await eventually("it is reported", () => aside.length === 1);
       assert.match(await Deno.readTextFile(aside[0]!), /^garbage/);
     });
     assert.deepEqual(numbers(dir), [1]);
   }));
 
-Deno.test("history file: a file of another version is left alone, and records are queued until it is gone", () =>
+Deno.test("history file: a file of another version is left alone, and records are queued until it is gone", (t) =>
   inFolder(async (dir) => {
     const path = join(dir, HISTORY_FILE);
     Store.open(dir).close();
@@ -83,9 +87,9 @@ Deno.test("history file: a file of another version is left alone, and records ar
     await Deno.writeFile(path, theirs);
     await withFile(dir, {}, async ({ file, problems, aside }) => {
       file.add(line(1));
-      await eventually("it is told", () => problems.length === 1);
+      await eventually("it is reported", () => problems.length === 1);
       assert.deepEqual([problems, aside], [["other-version"], []]);
-      await assert.rejects(file.select({ limit: 1 }, signal), /another version of Baton wrote/);
+      await wording(t, masked(await rejectionOf(file.select({ limit: 1 }, signal))));
       assert.deepEqual(await Deno.readFile(path), theirs);
       await Deno.writeFile(path, ours);
       await eventually("it is over", () => problems.length === 2);
@@ -100,7 +104,7 @@ Deno.test("history file: records are queued while it can't be written, and dropp
     await Deno.mkdir(join(dir, HISTORY_FILE));
     await withFile(dir, {}, async ({ file, problems }) => {
       for (let number = 1; number <= 6_000; number++) file.add(line(number));
-      await eventually("it is told", () => problems.length === 1);
+      await eventually("it is reported", () => problems.length === 1);
       assert.deepEqual(problems, ["failed"]);
       assert.equal(file.problem?.kind, "failed");
       await Deno.remove(join(dir, HISTORY_FILE));
@@ -126,7 +130,7 @@ Deno.test("history file: without a thread, records are queued, and the agent sti
     try {
       await withFile(dir, {}, async ({ file, problems }) => {
         file.add(line(1));
-        await eventually("it is told", () => problems.length === 1);
+        await eventually("it is reported", () => problems.length === 1);
         assert.match(file.problem!.message, /Resource temporarily unavailable/);
         await assert.rejects(file.select({ limit: 10 }, signal), /Resource temporarily unavailable/);
         globalThis.Worker = Worker;
@@ -150,7 +154,7 @@ Deno.test("history file: a thread that fails is replaced, and no record is lost"
     try {
       await withFile(dir, {}, async ({ file, problems }) => {
         file.add(line(1));
-        await eventually("it is told", () => problems.length === 1);
+        await eventually("it is reported", () => problems.length === 1);
         await assert.rejects(file.select({ limit: 10 }, AbortSignal.timeout(20_000)), /its code is broken/);
         file.add(line(2));
         globalThis.Worker = Worker;
@@ -168,7 +172,7 @@ Deno.test("history file: a full disk is reported, and the agent keeps running", 
     const limits = { maxBytes: 1e9, maxAgeMs: 1e12, fullBytes: 60_000 };
     await withFile(dir, { limits }, async ({ file, problems }) => {
       for (let number = 1; number <= 5_000; number++) file.add(line(number));
-      await eventually("it is told", () => problems.length > 0);
+      await eventually("it is reported", () => problems.length > 0);
       assert.equal(problems[0], "full");
     });
   }));

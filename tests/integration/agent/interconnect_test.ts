@@ -15,7 +15,10 @@ import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
 import type { Endpoint } from "../../../core/plugin/options.ts";
 import { eventually, freePorts, heartbeatOf, manyGroups, sleep } from "../../unit/agent/helpers.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));
 
 interface End {
@@ -121,8 +124,7 @@ Deno.test("the error for an address in use names it, and no socket stays open", 
       open("server1", [at(free), at(taken)], "server2", [at(9)]),
       (error: Error) =>
         error instanceof InterconnectError &&
-        error.message.startsWith(`the interconnect address 127.0.0.1:${taken} of server1 can't be bound`) &&
-        error.message.includes("the port must be free"),
+        new RegExp(`127\\.0\\.0\\.1:${taken} of server1 .*\\bport\\b.*\\bfree\\b`).test(error.message),
     );
     // The path that could be bound was released.
     const again = await open("server1", [at(free)], "server2", [at(9)]);
@@ -238,7 +240,7 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
   }
 });
 
-Deno.test("an isolated server sends nothing, receives nothing and answers no RPC, until the isolation ends", async () => {
+Deno.test("an isolated server sends nothing, receives nothing and answers no RPC, until the isolation ends", async (t) => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const handlers = [handler(question, (text: string) => text)];
@@ -249,10 +251,7 @@ Deno.test("an isolated server sends nothing, receives nothing and answers no RPC
   try {
     one.wire.send(heartbeatOf("server1", 1));
     two.wire.send(heartbeatOf("server2", 1));
-    await assert.rejects(
-      ask(one, "server2"),
-      /a failover drill has cut the local server \(server1\) off from the cluster/,
-    );
+    await wording(t, await rejectionOf(ask(one, "server2")));
     await assert.rejects(ask(two, "server1"));
     assert.deepEqual([one.heard.length, two.heard.length], [0, 0]);
     isolated = false;
@@ -267,7 +266,7 @@ Deno.test("an isolated server sends nothing, receives nothing and answers no RPC
   }
 });
 
-Deno.test("RPCs use the same addresses as heartbeats; a server without a handler reports that", async () => {
+Deno.test("RPCs use the same addresses as heartbeats; a server without a handler reports that", async (t) => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
   const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const one = await open("server1", [a], "server2", [b], KEY, { handlers: [handler(question, (text) => text)] });
@@ -275,7 +274,7 @@ Deno.test("RPCs use the same addresses as heartbeats; a server without a handler
   try {
     assert.equal(await two.wire.ask("server1", question, "hello", AbortSignal.timeout(60_000)), "hello");
     const asked = one.wire.ask("server2", question, "hello", AbortSignal.timeout(60_000));
-    await assert.rejects(asked, /does not support requests of type "echo"/);
+    await wording(t, await rejectionOf(asked));
   } finally {
     await one.wire.close();
     await two.wire.close();

@@ -88,7 +88,7 @@ async function halfStarted(
 
 Deno.test("leftover processes: a process that survives a failed start and a successful stop is reported and not killed", () =>
   halfStarted("true", async (_orders, told, pids) => {
-    await eventually("it is told", () => told.length > 0);
+    await eventually("it is reported", () => told.length > 0);
     const processes = `sleep (process ${pids.get("stray")})`;
     assert.deepEqual(told, [{ kind: "leftovers", group: "g", me: "server1", processes }]);
     assert.deepEqual(await running(pids), ["stray"]);
@@ -96,9 +96,9 @@ Deno.test("leftover processes: a process that survives a failed start and a succ
 
 Deno.test("leftover processes: startup cleanup reports what a previous agent left, and nothing after a complete stop", async () => {
   await halfStarted("true", async (orders, told) => {
-    await eventually("it is told", () => told.length === 1);
+    await eventually("it is reported", () => told.length === 1);
     assert.equal(await orders.sweep(AbortSignal.timeout(5_000)), undefined);
-    await eventually("it is told again", () => told.length === 2);
+    await eventually("it is reported again", () => told.length === 2);
   });
   await halfStarted('kill "$(cat "$1/pid")"', async (_orders, told) => {
     await sleep(1_500);

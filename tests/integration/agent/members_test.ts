@@ -61,7 +61,7 @@ test("a resource is down only when its daemon has ended, and the others are left
   await order(up("base"));
   await order(up("db"));
   const stopping = order(down("db"));
-  await eventually("the wait is told", () => ofMembers(told).length > 0);
+  await eventually("the wait is reported", () => ofMembers(told).length > 0);
   assert.deepEqual([answers.length, ofMembers(told)[0].kind, ofMembers(told)[0].resource], [
     2,
     "members-awaited",

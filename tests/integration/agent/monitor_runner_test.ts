@@ -90,7 +90,7 @@ timerTest("an invalid verdict never reaches the engine", async () => {
   for (const value of [undefined, null, 7, {}, { status: "fine", message: "" }, { status: "normal" }]) {
     const [verdict] = await verdictsOf(monitor(() => Promise.resolve(value as unknown as Verdict)), 1);
     assert.deepEqual([verdict!.status, verdict!.code], ["unknown", 99]);
-    assert.match(verdict!.message, /the result that "fake" returned must have a valid status and a message/);
+    assert.match(verdict!.message, /"fake" .*\bstatus\b.*\bmessage\b/);
   }
 });
 
@@ -158,7 +158,7 @@ timerTest("closing waits for the check of a monitor that was stopped just before
   contexts.close();
 });
 
-timerTest("the engine is told how long a check took, and whether it ended in time", async () => {
+timerTest("the engine learns how long a check took, and whether it ended in time", async () => {
   const contexts = contextsOn(new FakeOs());
   const seen: CheckTiming[] = [];
   let checks = 0;
@@ -205,7 +205,7 @@ timerTest("the local probe runs between the checks, even while a check waits for
   assert.equal(runner.latest?.verdict.message, "it is gone");
   await eventually("the check that waits", () => checks === 2);
   const before = said.length;
-  await eventually("looks go on", () => said.length > before + 1);
+  await eventually("checks continue", () => said.length > before + 1);
   await runner.close();
   contexts.close();
   assert.ok(said.slice(1).every(({ message }) => message === "it is gone" || message === "check 2"));
@@ -225,7 +225,7 @@ timerTest("when the local probe passes after a failure, a full check follows", a
     { localProbeMs: 10 },
   );
   runner.run(true);
-  await eventually("a bad look", () => said.at(-1) === "it is gone");
+  await eventually("a failed probe", () => said.at(-1) === "it is gone");
   here = true;
   await eventually("the check", () => said.at(-1) === "all of it is well");
   assert.equal(said.filter((message) => message === "all of it is well").length, 2);
@@ -241,7 +241,7 @@ timerTest("a cloud monitor's local probe runs within seconds, not at the monitor
   const runner = new MonitorRunner({ ...config, plugin: { ...config.plugin, look } }, contexts, () => {});
   const startedMs = performance.now();
   runner.run(true);
-  await eventually("the first look", () => looks === 1);
+  await eventually("the first probe", () => looks === 1);
   const passedMs = performance.now() - startedMs;
   await runner.close();
   contexts.close();

@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { MachineEnd, POWER_WINDOW_MS, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { clause } from "../../../core/sentences/why.ts";
 
 const asked = (by: string) => ({ kind: "asked-to-leave", by }) as const;
 
@@ -85,8 +86,8 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
     await end.carryOut({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
     await end.carryOut({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
-      "shutdown the agent's exit was requested by emergency-stop with 0 noted",
-      "reboot the agent's exit was requested by monitor with 1 noted",
+      `shutdown ${clause(asked("emergency-stop"))} with 0 noted`,
+      `reboot ${clause(asked("monitor"))} with 1 noted`,
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
@@ -97,7 +98,7 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
       counts: true,
     });
     assert.ok(watch.ownMs < 500);
-    assert.equal(done.at(-1), "reboot the agent's exit was requested by sick with 1 noted");
+    assert.equal(done.at(-1), `reboot ${clause(asked("sick"))} with 1 noted`);
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
       new MachineEnd({ os, noPower: true }, log, () => []).carryOut(order),

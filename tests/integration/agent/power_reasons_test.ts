@@ -6,7 +6,9 @@ import { MachineEnd, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const WHY = {
   kind: "stop-failed",
   resource: "db",
@@ -28,7 +30,7 @@ Deno.test("power reasons: an agent's reason is kept until the next agent has had
     assert.deepEqual(await reported(dir), []);
   }));
 
-Deno.test("power reasons: a switch's reason is read even if it is incomplete, or others are unreadable", () =>
+Deno.test("power reasons: a switch's reason is read even if it is incomplete, or others are unreadable", (t) =>
   inFolder(async (dir) => {
     const files = new SwitchPidFiles(dir);
     const text =
@@ -37,10 +39,7 @@ Deno.test("power reasons: a switch's reason is read even if it is incomplete, or
     await Deno.utime(files.reasonFileOf("a/b"), 60, 60);
     await Deno.writeTextFile(files.reasonFileOf("later"), "format 2\naction reboot\n");
     await Deno.writeTextFile(join(dir, "power.reason"), "{");
-    assert.deepEqual(await reported(dir), [
-      "Baton's helper process ordered a shutdown of server1 at 1970-01-01T00:01:00.000Z: the agent was dead or hung, and " +
-      "a/b did not stop in time (db: ctl exited with status 7: lock held; ip: its stop command had not finished).",
-    ]);
+    await wording(t, await reported(dir));
     assert.equal([...Deno.readDirSync(dir)].length, 2);
   }));
 

@@ -89,7 +89,7 @@ Deno.test("an operator's preflight of all servers through one agent shows what w
       // It appears in the status, and once in the journal.
       assert.match(
         one.agent.view().preflight!.readiness[1]!.message,
-        /server2 would fail to take over failover1: db \(5 : the service db is not installed/,
+        /server2 .*failover1: db \(5 : .*service db\b/,
       );
       const lines = () => one.agent.view().reasons.filter(({ code }) => code.startsWith("preflight-"));
       assert.deepEqual(lines().map(({ code, group }) => [code, group]), [["preflight-unready", "failover1"]]);

@@ -123,7 +123,7 @@ Deno.test("the findings of a scheduled preflight are journaled right after it, a
   });
   await withRunner("fast", parts, async (runner) => {
     runner.start();
-    await eventually("it is told", () => found.length > 0);
+    await eventually("it is reported", () => found.length > 0);
   });
   assert.deepEqual(found, ["preflight-unready"]);
   // One RPC for the preflight, and one for the peers' own results.

@@ -98,7 +98,7 @@ Deno.test("the preview's state is refused if it is another server's, or has an u
     await put(dir, LATEST, previewText(3).replace('"server":"server1"', '"server":"server2"'));
     await assert.rejects(recall(dir), /belongs to server server2/);
     await put(dir, LATEST, previewText(3, { oaths: { g: 1 } }));
-    await assert.rejects(recall(dir), /does not know the field `oaths`/);
+    await assert.rejects(recall(dir), /^StateError: .*`oaths`/);
   }));
 
 Deno.test("a group that the preview stopped by itself is not mistaken for one that an operator stopped", () =>

@@ -8,6 +8,9 @@ import type { MonitorConfig, RecoveryScripts as Scripts } from "../../../core/co
 import { exec } from "../../../core/os/exec.ts";
 import { normal } from "../../../core/plugin/verdict.ts";
 import { eventually, inFolder, monitor, sleep } from "../../unit/agent/helpers.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function bench(scripts: Scripts, target: RecoveryTarget = { kind: "resource", group: "g", resource: "app" }) {
   const answers: Event[] = [];
@@ -60,7 +63,7 @@ Deno.test("recovery scripts: a script gets its context in variables, under Baton
   });
 });
 
-Deno.test("recovery scripts: a failure names the program and its last output, or that the program is missing", async () => {
+Deno.test("recovery scripts: a failure names the program and its last output, or that the program is missing", async (t) => {
   const { answers, order } = bench({
     script: sh("echo first; echo no licence >&2; exit 3"),
     failover: { command: ["/nowhere/script"], timeoutMs: 1_000 },
@@ -75,7 +78,7 @@ Deno.test("recovery scripts: a failure names the program and its last output, or
     message: "sh exited with status 3: no licence",
   });
   assert.match(said[1]?.message ?? "", /\/nowhere\/script does not exist/);
-  assert.match(said[2]?.message ?? "", /m has no script for this recovery step/);
+  await wording(t, said[2]?.message ?? "");
 });
 
 Deno.test("recovery scripts: one that takes too long is killed with its children", async () => {
@@ -106,7 +109,7 @@ Deno.test("recovery scripts: self-fencing of their group aborts them, even one t
     for (const answer of answers) {
       assert.match(
         answer.type === "script-done" ? answer.failure?.message ?? "" : "",
-        /aborted by the emergency stop of group another/,
+        /aborted .*group another/,
       );
     }
     await eventually("both are gone", () => gone(pids));

@@ -85,7 +85,7 @@ Deno.test(
         await online(active);
         await eventually("the old switch has ended", () => !isSwitch(before), WAIT_MS);
         await eventually("the new one is noted", () => isSwitch(cluster.switchPid()), WAIT_MS);
-        await eventually("the standby is heard", () => active.view().view.votes.quorum, WAIT_MS);
+        await eventually("the standby is reachable", () => active.view().view.votes.quorum, WAIT_MS);
       }
       assert.deepEqual(cluster.log(), []);
       await stop(active);
@@ -118,7 +118,9 @@ Deno.test(
       await edit();
       await restart(active);
       assert.equal(log()[0], "stop a");
-      assert.ok(active.view().reasons.some(({ text }) => text.includes("will restart with a different configuration")));
+      assert.ok(
+        active.view().reasons.some((reason) => reason.kind === "restart-stops" && reason.cause === "configuration"),
+      );
       await online(standby);
       await stop(standby);
     }),

@@ -21,7 +21,10 @@ import { FAULT_CODES } from "../../../core/base/fault.ts";
 import { eventually, freePorts, heartbeatOf, sleep } from "../../unit/agent/helpers.ts";
 import { narrowPath } from "./two_agents.ts";
 import { KeyRing } from "../../../core/agent/keys/key_ring.ts";
+import { masked } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const KEY = new TextEncoder().encode("k".repeat(64));
 const OTHER = new TextEncoder().encode("x".repeat(64));
 /** The largest packet that a low-MTU path delivers, in bytes. */
@@ -84,13 +87,13 @@ Deno.test("different keys: each server reports that the other is present but unr
   const one = await open("server1", a, "server2", b);
   const two = await open("server2", b, "server1", a, OTHER);
   await closing([one.wire, two.wire], async () => {
-    await eventually("both are told", () => {
+    await eventually("both are notified", () => {
       one.wire.send(heartbeatOf("server1", 1));
       two.wire.send(heartbeatOf("server2", 1));
       return one.unclear.length > 0 && two.unclear.length > 0;
     });
     assert.deepEqual([one.unclear[0]!.server, one.unclear[0]!.cause], ["server2", "key"]);
-    assert.match(two.unclear[0]!.message, /packets from 127\.0\.0\.1 are signed with a different key/);
+    assert.match(two.unclear[0]!.message, /127\.0\.0\.1 .*\bkey\b/);
     assert.equal(one.unclear[0]!.echo, undefined, "that is no proof, whichever server it is");
     assert.deepEqual([...one.heard, ...two.heard], []);
   });
@@ -115,7 +118,7 @@ Deno.test("a heartbeat-like packet from outside the configured servers marks no 
   });
 });
 
-Deno.test("a second machine with a server's name is reported with its address, and reports the conflict itself", async () => {
+Deno.test("a second machine with a server's name is reported with its address, and reports the conflict itself", async (t) => {
   const [port] = freePorts(1) as [number];
   const at = (last: number): Endpoint => ({ host: `127.0.0.${last}`, port });
   const one = await open("server1", at(1), "server2", at(2));
@@ -123,23 +126,17 @@ Deno.test("a second machine with a server's name is reported with its address, a
   const second = await open("server1", at(3), "server2", at(2));
   await closing([one.wire, two.wire, second.wire], async () => {
     two.wire.send(heartbeatOf("server2", 1));
-    await eventually("both are told", () => {
+    await eventually("both are notified", () => {
       one.wire.send(heartbeatOf("server1", 1));
       second.wire.send(heartbeatOf("server1", 7, { incarnation: "the second" }));
       return two.unclear.length > 0 && second.unclear.length > 0;
     });
     const [told] = two.unclear;
     assert.deepEqual([told!.server, told!.cause], ["server1", "name"]);
-    assert.match(
-      told!.message,
-      /packets in the name of server1 come from 127\.0\.0\.3:\d+ and are ignored, .*; a second machine may be using that name/,
-    );
+    await wording(t, masked(told!.message));
     const [tells] = second.unclear;
     assert.deepEqual([tells!.server, tells!.cause], ["server2", "name"]);
-    assert.match(
-      tells!.message,
-      /server2 rejects packets from server1, because they come from 127\.0\.0\.3:\d+ and its cluster\.yaml lists another address for server1/,
-    );
+    await wording(t, masked(tells!.message));
     assert.deepEqual(tells!.echo, { incarnation: "the second", sentMs: 7 }, "it repeats what was sent: a proof");
     assert.ok(two.heard.every(({ incarnation }) => incarnation === "server1-1"), "nothing of the second is taken in");
     assert.deepEqual(one.unclear, []);
@@ -167,7 +164,7 @@ Deno.test("a path that drops large packets: signs pass and are verified, and sto
     assert.equal(proof.moment!.incarnation, "server2-1");
     assert.match(
       proof.message,
-      /its heartbeats of \d+ bytes don't: the network path from 127\.0\.0\.1 drops large packets \(check the MTU\)/,
+      /\d+ bytes .*127\.0\.0\.1 .*MTU/,
     );
     most = Infinity;
     const ack = (server: string) => ({ [server]: { incarnation: `${server}-1`, sentMs: sequence, taken: true } });

@@ -10,6 +10,10 @@ import type { MachineFacts } from "../../../core/os/os.ts";
 import { lacks } from "../../needs.ts";
 import { FILES, OWNER, recall, saveThree, stateOf, using } from "./state_files.ts";
 import "../../property_seed.ts";
+import { masked, rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** Simulates a power failure right after a state was synced to one file, but before it reached the other. */
 async function saveUneven(dir: string): Promise<{ latest: string; before: string }> {
@@ -173,10 +177,10 @@ Deno.test("a state counts as saved once its file is synced, and the first one on
     )
   ));
 
-Deno.test("a second agent with the same directory is refused while the first runs", () =>
+Deno.test("a second agent with the same directory is refused while the first runs", (t) =>
   inFolder(async (dir) => {
     const first = await StateFile.open(dir, OWNER);
-    await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
+    await wording(t, masked(await rejectionOf(StateFile.open(dir, OWNER))));
     first.close();
     (await StateFile.open(dir, OWNER)).close();
   }));
@@ -235,7 +239,7 @@ Deno.test({
   name:
     "a write that a slow disk still holds keeps the next agent out, and nothing is written after the folder was let go",
   ignore: Deno.build.os === "windows",
-  fn: () =>
+  fn: (t) =>
     inFolder(async (dir) => {
       const first = await StateFile.open(dir, OWNER);
       await first.save(stateOf(1));
@@ -246,11 +250,8 @@ Deno.test({
       assert.ok((await new Deno.Command("mkfifo", { args: [next] }).output()).success);
       const held = assert.rejects(first.save(stateOf(2)), /Invalid argument/);
       void first.close();
-      await assert.rejects(StateFile.open(dir, OWNER), /another agent is running with the state directory/);
-      await assert.rejects(
-        first.save(stateOf(3)),
-        /can't save its state in .*, because the agent is already shutting down/,
-      );
+      await wording(t, masked(await rejectionOf(StateFile.open(dir, OWNER))));
+      await wording(t, masked(await rejectionOf(first.save(stateOf(3)))));
       assert.match(await Deno.readTextFile(next), /"epoch":2/);
       await held;
       await first.close();
@@ -289,12 +290,12 @@ Deno.test("a state that came with an image, a snapshot or a replaced volume is n
     const others: [MachineFacts, RegExp][] = [
       [
         { ...old, instance: "i-0bbbbbbbb" },
-        /was written on EC2 instance i-0aaaaaaaa, and this server is i-0bbbbbbbb/,
+        /i-0aaaaaaaa.*i-0bbbbbbbb/,
       ],
-      [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /on another machine \(the hypervisor UUID differs\)/],
-      [{ installation: "m2" }, /on another machine \(the machine-id differs\)/],
-      [{ ...old, volumes: ["v3"] }, /on a different volume \(the serial number differs\)/],
-      [{}, /could be an old copy from an image or snapshot\. Baton can't rule that out/],
+      [{ uuid: "u2", installation: "m1", volumes: ["v1"] }, /UUID/],
+      [{ installation: "m2" }, /machine-id/],
+      [{ ...old, volumes: ["v3"] }, /serial number/],
+      [{}, /image or snapshot/],
     ];
     for (const [facts, why] of others) {
       const { state, remembers, complaints } = await recallOn(facts);

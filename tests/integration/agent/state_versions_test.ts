@@ -5,6 +5,10 @@ import { join } from "node:path";
 import { StateError } from "../../../core/agent/state/state_folder.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { FILES, recall, saveThree, stateOf } from "./state_files.ts";
+import { masked } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** Returns the contents of the directory, apart from the lock. */
 function contentOf(dir: string): Record<string, string> {
@@ -21,17 +25,15 @@ async function rewrite(path: string, change: (state: Record<string, unknown>) =>
   await Deno.writeTextFile(path, JSON.stringify(envelope));
 }
 
-Deno.test("the state of another version is refused with both versions, and nothing changes", () =>
+Deno.test("the state of another version is refused with both versions, and nothing changes", (t) =>
   inFolder(async (dir) => {
     const [first, second] = FILES.map((name) => join(dir, name)) as [string, string];
-    const refused = async (pattern: RegExp) => {
+    const refused = async (facts: RegExp) => {
       const before = contentOf(dir);
-      await assert.rejects(recall(dir), (error: Error) => {
-        assert.ok(error instanceof StateError, String(error));
-        assert.match(error.message, pattern);
-        assert.match(error.message, /Nothing was changed; use the version that wrote the file/);
-        return true;
-      });
+      const error = await recall(dir).catch((error) => error);
+      assert.ok(error instanceof StateError, String(error));
+      assert.match(error.message, facts);
+      await wording(t, masked(error.message));
       assert.deepEqual(contentOf(dir), before);
     };
     const anew = async () => {
@@ -45,20 +47,20 @@ Deno.test("the state of another version is refused with both versions, and nothi
       // Tear the other file, which would normally get it set aside.
       await Deno.writeTextFile(path === first ? second : first, "{");
       await refused(
-        /written by Baton 9\.1\.0: the file has format version 99, but this Baton release reads only versions up to/,
+        /Baton 9\.1\.0.* 99\b/,
       );
     }
     await anew();
     await rewrite(second, (state) => state.pins = { g: { server1: { number: 1, boot: "b", until: 7 } } });
     await refused(
-      /another version of Baton: this version can't read its content \(unknown field "pins\.g\.server1\.until"/,
+      /"pins\.g\.server1\.until"/,
     );
     await anew();
     await rewrite(second, (state) => state.intents = { g: { version: 3, run: true, by: "Zoë", until: { ms: 7 } } });
-    await refused(/another version of Baton: this version does not know the field `intents\.g\.until`/);
+    await refused(/`intents\.g\.until`/);
     await anew();
     await rewrite(first, (state) => state.voteRecords = []);
-    await refused(/can't read its content \(voteRecords/);
+    await refused(/voteRecords/);
   }));
 
 Deno.test("a field that this version does not know does no harm while it is empty", () =>

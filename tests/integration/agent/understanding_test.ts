@@ -18,7 +18,7 @@ const keysOf = ({ agent }: Server) => agent.view().keys!;
 Deno.test("the key is rotated in a running cluster, server by server and in two steps, and no group moves", async () => {
   const [old, next] = [newKey(), newKey()];
   await pair([old, old], async (one, two) => {
-    await eventually("server1 carries", () => groupOf(one).status === "online");
+    await eventually("server1 is active", () => groupOf(one).status === "online");
     const { epoch } = groupOf(one);
     const lines = () => [one, two].flatMap(({ agent }) => agent.view().reasons);
     // On a busy machine the second server may start so late that the first one reports it as unreachable.
@@ -61,8 +61,8 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /must first learn the cluster's state from server2/);
-    assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
+    assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
+    assert.match(toldBy(one), /baton explain server2/);
     assert.ok(one.agent.view().reasons.some(({ code, text }) => code === "peer-unclear" && /\(151 : /.test(text)));
     assert.match(one.agent.view().view.servers[1]!.unclear!.message, /127\.0\.0\.1/);
     // A preflight of all servers gives the same cause, and does not just say that a server is not responding.
@@ -71,7 +71,7 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
     assert.deepEqual(found.map(({ code }) => code), [UNCLEAR_CODE]);
     assert.match(found[0]!.message, /packets arrive from server2 but can't be used: .*a different key/);
     await two.write(ours);
-    await eventually("server1 carries", () => groupOf(one).status === "online");
+    await eventually("server1 is active", () => groupOf(one).status === "online");
     assert.equal(unclear(one), undefined);
   });
 });
@@ -86,10 +86,10 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
-    assert.match(groupOf(one).waiting?.text ?? "", /must first learn the cluster's state from server2/);
-    assert.match(toldBy(one), /find out why the packets from server2 can't be read: baton explain server2/);
+    assert.match(JSON.stringify(groupOf(one).waiting), /"kind":"vote-forgotten","unheard":\["server2"\]/);
+    assert.match(toldBy(one), /baton explain server2/);
     most = Infinity;
-    await eventually("server1 carries", () => groupOf(one).status === "online");
+    await eventually("server1 is active", () => groupOf(one).status === "online");
     // Now that they have communicated, the active server keeps the group, and the standby does not start it.
     const { epoch } = groupOf(one);
     most = 548;

@@ -8,7 +8,10 @@ import { WatchdogDevice } from "../../../core/os/watchdog.ts";
 import { Lateness } from "../../../sandbox/demo/lateness.ts";
 import { FakeWatchdog } from "./fake_watchdog.ts";
 import { eventually, inFolder, sleep } from "../../unit/agent/helpers.ts";
+import { masked, rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const TIMING = TIMING_PRESETS.standard;
 const CONFIG = { device: "/dev/watchdog", timeoutMs: 4_000, required: true };
 const signal = new AbortController().signal;
@@ -163,31 +166,22 @@ Deno.test("watchdog: a nowayout device is fed for as long as the agent runs, and
   }));
 
 for (
-  const [name, facts, expected] of [
-    [
-      "runs already",
-      { state: "active" },
-      /\(Software Watchdog\) is already active: either another program has it open/,
-    ],
-    [
-      "is too slow and has no way out",
-      { nowayout: "1", timeout: "60" },
-      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. .*soft_margin/,
-    ],
-    ["has no timeout", { timeout: "" }, /the timeout of \/dev\/watchdog can't be read from .*CONFIG_WATCHDOG_SYSFS/],
+  const [name, facts] of [
+    ["is already active", { state: "active" }],
+    ["is too slow and can't be stopped", { nowayout: "1", timeout: "60" }],
+    ["has no timeout", { timeout: "" }],
   ] as const
 ) {
-  Deno.test(`watchdog: a device that ${name} is refused with a remedy`, () =>
+  Deno.test(`watchdog: a device that ${name} is refused with a remedy`, (t) =>
     withWatchdog(facts, async ({ watchdog, fake }) => {
-      await assert.rejects(
-        watchdog.prepare(),
-        (error) => error instanceof WatchdogError && expected.test(error.message),
-      );
+      const error = await watchdog.prepare().catch((error) => error);
+      assert.ok(error instanceof WatchdogError, String(error));
+      await wording(t, masked(error.message));
       assert.equal(await fake.written(), "");
     }));
 }
 
-Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is validated", () =>
+Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is validated", (t) =>
   inFolder(async (dir) => {
     const ports = {
       nowMs: () => 0,
@@ -196,10 +190,7 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
     };
     const told: Happening[] = [];
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
-    await assert.rejects(
-      new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare(),
-      /specifies a timeout of 4 s, but the device \S+ is actually set to 60 s\. As a result, the watchdog would reset the machine too late\. A standby may take over after [\d.]+ s, but the reset can take [\d.]+ s \(lease 5 s \+ watchdog timeout 60 s .*\. .*wdctl -s/,
-    );
+    await wording(t, masked(await rejectionOf(new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare())));
     assert.equal(told[0]!.kind, "watchdog-not-set");
     assert.match(JSON.stringify(told[0]), /no ioctl/);
     // A timeout that is shorter than requested, but still safe, is used as it is.
@@ -207,7 +198,7 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
     await new Watchdog(CONFIG, TIMING, quick.device(), ports).prepare();
   }));
 
-Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", () =>
+Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", (t) =>
   inFolder(async (dir) => {
     const told: Happening[] = [];
     const ports = {
@@ -219,12 +210,12 @@ Deno.test("watchdog: without the device the agent refuses to start or only warns
     const os = { name: "linux", watchdog: (device: string) => new WatchdogDevice(device, places) } as unknown as Os;
     const open = (required: boolean, on = os) =>
       openWatchdog({ config: { timing: TIMING, watchdog: { ...CONFIG, required } }, os: on }, ports);
-    await assert.rejects(open(true), /^WatchdogError: watchdog: there is no watchdog device .*; .*modprobe softdog/);
+    await wording(t, masked(await rejectionOf(open(true))));
     assert.equal(await open(false), undefined);
     assert.deepEqual(told.map(({ kind }) => kind), ["watchdog-unused"]);
     assert.match(JSON.stringify(told[0]), /"without":"agent","message":".*no watchdog device/);
     const windows = { name: "windows", watchdog: () => null } as unknown as Os;
-    await assert.rejects(open(true, windows), /watchdog: not supported on windows; remove `watchdog`/);
+    await wording(t, await rejectionOf(open(true, windows)));
     assert.equal(await openWatchdog({ config: { timing: TIMING }, os }, ports), undefined);
   }));
 

@@ -211,7 +211,7 @@ timerTest(
         if (outcome.kind !== "unreached") return;
         assert.match(
           outcome.message,
-          /^\(44 : the witness record cluster\/g belongs to another cluster with the same name: it names east1 as the active server, .*\)$/,
+          /^\(44 : .*cluster\/g .*east1 .*\)$/,
         );
       });
     }
@@ -225,10 +225,7 @@ timerTest("an invalid result from a drop-in counts as unreached", async () => {
       read();
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(
-        outcome.message,
-        /the witness plugin "fake" returned an invalid result for a read of the record cluster\/g\. The result must have the fields `version` and `text`/,
-      );
+      assert.match(outcome.message, /^\(99 : .*"fake" .*\bread .*cluster\/g\b.*`version` and `text`/);
     });
   }
   for (const nonsense of [undefined, null, "ok", {}, { version: 1 }]) {
@@ -237,10 +234,7 @@ timerTest("an invalid result from a drop-in counts as unreached", async () => {
       write("v1");
       const outcome = await next();
       assert.ok(outcome.kind === "unreached");
-      assert.match(
-        outcome.message,
-        /the witness plugin "fake" returned an invalid result for a write to the record cluster\/g\. The result must have the field `version`/,
-      );
+      assert.match(outcome.message, /^\(99 : .*"fake" .*\bwrite .*cluster\/g\b.*`version`/);
     });
   }
 });

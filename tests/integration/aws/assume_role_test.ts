@@ -26,10 +26,7 @@ Deno.test("an assumed role sees and changes the route tables of its own account 
     assert.deepEqual(await ids(theirs), ["rtb-0000b002"]);
     const route = { tableId: "rtb-0000b002", destination: VIP, eniId: "eni-5a3a7902" };
     assert.match((await faultOf(ec2.replaceRoute(route, { signal }))).message, /routeTable ID 'rtb-0000b002'/);
-    assert.match(
-      (await faultOf(leased(() => 0).assuming(ROLE).replaceRoute(route, { signal }))).message,
-      /was not sent: this server has no lease/,
-    );
+    assert.equal((await faultOf(leased(() => 0).assuming(ROLE).replaceRoute(route, { signal }))).symptom, "no-lease");
     await leased(() => 5_000).assuming(ROLE).replaceRoute(route, { signal });
     const table = sandbox.region.routeTables.find((one) => one.id === "rtb-0000b002")!;
     assert.equal(table.routes.find((one) => one.destination === VIP)?.eniId, "eni-5a3a7902");

@@ -44,7 +44,8 @@ Deno.test("a read that fails in AWS, and whose retry times out, reports AWS's er
     sandbox.faults.add({ kind: "error", code: "InternalError", message: "said AWS", status: 500, count: 1 });
     sandbox.faults.add({ kind: "hang" });
     const fault = await faultOf(ec2.vpcCidrs("vpc-1234abcd", { signal }));
-    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd failed with an AWS server error: said AWS/);
+    assert.equal(fault.symptom, "aws-failed");
+    assert.match(fault.message, /^DescribeVpcs of vpc-1234abcd .*: said AWS/);
   }, { sdk: { callTimeoutMs: 700 } }));
 
 Deno.test("a slow response within the deadline succeeds", () =>
@@ -136,7 +137,8 @@ Deno.test("a lease that ends while credentials are fetched stops the change befo
     });
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
     assert(asked >= 2, "the lease is looked at again when the credentials are there");
-    assert.match(fault.message, /was not sent: this server's lease on the group expires in 20 ms/);
+    assert.equal(fault.symptom, "no-lease");
+    assert.match(fault.message, / 20 ms\b/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));
@@ -147,7 +149,8 @@ Deno.test("a lease that ends while the request is prepared stops it right before
     let asked = 0;
     const ec2 = bench.leased(() => ++asked < 3 ? 1_000 : 20);
     const fault = await faultOf(ec2.replaceRoute(ROUTE, { signal: bench.signal }));
-    assert.match(fault.message, /was not sent: this server's lease on the group expires in 20 ms/);
+    assert.equal(fault.symptom, "no-lease");
+    assert.match(fault.message, / 20 ms\b/);
     assert.equal(bench.sandbox.calls.list().length, 0);
     assert.equal(target(bench), "eni-4bc00502");
   }));

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { eipTopology } from "../../../sandbox/mod.ts";
 import { faultOf, withBench } from "./helpers.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 Deno.test("a missing resource is a certain fault, with AWS's message, the call and the request ID", () =>
   withBench(async ({ ec2, leased, signal }) => {
@@ -32,7 +35,7 @@ Deno.test("a missing resource is a certain fault, with AWS's message, the call a
     );
   }, { topology: eipTopology() }));
 
-Deno.test("a missing route is a certain fault, and the remedy is to add it", () =>
+Deno.test("a missing route is a certain fault, and the remedy is to add it", (t) =>
   withBench(async ({ ec2, signal }) => {
     const route = { tableId: "rtb-0000a002", destination: "10.1.0.99/32", eniId: "eni-4bc00502" };
     const fault = await faultOf(ec2.replaceRoute(route, { signal }));
@@ -41,7 +44,7 @@ Deno.test("a missing route is a certain fault, and the remedy is to add it", () 
       fault.message,
       /no route defined for '10\.1\.0\.99\/32'.*ReplaceRoute of 10\.1\.0\.99\/32 in rtb-0000a002/,
     );
-    assert.match(fault.remedy, /create this route manually once/);
+    await wording(t, fault.remedy);
   }));
 
 Deno.test("a denied call is uncertain and names the IAM action", () =>

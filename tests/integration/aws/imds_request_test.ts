@@ -16,9 +16,9 @@ Deno.test("a metadata value may have up to 1,024 characters; a longer response i
     assert.equal((await ask(1_024)).length, 1_024);
     await assert.rejects(
       ask(1_025),
-      /^Error: \/latest\/value returned more than 1024 characters, too many for a metadata value/,
+      /^Error: \/latest\/value .* 1024 characters/,
     );
-    await assert.rejects(ask(1_000_000), /returned more than 1024 characters/);
+    await assert.rejects(ask(1_000_000), / 1024 characters/);
   } finally {
     await server.shutdown();
   }

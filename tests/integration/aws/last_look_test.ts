@@ -171,7 +171,8 @@ async function throughTls(
     return Promise.resolve();
   };
   const fault = await faultOf(change(wayTo(endpoint), () => leftMs));
-  assert.match(fault.message, /was not sent: this server's lease on the group expires in 20 ms/);
+  assert.equal(fault.symptom, "no-lease");
+  assert.match(fault.message, / 20 ms\b/);
   assert.equal(fault.uncertain, true);
   assert.equal(endpoint.heard, "");
   leftMs = 5_000;

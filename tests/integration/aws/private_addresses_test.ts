@@ -42,7 +42,8 @@ for (const ip of [FOUR, SIX]) {
       const { ec2, leased, signal } = bench;
       await ec2.assignAddress({ eniId: PEER, vpcId: VPC, ip }, { signal });
       const late = await faultOf(leased(() => 10).assignAddress({ eniId: ENI, vpcId: VPC, ip }, { signal }));
-      assert.match(late.message, /was not sent: this server's lease on the group expires in 10 ms/);
+      assert.equal(late.symptom, "no-lease");
+      assert.match(late.message, / 10 ms\b/);
       assert.deepEqual(holders(bench, ip), [PEER]);
       await leased(() => 0).unassignAddress({ eniId: PEER, vpcId: VPC, ip }, { signal });
       assert.deepEqual(holders(bench, ip), []);

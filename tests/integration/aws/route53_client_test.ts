@@ -77,7 +77,8 @@ Deno.test("Route 53: nothing is written without a lease, even if the lease ends 
     assert.match(none.message, /ChangeResourceRecordSets of A db\.example\.com\. in Z0+1 was not sent: .*no lease/);
     let asked = 0;
     const ending = await faultOf(records.upsert(OURS, { signal, leaseRemainingMs: () => asked++ < 2 ? 1_000 : 10 }));
-    assert.match(ending.message, /lease on the group expires in 10 ms/);
+    assert.equal(ending.symptom, "no-lease");
+    assert.match(ending.message, / 10 ms\b/);
     assert.equal(sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 0);
     await records.upsert(OURS, { signal, leaseRemainingMs: () => 1_000 });
     assert.equal(sandbox.calls.list({ action: "ChangeResourceRecordSets" }).length, 1);

@@ -9,7 +9,9 @@ import { StoreSdk } from "../../../core/aws/store_sdk.ts";
 import { Fault } from "../../../core/base/fault.ts";
 import { givenKeys } from "../../conformance/sandbox_way.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const imds: Imds = {
   instanceId: () => Promise.reject(new Error("no metadata service")),
   region: () => Promise.reject(new Error("no metadata service")),
@@ -69,7 +71,7 @@ async function faultOf(call: Promise<unknown>): Promise<Fault> {
   return error;
 }
 
-Deno.test("S3: a lost race is a conflict; any other failed write is a fault", async () => {
+Deno.test("S3: a lost race is a conflict; any other failed write is a fault", async (t) => {
   const conflicts: [string | null, number, string][] = [
     [null, 412, "PreconditionFailed"],
     ['"1"', 412, "PreconditionFailed"],
@@ -85,27 +87,29 @@ Deno.test("S3: a lost race is a conflict; any other failed write is a fault", as
       assert.deepEqual(condition, expected === null ? ["*", null] : [null, '"1"']);
     });
   }
-  const faults: [string | null, number, string, boolean, RegExp][] = [
-    [null, 404, "NoSuchKey", true, /./],
-    ['"1"', 404, "NoSuchBucket", false, /correct the bucket votes in cluster\.yaml/],
-    ['"1"', 409, "OperationAborted", true, /./],
-    ['"1"', 301, "PermanentRedirect", false, /region/],
-    ['"1"', 403, "AccessDenied", true, /s3:PutObject and s3:GetObject on votes\/\*/],
-    ['"1"', 403, "InvalidAccessKeyId", true, /check that the access key exists in AWS/],
-    ['"1"', 400, "ExpiredToken", true, /credentials are being renewed/],
-    ['"1"', 503, "SlowDown", true, /exceeded its S3 request rate/],
-    ['"1"', 500, "InternalError", true, /AWS Health Dashboard/],
-    ['"1"', 501, "NotImplemented", true, /./],
+  const remedies: string[] = [];
+  const faults: [string | null, number, string, boolean][] = [
+    [null, 404, "NoSuchKey", true],
+    ['"1"', 404, "NoSuchBucket", false],
+    ['"1"', 409, "OperationAborted", true],
+    ['"1"', 301, "PermanentRedirect", false],
+    ['"1"', 403, "AccessDenied", true],
+    ['"1"', 403, "InvalidAccessKeyId", true],
+    ['"1"', 400, "ExpiredToken", true],
+    ['"1"', 503, "SlowDown", true],
+    ['"1"', 500, "InternalError", true],
+    ['"1"', 501, "NotImplemented", true],
   ];
-  for (const [expected, status, code, uncertain, remedy] of faults) {
+  for (const [expected, status, code, uncertain] of faults) {
     await answering(() => xml(status, code), async ({ s3, requests, signal }) => {
       const fault = await faultOf(s3.put("k", expected, "text", signal));
       assert.equal(fault.uncertain, uncertain, `${code}: ${fault.message}`);
-      assert.match(fault.remedy, remedy);
+      remedies.push(`${code}: ${fault.remedy}`);
       assert.match(fault.message, new RegExp(`PutObject of s3://votes/k.*${code}`));
       assert.equal(requests.length, 1, `${code}: a conditional write is sent once`);
     });
   }
+  await wording(t, remedies);
 });
 
 Deno.test("S3: requests use no chunked body and no 100 Continue, and have the bucket in the path", async () => {
@@ -156,7 +160,7 @@ Deno.test("S3: a body that stops in the middle ends with the deadline", async ()
   });
 });
 
-Deno.test("DynamoDB: conflict, absence and faults", async () => {
+Deno.test("DynamoDB: conflict, absence and faults", async (t) => {
   await answering(() => json(400, "ConditionalCheckFailedException"), async ({ dynamo, requests, signal }) => {
     assert.equal(await dynamo.put("k", "v1", "text", signal), "conflict");
     assert.equal(requests.length, 1);
@@ -169,29 +173,29 @@ Deno.test("DynamoDB: conflict, absence and faults", async () => {
   await answering(foreign, async ({ dynamo, signal }) => {
     const fault = await faultOf(dynamo.get("k", signal));
     assert.equal(fault.uncertain, false);
-    assert.match(
-      fault.message,
-      /k in the table "votes" is not a valid witness record: it needs the string attributes "version" and "record"/,
-    );
+    assert.equal(fault.symptom, "not-a-record");
+    assert.match(fault.message, /\bk .*"votes".*"version" and "record"/);
   });
-  const faults: [string, number, boolean, RegExp][] = [
-    ["ResourceNotFoundException", 400, false, /correct the table votes/],
-    ["ValidationException", 400, false, /correct .* in the configuration/],
-    ["ProvisionedThroughputExceededException", 400, true, /exceeded its DynamoDB request rate/],
-    ["AccessDeniedException", 400, true, /allow the action dynamodb:PutItem/],
-    ["UnrecognizedClientException", 400, true, /check that the access key exists in AWS/],
-    ["ExpiredTokenException", 400, true, /credentials are being renewed/],
-    ["TransactionConflictException", 400, true, /./],
-    ["InternalServerError", 500, true, /AWS Health Dashboard/],
+  const remedies: string[] = [];
+  const faults: [string, number, boolean][] = [
+    ["ResourceNotFoundException", 400, false],
+    ["ValidationException", 400, false],
+    ["ProvisionedThroughputExceededException", 400, true],
+    ["AccessDeniedException", 400, true],
+    ["UnrecognizedClientException", 400, true],
+    ["ExpiredTokenException", 400, true],
+    ["TransactionConflictException", 400, true],
+    ["InternalServerError", 500, true],
   ];
-  for (const [type, status, uncertain, remedy] of faults) {
+  for (const [type, status, uncertain] of faults) {
     await answering(() => json(status, type), async ({ dynamo, requests, signal }) => {
       const fault = await faultOf(dynamo.put("k", "v1", "text", signal));
       assert.equal(fault.uncertain, uncertain, `${type}: ${fault.message}`);
-      assert.match(fault.remedy, remedy);
+      remedies.push(`${type}: ${fault.remedy}`);
       assert.equal(requests.length, 1, `${type}: a conditional write is sent once`);
     });
   }
+  await wording(t, remedies);
 });
 
 Deno.test("requests adapt to a service whose clock is an hour off; a service that rejects every date causes a fault", async () => {
@@ -228,7 +232,7 @@ Deno.test("DynamoDB: an item is a record only with its version and its text", as
   await answering(() => Response.json({ Item: items.shift() }), async ({ dynamo, signal }) => {
     assert.deepEqual(await dynamo.get("key", signal), { version: "1", text: "text" });
     while (items.length > 0) {
-      assert.match((await faultOf(dynamo.get("key", signal))).message, /it needs the string attributes/);
+      assert.equal((await faultOf(dynamo.get("key", signal))).symptom, "not-a-record");
     }
   });
 });

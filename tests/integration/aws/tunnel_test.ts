@@ -5,6 +5,9 @@ import { tryTunnel } from "../../../core/aws/tunnel.ts";
 import { proxySettings } from "../../../core/aws/proxy_settings.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { certificates } from "../plugins/certificates.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /**
  * Opens a tunnel through a proxy that sends `answer`. Returns the result, the request, and whether the client closed
@@ -38,7 +41,6 @@ async function asks(answer: string): Promise<{ told: string; asked: string; clos
 }
 
 const OK = "HTTP/1.1 200 Connection established\r\n";
-const REFUSED = "the proxy http://127.0.0.1:PORT (aws.proxy)";
 const headOf = (length: number) => `${OK}X: ${"x".repeat(length - OK.length - 3)}`;
 
 Deno.test("a proxy gets a CONNECT request, and the tunnel opens", async () => {
@@ -48,15 +50,17 @@ Deno.test("a proxy gets a CONNECT request, and the tunnel opens", async () => {
   assert.ok(closed);
 });
 
-Deno.test("a proxy's response headers may be long but not endless, and a rejected connection is closed", async () => {
+Deno.test("a proxy's response headers may be long but not endless, and a rejected connection is closed", async (t) => {
   assert.equal((await asks(`${headOf(16_000)}\r\n\r\n`)).told, "connected");
   const endless = await asks(headOf(16_385));
-  assert.deepEqual([endless.told, endless.closed], [`${REFUSED} sent response headers that are too long`, true]);
+  assert.ok(endless.closed);
+  await wording(t, endless.told);
 });
 
-Deno.test("a tunnel is rejected if the proxy sends data after its response headers", async () => {
+Deno.test("a tunnel is rejected if the proxy sends data after its response headers", async (t) => {
   const { told, closed } = await asks(`${OK}\r\nSSH-2.0`);
-  assert.deepEqual([told, closed], [`${REFUSED} sent unexpected data before the TLS handshake`, true]);
+  assert.ok(closed);
+  await wording(t, told);
 });
 
 Deno.test("an HTTPS proxy is verified with the private CA", () =>

@@ -35,7 +35,7 @@ Deno.test("direct fetch: a missing CA file is blamed on the local server", async
     await directFetch({ host: "${HOST}", port: 9 }, "/", {}).catch(({ message }) => console.log(message));`;
   const env = { DENO_CERT: "/no/such/file.pem", DENO_NO_UPDATE_CHECK: "1" };
   const { stdout } = await new Deno.Command(Deno.execPath(), { args: ["eval", code], env }).output();
-  assert.match(new TextDecoder().decode(stdout), /^the local server can't send requests \(.+\); correct DENO_CERT/);
+  assert.match(new TextDecoder().decode(stdout), /^the local server .*DENO_CERT/);
 });
 
 Deno.test("direct fetch: an aborted request closes its connection, and rejects with the abort reason", async () => {

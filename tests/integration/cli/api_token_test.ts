@@ -7,6 +7,9 @@ import { hashesPath, hashOf, writeToken } from "../../../core/http/tokens.ts";
 import { serveStatus } from "../../../core/http/serve.ts";
 import { viewOf } from "../../unit/http/agent_view.ts";
 import { agentOf } from "../../unit/http/endpoint.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 async function baton(...args: string[]): Promise<{ status: number; out: string; err: string }> {
   const [out, err]: [string[], string[]] = [[], []];
@@ -66,11 +69,11 @@ Deno.test("token: without a state directory the command says what to check", () 
     assert.equal(status, 1);
     assert.match(
       err,
-      /cannot write to the state directory .* check that the agent has run on this server before, .* \(explain 308\)$/,
+      /state directory .*\bagent\b.* \(explain 308\)$/,
     );
   }));
 
-Deno.test("status: if reading needs a token, the command uses the local agent's", () =>
+Deno.test("status: if reading needs a token, the command uses the local agent's", (t) =>
   onFile(async (_, stateDir) => {
     const at = { host: "127.0.0.1", port: 0 };
     const agent = agentOf({ view: () => viewOf() });
@@ -89,10 +92,7 @@ Deno.test("status: if reading needs a token, the command uses the local agent's"
       const port = Number(new URL(server.url).port);
       const refused = await baton("status", "--url", server.url);
       assert.equal(refused.status, 1);
-      assert.match(
-        refused.err,
-        /^error: an API token is required; create one by running `baton token` on the server \(explain 312\)$/,
-      );
+      await wording(t, refused.err);
       await onFile(async (file, state) => {
         await Deno.copyFile(join(stateDir, "operator.token"), join(state, "operator.token"));
         const { status, out, err } = await baton("status", "--json", "-c", file);

@@ -5,7 +5,9 @@ import { fileURLToPath } from "node:url";
 import type { ApplyOutcome } from "../../../core/features/apply/coordinator.ts";
 import { main } from "../../../core/app/main.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const EXAMPLE = await Deno.readTextFile(fileURLToPath(new URL("../../../examples/vip.yaml", import.meta.url)));
 const VIP = `state: state\n${EXAMPLE}`;
 const OTHER_TIE_BREAKER = VIP.replace("addresses: [10.0.10.100,", "addresses: [10.0.10.101,");
@@ -59,13 +61,10 @@ Deno.test("apply prints a warning about the change once, and also one that only 
   assert.match(err, /^warning: only the agent knows$/m);
 });
 
-Deno.test("apply prints why a server has not confirmed the configuration, and what happens next", async () => {
+Deno.test("apply prints why a server has not confirmed the configuration, and what happens next", async (t) => {
   const { out } = await applied({
     late: [{ server: "server2", why: "it did not answer within 10 s" }, { server: "server3", why: "its disk is full" }],
   });
-  assert.match(
-    out,
-    /^All servers have configuration generation 3, except server2 \(it did not answer\s+within 10 s\), server3 \(its disk is full\)/m,
-  );
-  assert.match((await applied({})).out, /^All servers have configuration generation 3\.$/m);
+  await wording(t, out);
+  await wording(t, (await applied({})).out);
 });

@@ -8,6 +8,9 @@ import { writeToken } from "../../../core/http/tokens.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
 import { tooWide } from "../../unit/cli/too_wide.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 async function baton(...args: string[]): Promise<{ status: number; out: string; err: string }> {
   const [out, err]: [string[], string[]] = [[], []];
@@ -21,7 +24,7 @@ async function baton(...args: string[]): Promise<{ status: number; out: string; 
   }
 }
 
-Deno.test("debug state: an operator sees the local engine's state, or a part of it", async () => {
+Deno.test("debug state: an operator sees the local engine's state, or a part of it", async (t) => {
   const world = new World(clusterOf("three", 1), 1);
   world.startAll();
   world.run(20_000);
@@ -55,17 +58,14 @@ groups: { g: { resources: { app: { type: script, start: [a], stop: [b] } } } }
     assert.deepEqual([part.status, JSON.parse(part.out).epoch], [0, 1]);
     const late = await baton("debug", "lateness", "-c", config);
     assert.equal(late.status, 0, late.err);
-    assert.match(
-      late.out,
-      /^2 of 100 timer events in the agent were handled more than 5 ms late\.\n\n.*\n +2 +90 ms {2}a packet$/,
-    );
+    await wording(t, late.out);
     const none = await baton("debug", "state", "nothing", "-c", config);
     assert.equal(none.status, 2);
-    assert.match(none.err, /unknown part "nothing" of the agent's state; valid parts: adoption, blocks, claims, /);
+    assert.match(none.err, /"nothing".*adoption, blocks, claims, /);
     await Deno.writeTextFile(`${folder}/operator.token`, "wrong");
     const denied = await baton("debug", "state", "-c", config);
     assert.equal(denied.status, 1);
-    assert.match(denied.err, /the API token is invalid/);
+    await wording(t, denied.err);
   } finally {
     await server.shutdown();
     await Deno.remove(folder, { recursive: true });

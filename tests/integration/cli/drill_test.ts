@@ -146,7 +146,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
         assert.deepEqual([code, left], [1, []], `the exit status, and programs that still run; ${said}`);
         assert.match(
           said,
-          /failover1 is still moving to server2; the automatic move back after 30 s of outage \(--max-outage\) is cancelled/,
+          /failover1 .*server2; .*30 s .*--max-outage.* cancelled/,
         );
       }
       assert.ok(!asked.some((path) => path.endsWith("/move")));

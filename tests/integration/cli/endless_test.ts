@@ -108,7 +108,7 @@ groups: { failover1: { resources: { app: { type: script, start: [a], stop: [b] }
     }
     await child.status;
     assert.deepEqual(seen, ["server1 1", "server1 2"]);
-    assert.equal((await told).match(/The local agent is not responding/g)?.length, 1, await told);
+    assert.equal((await told).match(/not responding/g)?.length, 1, await told);
   } finally {
     await server.shutdown();
     await Deno.remove(dir, { recursive: true });

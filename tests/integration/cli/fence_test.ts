@@ -10,7 +10,9 @@ import { styleFor } from "../../../core/base/style.ts";
 import type { View } from "../../../core/cluster/view.ts";
 import { endpointOf, operationsOf } from "../../unit/http/endpoint.ts";
 import { writeToken } from "../../../core/http/tokens.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const target = (name: string, ready: FenceTarget["ready"], message: string, stopping = false): FenceTarget => ({
   target: name,
   ready,
@@ -61,9 +63,7 @@ Deno.test("status: the fence shows which servers it could stop, is stopping, and
     targets: [{ server: "server5", stopped: true, said: "i-5 is stopped", message: "i-5 is stopped" }],
   };
   const lines = renderDetails(statusOf({ type: "aws-stop", wait: "auto", targets }, engine), styleFor(false));
-  const from = lines.indexOf(
-    "Fencing with aws-stop: a failover does not wait for fencing to power off the unreachable server",
-  );
+  const from = lines.findIndex((line) => line.startsWith("Fencing with aws-stop:"));
   assert.ok(from > 0, lines.join("\n"));
   assert.deepEqual(lines.slice(from + 1, from + 6), [
     "  normal   server2          i-2 is running and may be stopped",
@@ -74,14 +74,17 @@ Deno.test("status: the fence shows which servers it could stop, is stopping, and
   ]);
 });
 
-Deno.test("status: shows when a failover waits for fencing, and nothing if no fence is configured", () => {
+Deno.test("status: shows when a failover waits for fencing, and nothing if no fence is configured", async (t) => {
   const fence = (wait: "auto" | "always") => ({ type: "script", wait, targets: [] });
-  const waiting = /a failover waits until fencing has confirmed/;
-  const render = (wait: "auto" | "always", required: boolean) =>
-    renderDetails(statusOf(fence(wait), { required, targets: [] }), styleFor(false)).join("\n");
-  assert.match(render("auto", true), waiting);
-  assert.match(render("always", false), waiting);
-  assert.doesNotMatch(render("auto", false), waiting);
+  const heading = (wait: "auto" | "always", required: boolean) =>
+    renderDetails(statusOf(fence(wait), { required, targets: [] }), styleFor(false)).find((line) =>
+      line.startsWith("Fencing")
+    );
+  await wording(t, [
+    `auto, required: ${heading("auto", true)}`,
+    `always: ${heading("always", false)}`,
+    `auto: ${heading("auto", false)}`,
+  ]);
   assert.doesNotMatch(renderDetails(statusOf(null, null), styleFor(false)).join("\n"), /Fencing/);
 });
 

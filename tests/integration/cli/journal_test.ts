@@ -43,10 +43,8 @@ Deno.test("history: a server that does not exist is missing, and those that exis
   await withHistory([], async (client) => {
     const { missing, records } = await askedHistory(client, { limit: 10, servers: ["sevrer2"] });
     assert.deepEqual(records, []);
-    assert.deepEqual(missing, [{
-      server: "sevrer2",
-      why: "the cluster has no such server; its servers are server1, server2",
-    }]);
+    assert.deepEqual(missing.map(({ server }) => server), ["sevrer2"]);
+    assert.match(missing[0]!.why, /server1, server2$/);
   });
 });
 

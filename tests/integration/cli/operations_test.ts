@@ -124,9 +124,9 @@ Deno.test("status: if no agent responds, the local agent's last journal lines sh
     assert.deepEqual([status, out], [1, ""]);
     assert.match(
       err,
-      /^The last entries in the agent's journal, starting at .+:\n {2}\S+ An old line\.\nerror: no agent responds /,
+      /^.*journal.*:\n {2}\S+ An old line\.\nerror: no agent responds /,
     );
-    assert.match(err, /run baton status on another server to see the state of the groups/);
+    assert.match(err, /baton status on another/);
     const { out: json } = await baton("status", "-c", file, "--json");
     assert.match(JSON.parse(json).error, /^no agent responds /);
   }));
@@ -139,11 +139,11 @@ Deno.test("operations: if a request makes the agent exit, its last journal lines
       assert.equal(status, 1);
       assert.match(
         err,
-        /The last entries in the agent's journal, starting at .+:\n {2}\S+ The final action of vip1 ends this agent\.\n/,
+        /journal.*:\n {2}\S+ The final action of vip1 ends this agent\.\n/,
       );
       assert.match(
         err,
-        /exited after the request was sent \(its last journal entries are shown above\); .* \(explain 312\)$/,
+        /exited after .* \(explain 312\)$/,
       );
       assert.ok(!err.includes("An old line"));
     },

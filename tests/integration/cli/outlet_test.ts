@@ -37,11 +37,8 @@ Deno.test("outlet: while the output is blocked the queue is bounded, and the num
   outlet.put("the last");
   await outlet.written();
   const lines = decode(taken).trimEnd().split("\n");
-  assert.deepEqual([lines[0], lines[1], lines.at(-1)], [
-    "the first",
-    "(99990 log lines were dropped here because the output was blocked)",
-    "the last",
-  ]);
+  assert.deepEqual([lines[0], lines.at(-1)], ["the first", "the last"]);
+  assert.match(lines[1]!, /^\(99990 .*dropped.*\)$/);
   assert.equal(lines.length, 13);
 });
 
@@ -60,7 +57,7 @@ Deno.test("outlet: a full disk or a closed reader drops lines and counts them, w
   full = false;
   outlet.put("kept");
   await outlet.written();
-  assert.equal(decode(taken), "(3 log lines were dropped here because the output was blocked)\nkept\n");
+  assert.match(decode(taken), /^\(3 .*dropped.*\)\nkept\n$/);
 });
 
 Deno.test("outlet: a process whose output is never read keeps running, whatever prints, and can still exit", async () => {

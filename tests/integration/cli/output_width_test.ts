@@ -75,8 +75,8 @@ Deno.test("check: its lines fit, for many files", async () => {
       "warning:",
       "watchdog",
       "Fence script",
-      "The tie-breaker does not prevent split brain",
-      "The witness prevents split brain",
+      "The tie-breaker does not",
+      "The witness prevents",
     ]
   ) {
     assert.ok(said.includes(word), `${word} occurs, so its line was looked at`);

@@ -66,10 +66,10 @@ Deno.test("stack: instances get the configuration with its own prefix, the role 
     assert.doesNotMatch(JSON.stringify(Resources.ServerRole), /-auto|ofstack/);
     assert.match((await baton(["iam-policy", "-c", path])).out, /vpc\/\$\{aws:Ec2InstanceSourceVpc\}/);
 
-    assert.match((await stack(RECIPES.postgresql!)).out, /a mirror disk must be set up manually \(install DRBD/);
+    assert.match((await stack(RECIPES.postgresql!)).out, /mirror disk .*install DRBD/);
     assert.match(
       (await stack(file.replace("aws-vip,", "aws-vip, tables: [rtb-1],"))).out,
-      /rtb-1, which is not part of the new stack/,
+      /rtb-1, .*new stack/,
     );
     assert.match(
       (await stack(`${file}notify: { ops: { webhook: { url: "https://example.com/x" } } }`)).out,

@@ -16,7 +16,7 @@ Deno.test("report: a warning about reaching the agent is printed once", async ()
     await Deno.writeTextFile(config, `servers: [\nstatus: 127.0.0.1:${server.addr.port}\nstate: ${dir}\n`);
     await collect(readOptions("report", ["-c", config], { string: ["config"] }));
     assert.equal(
-      told.filter((text) => text.includes("is still running with the previous configuration")).length,
+      told.filter((text) => text.includes("previous configuration")).length,
       1,
       told.join("\n"),
     );
@@ -83,7 +83,7 @@ Deno.test("report: includes each server's view, and names a server that did not 
   });
   const others = sections.get("Status as the other servers see it")!;
   assert.match(others, /^server3 did not respond: nobody listens there\.\n\n-- server2\n\n.*demo/);
-  assert.match(others, /-- server4\n\nserver4 runs Baton 9, which uses a different status format/);
+  assert.match(others, /-- server4\n\nserver4 .*Baton 9\b.*format/);
   assert.deepEqual(Object.keys(JSON.parse(sections.get("Status of all servers as JSON")!)), [
     "server1",
     "server2",

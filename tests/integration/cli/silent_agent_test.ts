@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { silence } from "../../../core/cli/agent_client.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
+import { masked } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** Returns the error message of a request to `url` that gets no response within `ms`. */
 async function asked(url: string, ms: number, method: "GET" | "POST" = "GET"): Promise<string> {
@@ -11,26 +15,26 @@ async function asked(url: string, ms: number, method: "GET" | "POST" = "GET"): P
   return await silence(url, thrown, { waitedMs: ms, changes: method === "POST" });
 }
 
-Deno.test("silent agent: one that listens but does not respond is distinguished from an absent one", async () => {
+Deno.test("silent agent: one that listens but does not respond is distinguished from an absent one", async (t) => {
   // Like an agent that got SIGSTOP: the kernel still accepts its connections.
   using frozen = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const url = `http://127.0.0.1:${frozen.addr.port}`;
   const said = await asked(url, 200);
-  assert.match(said, /^http:\/\/127\.0\.0\.1:\d+ accepts connections but did not respond within 200 ms/);
+  await wording(t, masked(said));
   assert.match(said, /kill -CONT/);
-  assert.doesNotMatch(said, /\(`baton run`\) is running there|not known/);
-  assert.match(await asked(url, 200, "POST"), /it is not known whether the request was carried out/);
+  assert.doesNotMatch(said, /baton run|not known/);
+  await wording(t, masked(await asked(url, 200, "POST")));
 });
 
 Deno.test("silent agent: if nothing listens, the advice is to check that the agent runs", async () => {
   const port = freePort();
   const said = await asked(`http://127.0.0.1:${port}`, 5_000);
-  assert.match(said, /^no agent responds at .*; check that the agent \(`baton run`\) is running there$/);
+  assert.match(said, /^no agent responds at .*`baton run`/);
 });
 
 Deno.test("silent agent: a timeout without a connection does not claim that something is listening", async () => {
   const port = freePort();
   const thrown = new DOMException("Signal timed out.", "TimeoutError");
   const said = await silence(`http://127.0.0.1:${port}`, thrown, { waitedMs: 5_000, changes: true });
-  assert.match(said, /^no agent responds at /);
+  assert.match(said, /^no agent responds at .*`baton run`/);
 });

@@ -5,7 +5,9 @@ import { UsageError } from "../../../core/cli/command.ts";
 import { simulated, simulateOptions } from "../../../core/features/whatif/command.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { withoutMirror } from "../../unit/config/examples.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const VIP = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 
 async function simulate(args: string[], path = VIP) {
@@ -33,13 +35,10 @@ Deno.test("a crash that is survived exits with 0, and a link cut that causes spl
   assert.match(crash.text, /^ {2}split brain: never$/m);
   const cut = await simulate(["--cut", "server1,server2"]);
   assert.equal(cut.status, 1);
+  assert.match(cut.text, /split brain: for \d+ ms \([^)]*tie-breaker/);
   assert.match(
     cut.text,
-    /split brain: for \d+ ms \(both sides had quorum, because\s+both\s+passed\s+the\s+tie-breaker's\s+ping,\s+TCP\s+or\s+HTTP\s+check\)/,
-  );
-  assert.match(
-    cut.text,
-    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness\s+\(a\s+vote\s+stored\s+in\s+S3,\s+DynamoDB\s+or\s+etcd\)\.\s+Simulated\s+result:\s+no\s+outage,\s+no\s+split\s+brain/m,
+    /^advice:\s+.*vip\.yaml:\d+:\s+quorum:\s[^]*with\s+a\s+witness\s+\([^)]*\)\.[^:]*:\s+no\s+outage,\s+no\s+split\s+brain/m,
   );
 });
 
@@ -74,28 +73,30 @@ Deno.test("a zone's servers come from the aws-az monitors, or else must be named
   assert.equal(both.status, 0);
 });
 
-Deno.test("an invalid scenario is rejected with the valid alternatives", async () => {
-  const refused: [string[], RegExp][] = [
-    [["--crash", "server3"], /there is no server server3; did you mean server1\?/],
-    [["--move", "failover9=server2"], /there is no group failover9; did you mean failover1\?/],
-    [["--monitor", "ipw1@server1=red"], /error, warning, unknown or normal/],
-    [["--monitor", "ipw1=error"], /NAME@SERVER=error/],
-    [["--cut", "server1,server1"], /two different servers/],
-    [["--cut", "server1"], /A,B for both directions/],
-    [["--pause", "server1=soon"], /--pause soon: /],
-    [["--witness-outage"], /requires a witness .*, but cluster\.yaml has none/],
-    [["--fence-fails"], /cluster\.yaml has no `fence` key/],
-    [["--heal", "5s"], /requires a fault/],
-    [["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"], /before its last event/],
-    [["--seed", "1.5"], /whole number/],
+Deno.test("an invalid scenario is rejected with the valid alternatives", async (t) => {
+  const refused = [
+    ["--crash", "server3"],
+    ["--move", "failover9=server2"],
+    ["--monitor", "ipw1@server1=red"],
+    ["--monitor", "ipw1=error"],
+    ["--cut", "server1,server1"],
+    ["--cut", "server1"],
+    ["--pause", "server1=soon"],
+    ["--witness-outage"],
+    ["--fence-fails"],
+    ["--heal", "5s"],
+    ["--crash", "server1", "--for", "1s", "--at", "2s", "--kill", "server2"],
+    ["--seed", "1.5"],
   ];
-  for (const [args, message] of refused) {
+  const lines: string[] = [];
+  for (const args of refused) {
     await assert.rejects(simulate(args), (error: Error) => {
       assert.ok(error instanceof UsageError, `${args.join(" ")}: ${error.stack}`);
-      assert.match(error.message, message);
+      lines.push(`${args.join(" ")}: ${error.message}`);
       return true;
     });
   }
+  await wording(t, lines);
   assert.throws(() => simulateOptions(["--crsh", "server1"]), /did you mean --crash/);
 });
 
@@ -110,9 +111,7 @@ Deno.test("the JSON output has the times, the configuration line, and the result
     const [advice] = question.advice;
     assert.match(lines[advice.line - 1]!, /^servers:/, "where quorum would stand");
     assert.deepEqual(advice.keyPath, ["quorum"]);
-    const witness = advice.tried.find(({ label }: { label: string }) =>
-      label === "with a witness (a vote stored in S3, DynamoDB or etcd)"
-    );
+    const witness = advice.tried.find(({ label }: { label: string }) => label.startsWith("with a witness"));
     assert.ok(witness.groups[0].outageMs > 8_000 && witness.groups[0].outageMs < 12_000);
   });
 });

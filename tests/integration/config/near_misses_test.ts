@@ -9,7 +9,10 @@ import { Random } from "../../../core/simulation/random.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { fromText } from "../../unit/config/from_text.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const read = (text) => fromText(text, pluginLoader({ builtIns, dropInDirs: [] }));
 const meaning = async (text) => ({ ...await read(text), digest: "" });
 
@@ -64,7 +67,7 @@ Deno.test("an accepted value that would fail later gets a warning that shows wha
   for (
     const [from, to, said] of [
       [START, "[/etc/init.d/x start]", /app\.start: .*\[\/etc\/init\.d\/x, start\]/],
-      [START, "[x, '>', /tmp/log, '&']", /this command runs without a shell/],
+      [START, "[x, '>', /tmp/log, '&']", /app\.start: .*without a shell/],
       [START, '["C:\\tools\\run.bat"]', /app\.start: .*backslash/],
       [START, "[x, –v]", /U\+2013/],
       [START, "[x, '{{ env }}']", /template/],
@@ -95,16 +98,16 @@ Deno.test("the message for a rejected value gives the cause", async () => {
       ["90s", "2M", /is not a duration/],
       ["90s", "30s1m", /is not a duration/],
       ["10.1.0.20", "10.1.0.20/24", /without a prefix length/],
-      ["&tcp {", "&tcp { <<: [*tcp, *tcp],", /merge key accepts only other maps/],
+      ["&tcp {", "&tcp { <<: [*tcp, *tcp],", /merge key/],
     ]
   ) await assert.rejects(read(FILE.replace(from, to)), said);
 });
 
-Deno.test("the limits of groups agree with the size of real heartbeats", async () => {
+Deno.test("the limits of groups agree with the size of real heartbeats", async (t) => {
   const head = FILE.slice(0, FILE.indexOf("  shop:\n"));
   const group = (_, i) => `  g${i}: { resources: { r${i}: { type: script, start: [a], stop: [b] } } }\n`;
   const file = (length) => head + Array.from({ length }, group).join("");
-  await assert.rejects(read(file(GROUPS.most + 1)), /does not fit in one heartbeat packet/);
+  await wording(t, await rejectionOf(read(file(GROUPS.most + 1))));
   const world = new World(toSpec(await read(file(20))), 1);
   const sizes = [];
   for (const machine of world.machines) {

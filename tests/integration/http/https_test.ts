@@ -78,7 +78,7 @@ Deno.test("https: a token works soon after it is written, and stops working when
       assert.equal(await ask(ca, former), 401);
     }
     await Deno.writeTextFile(hashesPath(dir), '{"view": "short"}');
-    await until("the damage is told", () => reasons.some(({ kind }) => kind === "access-unusable"));
+    await until("the damage is reported", () => reasons.some(({ kind }) => kind === "access-unusable"));
     assert.equal(await ask(ca, second), 200, "the earlier tokens stay in use");
   }));
 
@@ -92,7 +92,7 @@ for (const [kind, spoil] of Object.entries(UNUSABLE)) {
     onHttps(async ({ dir, reasons, ask }, ca) => {
       const token = newToken("view");
       assert.equal(await ask(ca, token), 401);
-      await until("the damage is told", () => reasons.some(({ kind }) => kind === "access-unusable"));
+      await until("the damage is reported", () => reasons.some(({ kind }) => kind === "access-unusable"));
       await Deno.remove(hashesPath(dir));
       await Deno.writeTextFile(hashesPath(dir), JSON.stringify({ view: hashOf(token) }));
       // Poll slowly, because wrong tokens are rate-limited.
@@ -106,7 +106,7 @@ Deno.test("https: a renewed certificate is used without a restart, and a damaged
   onHttps(async ({ dir, reasons, ask }, ca) => {
     assert.equal(await ask(ca), 401);
     await Deno.writeTextFile(`${dir}/server.pem`, "nothing");
-    await until("the damage is told", () => reasons.some(({ kind }) => kind === "access-unusable"));
+    await until("the damage is reported", () => reasons.some(({ kind }) => kind === "access-unusable"));
     assert.equal(await ask(ca), 401, "the earlier certificate stays in use");
     const renewed = await certificates(dir);
     await until("the new one is used", async () => await ask(renewed.ca) === 401);
@@ -131,7 +131,7 @@ Deno.test("https: without a usable certificate there is no endpoint, and the mes
       });
     };
     for (
-      const [file, said] of [["none.pem", /cannot read .*none\.pem, which is set under `https`/], [
+      const [file, said] of [["none.pem", /none\.pem.*`https`/], [
         "ca.pem",
         /certificate/,
       ]] as const

@@ -73,7 +73,7 @@ timerTest("receiver: five servers see twenty problems at the same moments, and e
     await sleep(2);
     servers.all.forEach((one) => one.look([alert(`g${step}`)]));
     expected.push(`firing g${step}`, ...(step === 0 ? [] : [`resolved g${step - 1}`]));
-    await eventually("it is told", () => servers.told().length >= expected.length);
+    await eventually("it is reported", () => servers.told().length >= expected.length);
   }
   await sleep(100);
   assert.deepEqual(servers.told(), expected);
@@ -86,7 +86,7 @@ timerTest("receiver: another server sends what one can't, whether that one fails
   for (const one of [fails, hangs]) one.look([alert("g")]);
   await eventually("both have tried", () => servers.troubles.length === 2);
   servers.add("c").look([alert("g")]);
-  await eventually("it is told", () => servers.told().length > 0);
+  await eventually("it is reported", () => servers.told().length > 0);
   assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no response within 50 ms"]);
   assert.equal(servers.arrived[0]!.server, "c");
 });
@@ -104,7 +104,7 @@ timerTest(
     one.look([alert("h")]);
     await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
     works = true;
-    await eventually("it is told", () => servers.told().length > 0);
+    await eventually("it is reported", () => servers.told().length > 0);
     assert.deepEqual([servers.told(), servers.troubles], [["firing h", "event e"], ["a: refused"]]);
   },
 );
@@ -119,7 +119,7 @@ timerTest(
     await sleep(4 * times.askMs);
     assert.deepEqual(servers.told(), ["firing g"]);
     servers.remove("a");
-    await eventually("its end is told", () => servers.told().length === 2);
+    await eventually("its end is reported", () => servers.told().length === 2);
     assert.deepEqual([servers.told()[1], servers.arrived[1]!.server], ["resolved g", "b"]);
   },
 );
@@ -127,7 +127,7 @@ timerTest(
 timerTest("receiver: 120 problems at once are three notifications", async () => {
   await using servers = new Servers();
   servers.add("a").look(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
-  await eventually("all are told", () => servers.told().length === 120);
+  await eventually("all are notified", () => servers.told().length === 120);
   assert.deepEqual(servers.arrived.map(({ alerts }) => alerts.length), [50, 50, 20]);
 });
 

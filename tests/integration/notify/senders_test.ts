@@ -8,7 +8,10 @@ import { exec } from "../../../core/os/exec.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { alert, notification } from "../../unit/notify/alerts.ts";
 import { untilClosed } from "../../until_closed.ts";
+import { masked } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const SENT = notification(alert("g"));
 const { signal } = new AbortController();
 const send = (to: Destination) => openSender(to, { exec }, { callTimeoutMs: 1_000 }).send(SENT, signal);
@@ -41,7 +44,7 @@ Deno.test("webhook: the receiver gets the JSON with a token, and can check the s
     );
   }));
 
-Deno.test("webhook: no error shows a secret, no redirect is followed, and a secret file that others can read is refused", () =>
+Deno.test("webhook: no error shows a secret, no redirect is followed, and a secret file that others can read is refused", (t) =>
   inFolder(async (dir) => {
     let requests = 0;
     const server = serve((request) => {
@@ -56,16 +59,12 @@ Deno.test("webhook: no error shows a secret, no redirect is followed, and a secr
     assert.match(await failure(), /^http:\S+ can't be reached: .*refused/i);
     assert.doesNotMatch(await failure(), /hunter2/);
     await Deno.chmod(url.file, 0o644);
-    assert.match(await failure(), /is readable by other accounts/);
+    await wording(t, masked(await failure()));
   }));
 
 Deno.test("webhook and mail: a missing caFile is named, with a remedy", async () => {
   const caFile = "/no/such.pem";
-  const fault = {
-    code: 53,
-    message: `the caFile ${caFile} does not exist`,
-    remedy: "copy the CA file to every server",
-  };
+  const fault = { code: 53, message: /caFile \/no\/such\.pem .*not exist/, remedy: /CA file/ };
   await assert.rejects(send({ kind: "webhook", url: "https://127.0.0.1:1/", format: "baton", caFile }), fault);
   const server = { host: "127.0.0.1", port: 1 };
   await assert.rejects(send({ kind: "smtp", server, from: "a@b", to: ["c@d"], tls: "starttls", caFile }), fault);

@@ -4,7 +4,10 @@ import { fileURLToPath } from "node:url";
 import { type CgroupParts, leaveCgroup, unitOf } from "../../../core/os/linux/leave_cgroup.ts";
 import { until } from "./until.ts";
 import { lacks } from "../../needs.ts";
+import { masked } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const AGENT = fileURLToPath(new URL("./guarded_agent.ts", import.meta.url));
 const PID = 4_711;
 
@@ -61,7 +64,7 @@ for (const mount of ["cgroup2", "cgroup"]) {
       // No fake kernel moves the process here, so the check after the write fails.
       const why = await leaveCgroup(PID, machine.parts);
       assert.equal(await machine.procs("/"), String(PID));
-      assert.match(why ?? "", /moving the helper to the cgroup .*cgroup had no effect/);
+      assert.match(why ?? "", /cgroup had no effect/);
       assert.equal(await Deno.readTextFile(join(machine.parts.proc!, String(PID), "oom_score_adj")), "-1000");
     }));
 }
@@ -126,20 +129,14 @@ Deno.test("if the root cgroup is not writable, systemd is asked for a scope that
     assert.match(text, / fail 4 PIDs au 1 4711 .* Before as 1 baton\.service 0$/);
   }));
 
-Deno.test("if every method fails, all of them are reported", () =>
+Deno.test("if every method fails, all of them are reported", (t) =>
   withMachine({}, async (machine) => {
     const run = () => Promise.resolve({ status: 1, stderr: "Call failed: Interactive authentication required.\n" });
     const why = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run });
-    assert.match(
-      why ?? "",
-      /moving the helper to the cgroup .*cgroup had no effect; moving the helper to the cgroup .*deadmans-switch .*; asking systemd to move the helper failed: Call failed: Interactive/,
-    );
+    await wording(t, masked(why ?? ""));
     // A non-root user must not trigger a password prompt.
     const other = await leaveCgroup(PID, { ...machine.parts, systemd: machine.root, run: () => assert.fail(), uid: 7 });
-    assert.match(
-      other ?? "",
-      /asking systemd to move the helper requires root$/,
-    );
+    await wording(t, masked(other ?? ""));
   }));
 
 Deno.test("the service of a process is read from its cgroup, on every kind of hierarchy", async () => {

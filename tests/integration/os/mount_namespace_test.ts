@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { exec } from "../../../core/os/exec.ts";
 import { lacks } from "../../needs.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /**
  * Runs a program in a mount namespace that ends with it. `$0/silent` is a FUSE file system whose server, this shell,
@@ -36,18 +39,14 @@ const NAME = "filesystem: real mounts, with processes that use them and a server
 Deno.test({
   name: NAME,
   ignore: Deno.build.os !== "linux" || lacks(NAME, "root, unshare, mount and /dev/fuse", await canUnshare()),
-  fn: async () => {
+  fn: async (t) => {
     const program = fileURLToPath(new URL("./mount_program.ts", import.meta.url));
     const result = await inFolder((folder) =>
       alone(folder, [Deno.execPath(), "run", "-A", "--no-lock", program, folder], 90_000)
     );
     assert.equal(result.status, 0, result.stderr);
-    const { said, ...saw } = JSON.parse(result.stdout);
+    const { said, preflight, late, ...saw } = JSON.parse(result.stdout);
     assert.deepEqual(saw, {
-      preflight: [
-        "no disk check is needed for tmpfs, which is not a local block device",
-        "the agent runs in a private mount namespace, so no other service on this server would see the file system",
-      ],
       before: "not-mounted",
       mounted: "normal",
       users: ["sleep (process guest)", "sleep (process reader)"],
@@ -67,13 +66,10 @@ Deno.test({
       hangs: true,
       silentGone: true,
       mute: ["disk-failed", 1, "disk-failed", 1],
-      late: ["given up", ["an earlier mount attempt that is stuck in the kernel"]],
       muteGone: [false, 0],
       linked: ["/link resolves to /bound", false],
     });
-    assert.match(
-      said[0],
-      /^\/a b\[1\] can't be unmounted: it is still used by sleep \(process \d+\), sleep \(process \d+\)$/,
-    );
+    assert.deepEqual([preflight.length, late[0], late[1].length], [2, "given up", 1]);
+    await wording(t, [...preflight, ...late[1], said[0].replace(/process \d+/g, "process PID")]);
   },
 });

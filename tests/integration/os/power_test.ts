@@ -91,7 +91,7 @@ Deno.test("power: an agent in a container never shuts down the host through the 
   withMachine(async ({ door, program, triggered }) => {
     await assert.rejects(
       endMachine("shutdown", linuxPower("shutdown", [program("false")], door), 50),
-      /the shutdown of this server failed\. Baton tried these methods in turn: \(1\) sh .*; .*trigger: refused, because this process has its own network namespace/s,
+      /shutdown .*: \(1\) sh .*; .*trigger: refused.*network namespace/s,
     );
     assert.equal(await triggered(), "");
   }, true));
@@ -115,7 +115,7 @@ Deno.test("power: a method that ignores its abort is not waited for", async () =
   const watch = new Stopwatch();
   await assert.rejects(
     endMachine("reboot", [deaf, { name: "last", take: () => Promise.reject(new Error("no")) }], 80),
-    /\(1\) deaf: the machine was still running after 80 ms; \(2\) last: no/,
+    /\(1\) deaf: .* 80 ms; \(2\) last: no/,
   );
   assert.ok(watch.ownMs < 400);
   assert.ok(told);

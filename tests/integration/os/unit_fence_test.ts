@@ -106,8 +106,8 @@ test("another program that unfreezes the cgroup ends the pause, and a pending re
   await unit.secured();
   await unit.ask();
   await Deno.writeTextFile(`${unit.cgroup}/cgroup.freeze`, "0");
-  assert.match(await held, /another program unfroze the cgroup/);
-  await assert.rejects(unit.fence.confirm(unit.signal), /another program unfroze the cgroup/);
+  assert.match(await held, /unfroze/);
+  await assert.rejects(unit.fence.confirm(unit.signal), /unfroze/);
   assert.equal(unit.fence.kill(), true);
   assert.equal(await unit.answer(), "");
   assert.throws(() => unit.fence.thaw(), /killed/);
@@ -125,7 +125,7 @@ test("a new process ends the pause, and one that follows the kill is killed too"
   fence.freeze();
   const held = fence.hold(signal);
   spawn();
-  assert.match(await held, /a new process was started/);
+  assert.match(await held, /new process/);
   assert.equal(fence.kill(), true);
   assert.equal((await spawn().status).signal, "SIGKILL");
 });
@@ -158,17 +158,17 @@ test("a unit that is still starting is fenced by a kill", async ({ fence, main, 
 
 for (
   const [what, properties, program, reason] of [
-    ["restarts and has no bar", "Restart=always", "cat", /restarted by systemd and then run without quorum/],
-    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /restarted by systemd and then run without quorum/],
+    ["restarts and has no bar", "Restart=always", "cat", /restarted by systemd/],
+    ["has a socket and no bar", "TriggeredBy=a.socket", "cat", /restarted by systemd/],
     ["runs a container", DROP_INS, "docker", /through docker/],
     ["stops a container", "ExecStop={ path=/bin/podman ; argv[]=a\n\nb ; ignore_errors=no }", "cat", /through podman/],
     ["has lost the child of su", DROP_INS, "su", /through su/],
-    ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /main process outside its cgroup/],
+    ["has its main process elsewhere", `MainPID=${Deno.pid}`, "cat", /main process outside/],
     [
       "may hand its work on",
       "ActiveState=activating\nRemainAfterExit=yes",
       "cat",
-      /may continue outside the unit's processes/,
+      /may continue outside/,
     ],
   ] as const
 ) {

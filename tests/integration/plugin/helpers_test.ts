@@ -7,6 +7,10 @@ import { fileState, memoryState } from "../../../core/plugin/state.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
 import { createBench } from "../../conformance/bench.ts";
 import "../../property_seed.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 type Handler = (request: Request) => Response | Promise<Response>;
 
@@ -111,7 +115,7 @@ Deno.test("dns: returns a name's records, an empty list if it has none, and an u
   }
 });
 
-Deno.test("files: an existing file, a missing one, and one that is not a regular file", async () => {
+Deno.test("files: an existing file, a missing one, and one that is not a regular file", async (t) => {
   await using bench = await createBench();
   const { files } = bench.context({});
   const path = join(bench.folder, "a.txt");
@@ -124,7 +128,7 @@ Deno.test("files: an existing file, a missing one, and one that is not a regular
   assert.ok(Math.abs((facts?.modifiedMs ?? 0) - Date.now()) < 60_000);
   assert.equal((await files.stat(bench.folder))?.kind, "folder");
   await assert.rejects(files.read(bench.folder), (error) => error instanceof Fault && error.uncertain);
-  await assert.rejects(files.read("/dev/zero"), /it is not a regular file/);
+  await wording(t, await rejectionOf(files.read("/dev/zero")));
   await Deno.writeTextFile(path, "x".repeat(1024 * 1024 + 1));
   await assert.rejects(files.read(path), /exceeds the limit of 1048576 bytes/);
   const left = [...Deno.readDirSync(bench.folder)].map(({ name }) => name).filter((name) => name.includes(".new"));
@@ -148,7 +152,7 @@ Deno.test("state: JSON values survive a round trip, in memory and on disk", asyn
     assert.equal(await fileState(folder, "m.2").get(), null);
     await Deno.writeTextFile(join(folder, "state-m.2.json"), "{ half");
     assert.equal(await fileState(folder, "m.2").get(), null);
-    await assert.rejects(fileState(folder, "m.1").set("x".repeat(17_000)), /characters of JSON; the limit is 16384/);
+    await assert.rejects(fileState(folder, "m.1").set("x".repeat(17_000)), /JSON.* 16384/);
   } finally {
     await Deno.remove(folder, { recursive: true });
   }

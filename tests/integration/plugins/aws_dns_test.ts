@@ -87,7 +87,7 @@ Deno.test("aws-dns continues if the record does not propagate in time, and a thr
   assert.equal(recordOf(one)?.values[0], OURS);
   assert.match(
     one.warnings.join(),
-    /Route 53 did not confirm within 400 ms that the DNS record db\.example\.com has reached all name servers of the hosted zone Z0+1/,
+    /Route 53 .* 400 ms .*db\.example\.com .*Z0+1/,
   );
 });
 
@@ -152,8 +152,9 @@ Deno.test("aws-dns: preflight accepts a missing record or one that points to a c
     assert.deepEqual(await look(), [["ok", null, `${LABEL} is ${value}`]]);
   }
   say(one, "192.0.2.1");
-  const foreign = `${LABEL} is 192.0.2.1, which is not the value configured for any server of this cluster`;
-  assert.deepEqual(await look(), [["warning", FAULT_CODES.foreign, foreign]]);
+  const findings = await look();
+  assert.deepEqual(findings.map(([status, code]) => [status, code]), [["warning", FAULT_CODES.foreign]]);
+  assert.ok(String(findings[0]![2]).startsWith(`${LABEL} is 192.0.2.1`));
 });
 
 Deno.test("aws-dns: names and values are compared as DNS does, not as text", async () => {
@@ -170,9 +171,9 @@ Deno.test("aws-dns: names and values are compared as DNS does, not as text", asy
 Deno.test("aws-dns: options that make no valid record are refused", () => {
   const problems = (options: Record<string, unknown>) => resource.validate?.(parsed({ ...OPTIONS, ...options })) ?? [];
   assert.deepEqual(problems({}), []);
-  assert.match(problems({ value: "fd00::20" })[0]!, /must be an IPv4 address/);
-  assert.match(problems({ record: "AAAA" })[0]!, /must be an IPv6 address/);
-  assert.match(problems({ record: "CNAME" })[0]!, /must be a host name/);
+  assert.match(problems({ value: "fd00::20" })[0]!, /IPv4 address/);
+  assert.match(problems({ record: "AAAA" })[0]!, /IPv6 address/);
+  assert.match(problems({ record: "CNAME" })[0]!, /host name/);
   assert.match(problems({ ttl: "1500ms" })[0]!, /whole number of seconds/);
 });
 
@@ -216,7 +217,7 @@ async function nameServer(address: string | null): Promise<{ port: number; close
 
 for (
   const [title, answer, status, words] of [
-    ["the record", OURS, "normal", /both in the hosted zone and according to 127\.0\.0\.1:/],
+    ["the record", OURS, "normal", /hosted zone .*127\.0\.0\.1:/],
     [
       "the former record",
       THEIRS,

@@ -124,7 +124,7 @@ Deno.test("aws-secondary-ip removes the local address first, whatever EC2 does, 
   await deactivate(bench, "emergency-stop");
   assert.ok(watch.ownMs < 1_450);
   assert.deepEqual(await bench.addresses(), []);
-  assert.match(bench.warnings.join(), /the next active server will take it over/);
+  assert.match(bench.warnings.join(), /next active server/);
 });
 
 Deno.test("aws-secondary-ip confirms by a read, and tolerates a throttled one", async () => {

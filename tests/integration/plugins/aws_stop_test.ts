@@ -14,6 +14,10 @@ import type { SandboxOptions } from "../../../sandbox/mod.ts";
 import { FakeEc2 } from "../../conformance/fake_ec2.ts";
 import { createFenceBench, type FenceBench, FENCER } from "../../conformance/fence_bench.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 type Choices = Partial<AwsStopOptions> & { deadlineMs?: number; other?: string };
 
@@ -33,12 +37,12 @@ async function faultOf(call: Promise<unknown>): Promise<Fault> {
 
 const test = (
   title: string,
-  body: (bench: FenceBench) => Promise<void>,
+  body: (bench: FenceBench, t: Deno.TestContext) => Promise<void>,
   options?: SandboxOptions & { givenKeys?: boolean },
 ) =>
-  Deno.test(`aws-stop: ${title}`, async () => {
+  Deno.test(`aws-stop: ${title}`, async (t) => {
     await using bench = await createFenceBench(options);
-    await body(bench);
+    await body(bench, t);
   });
 
 test("one forced stop is sent, which skips the operating system's shutdown", async (bench) => {
@@ -60,12 +64,12 @@ for (const state of ["stopping", "stopped", "shutting-down", "terminated", "pend
   });
 }
 
-test("a server whose own stop begins while it polls does not fence either", async (bench) => {
+test("a server whose own stop begins while it polls does not fence either", async (bench, t) => {
   bench.target.state = "stopping";
   const fault = faultOf(stop(bench));
   await until(() => bench.sandbox.calls.list({ action: "DescribeInstances" }).length > 2);
   bench.own.state = "stopping";
-  assert.match((await fault).message, /a server that is being stopped must not stop others/);
+  await wording(t, (await fault).message);
   assert.deepEqual(bench.stops(), []);
 });
 
@@ -111,8 +115,9 @@ test("an old read that shows it stopped does not count", async (bench) => {
   const ms = Math.round(performance.now() - stoppedMs) + 180;
   sandbox.faults.add({ kind: "stale", ms, action: "DescribeInstances" });
   const fault = await faultOf(stop(bench, { deadlineMs: 2_000 }));
-  assert.match(fault.message, /is not confirmed to be off .*: EC2 accepted the stop request/);
-  assert.ok(bench.logged.some((line) => /was running; EC2 has been asked to stop it/.test(line)));
+  assert.equal(fault.symptom, "not-off-yet");
+  assert.match(fault.message, /EC2 accepted/);
+  assert.ok(bench.logged.some((line) => /was running; .*stop/.test(line)));
   assert.equal(sandbox.region.instances.find(({ id }) => id === target.id)!.state, "stopping");
 }, { instanceDelayMs: 80, forceDelayMs: 60_000 });
 
@@ -131,19 +136,22 @@ test("temporarily unavailable credentials do not count as a refusal", async (ben
   assert.ok(bench.logged.some((line) => /retrying: StopInstances of .* failed authentication/.test(line)));
 });
 
-test("a Xen instance type is stopped with an operating system shutdown, unless that must be skipped", async (bench) => {
-  bench.target.instanceType = "t2.micro";
-  assert.match((await ready(bench)).message, /t2\.micro can.t skip the operating system's shutdown/);
-  assert.equal((await ready(bench, { skipOsShutdown: "always" })).status, "error");
-  const fault = await faultOf(stop(bench, { skipOsShutdown: "always" }));
-  assert.match(fault.remedy, /skipOsShutdown to auto/);
-  assert.equal(bench.target.state, "running");
-  assert.match(await stop(bench), /is stopped/);
-  assert.deepEqual(bench.stops().slice(1), [
-    `${bench.target.id} OperationNotPermitted`,
-    `${bench.target.id} ok`,
-  ]);
-});
+test(
+  "a Xen instance type is stopped with an operating system shutdown, unless that must be skipped",
+  async (bench, t) => {
+    bench.target.instanceType = "t2.micro";
+    await wording(t, (await ready(bench)).message);
+    assert.equal((await ready(bench, { skipOsShutdown: "always" })).status, "error");
+    const fault = await faultOf(stop(bench, { skipOsShutdown: "always" }));
+    assert.match(fault.remedy, /skipOsShutdown to auto/);
+    assert.equal(bench.target.state, "running");
+    assert.match(await stop(bench), /is stopped/);
+    assert.deepEqual(bench.stops().slice(1), [
+      `${bench.target.id} OperationNotPermitted`,
+      `${bench.target.id} ok`,
+    ]);
+  },
+);
 
 test("`skipOsShutdown: never` does not try to skip the shutdown", async (bench) => {
   assert.match(await stop(bench, { skipOsShutdown: "never" }), /is stopped/);
@@ -212,14 +220,11 @@ test("wrong credentials fail the attempt at once, so that they are reported", as
   assert.ok(watch.ownMs < 2_000);
 });
 
-test("the own instance is checked against the metadata service, and two servers can't share one", async (bench) => {
+test("the own instance is checked against the metadata service, and two servers can't share one", async (bench, t) => {
   const swapped = await faultOf(stop(bench, { instance: bench.target.id, other: bench.own.id }));
-  assert.match(
-    swapped.message,
-    new RegExp(`runs on the instance ${bench.own.id}, but the option \`instance\` for ${FENCER} is ${bench.target.id}`),
-  );
-  assert.match((await faultOf(stop(bench, { other: bench.own.id }))).message, /are configured with the same instance/);
-  await assert.rejects(ready(bench, { other: bench.own.id }), /are configured with the same instance/);
+  await wording(t, swapped.message);
+  await wording(t, (await faultOf(stop(bench, { other: bench.own.id }))).message);
+  await wording(t, await rejectionOf(ready(bench, { other: bench.own.id })));
   assert.deepEqual(bench.stops(), []);
 });
 
@@ -237,14 +242,14 @@ test("a target that is gone for good is reported before fencing is needed", asyn
   assert.match(verdict.message, /will never run again/);
 });
 
-test("only a fence may stop instances", async (bench) => {
+test("only a fence may stop instances", async (bench, t) => {
   const sdk = new Ec2Sdk({ callTimeoutMs: 1_000, way: bench.way });
   try {
     for (const binding of [{}, { leaseRemainingMs: () => 10_000 }]) {
       const how = { force: true, skipOsShutdown: true };
       const { signal } = new AbortController();
       const fault = await faultOf(createEc2(sdk, binding).stopInstance(bench.target.id, how, { signal }));
-      assert.match(fault.message, /was not sent: only a fence plugin may stop instances/);
+      await wording(t, fault.message);
     }
   } finally {
     sdk.close();

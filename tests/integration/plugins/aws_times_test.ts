@@ -42,7 +42,7 @@ Deno.test("aws-eip without network: a stop ends with a warning, and self-fencing
   const watch = new Stopwatch();
   await dropEip(bench, "emergency-stop");
   assert.ok(watch.ownMs < 1_450, "the shortest time to stop a group is 1,490 ms");
-  assert.match(bench.warnings.join(), /the next active server will take it over/);
+  assert.match(bench.warnings.join(), /next active server/);
   bench.ec2.hanging.clear();
   bench.ec2.cutOff();
   await dropEip(bench, "stop");

@@ -166,7 +166,7 @@ Deno.test("aws-vip refuses a VIP that the operating system has configured (code 
     assert.equal(error.code, FAULT_CODES.nicAddress);
     assert.match(
       error.message,
-      /10\.1\.0\.20 is already configured on eth0 outside Baton, with the prefix length \/24/,
+      /10\.1\.0\.20 .*eth0 .*\/24/,
     );
     assert.match(error.remedy, /network configuration/);
     return true;

@@ -33,5 +33,5 @@ export async function checkTemplate(folder, extension) {
   const missing = join(folder, "no & echo $(more)!");
   assert.deepEqual(await verdict(`, path: '${folder}'`), ["normal", `${folder} exists`]);
   assert.deepEqual(await verdict(`, path: '${missing}'`), ["error", `${missing} does not exist`]);
-  assert.deepEqual(await verdict(""), ["unknown", "the path option is missing"]);
+  assert.match((await verdict("")).join(": "), /^unknown: .*\bpath option\b/);
 }

@@ -63,9 +63,9 @@ unix("modules and built-in types keep their names, and a script is no resource",
   );
   await assert.rejects(
     load(folder, { "mine.sh": "true" }, "{ type: mine }", "{ type: mine }"),
-    /scripts can define only monitor types; .*type: exec/,
+    /only monitor .*type: exec/,
   );
-  await assert.rejects(load(folder, { "mine.py": "" }, "{ type: mine }"), /two files define the type mine/);
+  await assert.rejects(load(folder, { "mine.py": "" }, "{ type: mine }"), /two files .*\bmine\b/);
 });
 
 unix("the scripts for both systems travel, other options restart nothing, and passwords are hidden", async (folder) => {

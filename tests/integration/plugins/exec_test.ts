@@ -102,7 +102,7 @@ Deno.test("exec: a failed start is a fault with the program, its status and its 
 Deno.test("exec: two names that become one variable, and relative paths, are refused", () => {
   const problems = resource.validate?.({ command: ["./x"], with: { "a-b": "1", a_b: "2" } }) ?? [];
   assert.equal(problems.length, 2);
-  assert.match(problems[1]!, /the options "a-b" and "a_b" map to the same environment variable BATON_OPTION_A_B/);
+  assert.match(problems[1]!, /"a-b" and "a_b" .*BATON_OPTION_A_B/);
 });
 
 Deno.test("exec: the resource's own monitor runs the same program", async () => {

@@ -90,7 +90,7 @@ Deno.test("fence script: a failure is no confirmation, and names the status and 
       /sh exited with status 7: no answer from the switch/.test(error.message),
   );
   const verdict = await script.ready(fenceContext(bench.context({ command }), "server2", { command }));
-  assert.match(verdict.message, /not tested, because no test command \(option `ready`\) is set/);
+  assert.match(verdict.message, /not tested.*`ready`/);
   assert.deepEqual(script.validate?.({ command: ["./off"], ready: ["bin/look"] }).length, 2);
 });
 

@@ -10,7 +10,10 @@ import resource, { type FilesystemOptions } from "../../../plugins/filesystem/re
 import { createBench, type TestBench } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const signal = new AbortController().signal;
 const OPTIONS: FilesystemOptions = {
   device: "/dev/nvme1n1",
@@ -211,10 +214,10 @@ Deno.test("filesystem: a mount inside it is named", async () => {
   await assert.rejects(givenUp(bench, "stop", { patience: 60_000 }), /the mount \/srv\/data\/cache/);
 });
 
-Deno.test("filesystem: a foreign mount at the path is neither used nor unmounted", async () => {
+Deno.test("filesystem: a foreign mount at the path is neither used nor unmounted", async (t) => {
   await using bench = await createBench();
   await bench.os.volumes.mount({ ...PLAN, device: "/dev/sdz" }, signal);
-  await assert.rejects(activate(bench), /another file system is already mounted at \/srv\/data: \/dev\/sdz/);
+  await wording(t, await rejectionOf(activate(bench)));
   await deactivate(bench);
   assert.deepEqual(await mounted(bench), ["/srv/data"]);
 });

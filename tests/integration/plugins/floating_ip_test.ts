@@ -7,7 +7,10 @@ import resource, { type FloatingIpOptions } from "../../../plugins/floating-ip/r
 import { createBench, type TestBench } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const signal = new AbortController().signal;
 const FOUR = "192.0.2.20";
 const SIX = "fd00:2::20";
@@ -80,7 +83,7 @@ Deno.test("floating-ip announces the address as often as configured, even if it 
   assert.equal(await announced(bench), "eth0 192.0.2.20\n".repeat(4));
 });
 
-Deno.test("floating-ip refuses an address that another machine answers for, and has changed nothing", async () => {
+Deno.test("floating-ip refuses an address that another machine answers for, and has changed nothing", async (t) => {
   for (const ip of [FOUR, SIX]) {
     await using bench = await createBench();
     await occupy(bench, ip);
@@ -88,7 +91,7 @@ Deno.test("floating-ip refuses an address that another machine answers for, and 
       assert.ok(error instanceof Fault && error.code === FAULT_CODES.addressTaken && !error.uncertain);
       assert.match(
         error.message,
-        /another machine on the network of eth0 already uses .* \(MAC address 02:00:00:00:00:0c\)/,
+        /eth0 .*02:00:00:00:00:0c/,
       );
       return true;
     });
@@ -96,7 +99,7 @@ Deno.test("floating-ip refuses an address that another machine answers for, and 
     assert.equal(await announced(bench), "");
     await activate(bench, { ip, force: true });
     assert.deepEqual(await bench.addresses(), [ip]);
-    assert.match(bench.warnings.join(), /Baton adds the address anyway/);
+    await wording(t, bench.warnings.join());
   }
 });
 
@@ -108,7 +111,7 @@ Deno.test("floating-ip does not probe the network for an address that it already
   assert.deepEqual(await bench.addresses(), [FOUR]);
 });
 
-Deno.test("floating-ip uses the NIC of its subnet, or reports that there is none", async () => {
+Deno.test("floating-ip uses the NIC of its subnet, or reports that there is none", async (t) => {
   await using bench = await createBench();
   const nics = bench.os.nics.bind(bench.os);
   bench.os.nics = async (both) => {
@@ -129,10 +132,7 @@ Deno.test("floating-ip uses the NIC of its subnet, or reports that there is none
     (error) => error instanceof Fault && error.code === FAULT_CODES.nicAddress && /eth1, eth0/.test(error.message),
   );
   await assert.rejects(resource.prepare!(bench.context({ ...anywhere, nic: "eth9" })), /no network interface eth9/);
-  await assert.rejects(
-    activate(bench, { ip: "192.0.2.1" }),
-    /already configured on eth0 outside Baton, with the prefix length \/24/,
-  );
+  await wording(t, await rejectionOf(activate(bench, { ip: "192.0.2.1" })));
 });
 
 Deno.test("floating-ip: a missing link is fine with `link: false`", async () => {

@@ -14,6 +14,9 @@ import { quorumSuite } from "../../conformance/quorum_suite.ts";
 import { untilClosed } from "../../until_closed.ts";
 import { certificates } from "./certificates.ts";
 import { Stopwatch } from "../../unit/stopwatch.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 type Answer = (request: Request) => Response | Promise<Response>;
 
@@ -156,7 +159,7 @@ Deno.test("http: a text is found wherever it lies in the first 64 KiB, and not a
   body = `${"x".repeat(MAX_BODY_BYTES - 10)}grüß dich`;
   const late = await find();
   assert.equal(late.status, "error");
-  assert.match(late.message, /responded with status 200, but "grüß dich" is not in the first 65536 bytes$/);
+  assert.match(late.message, /status 200.*"grüß dich".* 65536 bytes$/);
   body = "hello";
   assert.equal((await find()).status, "error");
 });
@@ -217,11 +220,11 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     assert.equal(unknown.status, "error");
     assert.match(
       unknown.message,
-      /the TLS certificate of \S+ can't be verified: .*; check the certificate, and set caFile/,
+      /TLS certificate .*; .*caFile/,
     );
     const otherName = await ask("device", { url: at("127.0.0.1"), caFile });
     assert.equal(otherName.status, "error", otherName.message);
-    assert.match(otherName.message, /the TLS certificate of \S+ can't be verified/);
+    assert.match(otherName.message, /TLS certificate .*; .*caFile/);
     assert.equal(server.asked.length, count, "nothing was asked of a server that can't prove who it is");
 
     // A file that this server can't read says nothing about the tie-breaker.
@@ -229,7 +232,7 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
     for (const name of ["missing.pem", "empty.pem"]) {
       const verdict = await ask("monitor", { url: at("localhost"), caFile: join(folder, name) });
       assert.deepEqual([verdict.status, verdict.code], ["unknown", FAULT_CODES.internal], name);
-      assert.match(verdict.message, /caFile .*\.pem .*; set caFile to a PEM file that this server can read/);
+      assert.match(verdict.message, /caFile .*\.pem .*; .*PEM file/);
     }
     assert.match(ca, /BEGIN CERTIFICATE/);
   } finally {
@@ -237,15 +240,15 @@ Deno.test("http: TLS counts only with a certificate that can be verified for thi
   }
 });
 
-Deno.test("http: invalid options are reported", () => {
+Deno.test("http: invalid options are reported", async (t) => {
   const base = { url: "https://device/", method: "HEAD", requestTimeout: 1_000 } as const;
   const problems = (more: Partial<Parameters<NonNullable<typeof quorumHttp.validate>>[0]>) =>
     quorumHttp.validate!({ ...base, ...more });
   assert.deepEqual(problems({}), []);
-  assert.match(problems({ url: "https://[::1/" })[0]!, /is not a valid URL; use a URL such as/);
-  assert.match(problems({ url: "https://me:secret@device/" })[0]!, /contains a user name or password/);
+  await wording(t, problems({ url: "https://[::1/" })[0]!);
+  await wording(t, problems({ url: "https://me:secret@device/" })[0]!);
   assert.ok(!problems({ url: "https://me:secret@device/" })[0]!.includes("secret@"));
-  assert.match(problems({ url: "http://device/", caFile: "/ca.pem" })[0]!, /has no effect with an http URL/);
+  await wording(t, problems({ url: "http://device/", caFile: "/ca.pem" })[0]!);
   assert.match(monitorHttp.validate!({ ...base, contains: "x" })[0]!, /set `method` to GET/);
   for (const url of ["device", "ftp://device/", "https://", "//device/"]) {
     assert.equal(parseOptions(quorumHttp.options, { url }, { baseDir: "/" }).problems.length, 1, url);

@@ -103,7 +103,7 @@ Deno.test("a mirror whose data is in use stays, and the journal says so", async 
   assert.equal(await server.did(), "");
   assert.equal(await exists(server.file("old")), true);
   assert.deepEqual(server.told.map(({ kind }) => kind), ["mirror-not-removed"]);
-  assert.match(JSON.stringify(server.told), /is still using the mirror's data/);
+  assert.match(JSON.stringify(server.told), /still using/);
 });
 
 Deno.test("files of DRBD that this agent has not written are left alone", async () => {

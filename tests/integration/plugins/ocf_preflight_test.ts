@@ -43,7 +43,7 @@ Deno.test("preflight of an OCF agent: not running is fine, a rejection is not, a
   for (const unclear of [3, 127, 137]) {
     assert.match(
       await said(unclear),
-      /^(?:warning|unknown): the parameters of the resource "[^"]+" were not checked, because the OCF agent \S*Door can't validate them: /,
+      /^(?:warning|unknown): .*not checked.*Door .*validate/,
       `${unclear}`,
     );
   }

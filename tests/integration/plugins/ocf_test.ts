@@ -15,7 +15,10 @@ import { isSecret, TAKEN_KEYS } from "../../../plugins/ocf/options.ts";
 import { createBench, type TestBench } from "../../conformance/bench.ts";
 import { monitorSuite } from "../../conformance/monitor_suite.ts";
 import { resourceSuite } from "../../conformance/resource_suite.ts";
+import { rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const META_DATA = `<?xml version="1.0"?>
 <!DOCTYPE resource-agent SYSTEM "ra-api-1.dtd">
 <resource-agent name="Flag" version="1.0">
@@ -232,16 +235,13 @@ Deno.test("ocf: stopping a resource that is not running is no failure, but anoth
   await assert.rejects(flagResource.deactivate({ ...stopping(5), reason: "stop" }), { code: FAULT_CODES.internal });
 });
 
-Deno.test("ocf: names that escape the directory, missing agents and other plugin kinds are refused with a remedy", async () => {
-  await assert.rejects(
-    load("resource", shownRoot, "ocf:own:../own/Flag"),
-    /is not a valid OCF agent name; use ocf:PROVIDER:NAME/,
-  );
-  await assert.rejects(load("resource", shownRoot, "ocf:..:Flag"), /is not a valid OCF agent name/);
+Deno.test("ocf: names that escape the directory, missing agents and other plugin kinds are refused with a remedy", async (t) => {
+  await wording(t, await rejectionOf(load("resource", shownRoot, "ocf:own:../own/Flag")));
+  await wording(t, await rejectionOf(load("resource", shownRoot, "ocf:..:Flag")));
   await assert.rejects(load("resource", shownRoot, "ocf:own:Flga"), /did you mean Flag\?/);
   await assert.rejects(load("resource", shownRoot, "ocf:none:Dummy"), /install the package/);
-  await assert.rejects(load("fence" as "monitor", shownRoot), /a resource or a monitor, but not as a fence/);
-  await assert.rejects(loadPlugin("ocf:own:Flag", "monitor", { builtIns, dropInDirs: [] }), /is not a valid type name/);
+  await wording(t, await rejectionOf(load("fence" as "monitor", shownRoot)));
+  await wording(t, await rejectionOf(loadPlugin("ocf:own:Flag", "monitor", { builtIns, dropInDirs: [] })));
   assert.deepEqual(await ocfTypes(shownRoot), ["ocf:own:Flag"]);
 });
 

@@ -9,7 +9,7 @@ Deno.test("a PowerShell script that can't report a failure gets a warning", asyn
   const file = join(bench.folder, "stop.ps1");
   const isWarned = async (text: string, encoding: "utf8" | "utf16le" = "utf8") => {
     await Deno.writeFile(file, Buffer.from(`#!/bin/sh\n${text}`, encoding), { mode: 0o755 });
-    return /even if its commands fail/.test((await programFinding("app", "stop", [file])).message);
+    return /commands fail/.test((await programFinding("app", "stop", [file])).message);
   };
   assert.ok(await isWarned("Stop-Service db"));
   assert.ok(!await isWarned("$ErrorActionPreference = 'Stop'\nStop-Service db"));

@@ -121,7 +121,8 @@ Deno.test("aws-eip on the sandbox: an address that a NAT gateway has is reported
     (error) => {
       assert.ok(error instanceof Fault && error.code === FAULT_CODES.requestFailed && !error.uncertain);
       assert.match(error.message, /was refused: You do not have permission .*AuthFailure/);
-      assert.match(error.remedy, /named here \(eipalloc-1234abcd\b.*\)\. One belongs to another account .*NAT gateway/);
+      assert.equal(error.symptom, "owned-by-others");
+      assert.match(error.remedy, /eipalloc-1234abcd\b.*NAT gateway/);
       assert.doesNotMatch(error.remedy, /credentials|access key/);
       return true;
     },

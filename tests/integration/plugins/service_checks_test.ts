@@ -9,6 +9,9 @@ import { thrownCheckVerdict } from "../../../core/plugin/verdict.ts";
 import { builtIns } from "../../../plugins/mod.ts";
 import { createBench } from "../../conformance/bench.ts";
 import { freePorts } from "../../unit/agent/helpers.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 type Values = Record<string, unknown>;
 
@@ -18,18 +21,21 @@ async function read(type: string, written: Values): Promise<{ plugin: MonitorPlu
   return { plugin, values, said: [...problems.map(({ problem }) => problem), ...plugin.validate!(values)].join("\n") };
 }
 
-Deno.test("checks: options that contradict each other are rejected, and a password is not shown", async () => {
+Deno.test("checks: options that contradict each other are rejected, and a password is not shown", async (t) => {
   const place = { host: "127.0.0.1", port: 1 };
-  const wrong: [string, Values, RegExp][] = [
-    ["postgresql", { user: "a", password: "hunter2" }, /^must be the location of the password.*Manager$/],
-    ["postgresql", { role: "primary" }, /^role: requires a login/],
-    ["mysql", { caFile: "ca.pem", tls: "none" }, /^caFile: is used only with `tls: verify`/],
-    ["tcp", { ...place, send: "PING" }, /^expect: is required with `send` or `sendHex`/],
-    ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }, /can't be combined with `send`/],
-    ["tcp", { ...place, sendHex: "abc", expect: "b" }, /pairs of hexadecimal digits/],
-    ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }, /can't be combined with `status`/],
+  const wrong: [string, Values][] = [
+    ["postgresql", { user: "a", password: "hunter2" }],
+    ["postgresql", { role: "primary" }],
+    ["mysql", { caFile: "ca.pem", tls: "none" }],
+    ["tcp", { ...place, send: "PING" }],
+    ["tcp", { ...place, send: "a", sendHex: "61", expect: "b" }],
+    ["tcp", { ...place, sendHex: "abc", expect: "b" }],
+    ["http", { url: "http://127.0.0.1/", status: [200], statusBelow: 500 }],
   ];
-  for (const [type, written, said] of wrong) assert.match((await read(type, written)).said, said);
+  const lines: string[] = [];
+  for (const [type, written] of wrong) lines.push(`${type}: ${(await read(type, written)).said}`);
+  assert.doesNotMatch(lines.join(), /hunter2/);
+  await wording(t, lines);
 });
 
 Deno.test("checks: a password in AWS needs a permission, and preflight finds a missing file", async () => {

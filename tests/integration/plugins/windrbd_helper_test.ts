@@ -7,7 +7,10 @@ import { GO_ON } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { help, type HelperParts } from "../../../plugins/mirror-disk/windows/helper.ts";
 import { until } from "../../lab/commands.ts";
 import { Played } from "../../unit/plugins/drbd/played.ts";
+import { masked, rejectionOf } from "../messages.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const { signal } = new AbortController();
 const [DETACH, RESUME, DEMOTE] = ["drbdsetup detach 0 --force", "drbdsetup resume-io 0", "drbdadm secondary md"];
 
@@ -89,7 +92,7 @@ Deno.test("windrbd: a volume that stays mounted is a failure, and only an emerge
   await assert.rejects(one.leave(true), /D: is still mounted/);
 });
 
-Deno.test("windrbd: held writes resume only when they can reach neither disk", async () => {
+Deno.test("windrbd: held writes resume only when they can reach neither disk", async (t) => {
   await using one = await mirror();
   const held = () => one.server.becomes({ role: "Primary", suspended: "fencing", disk: "UpToDate" });
   for (const leave of [() => one.leave(true), () => one.leave(false, 0)]) {
@@ -105,7 +108,7 @@ Deno.test("windrbd: held writes resume only when they can reach neither disk", a
   }
   held();
   delete one.server.does[DETACH];
-  await assert.rejects(one.leave(true), /DRBD did not detach the local disk even when forced/);
+  await wording(t, await rejectionOf(one.leave(true)));
   assert.deepEqual([one.server.did, one.marks()], [[DETACH], []]);
 });
 
@@ -119,16 +122,16 @@ Deno.test("windrbd: in an emergency, a demotion that hangs loses its disk", asyn
   assert.deepEqual(one.server.did.slice(1), [DETACH, "drbdadm disconnect --force md", RESUME, DEMOTE]);
 });
 
-Deno.test("windrbd: only an unused mirror of this agent is removed, and its marks follow the partition", async () => {
+Deno.test("windrbd: only an unused mirror of this agent is removed, and its marks follow the partition", async (t) => {
   await using one = await mirror();
   const file = `${one.root}/baton-md.res`;
   await Deno.writeTextFile(file, `${WRITTEN_BY_BATON}\n"/elsewhere/handler.cmd fence-peer"`);
   await help(one.parts, "remove", file);
   await Deno.writeTextFile(file, `"${one.folder}/handler.cmd fence-peer"`, { append: true });
   one.server.becomes({ role: "Primary" });
-  await assert.rejects(help(one.parts, "remove", file), /is still using the mirror's data/);
+  await wording(t, masked(await rejectionOf(help(one.parts, "remove", file))));
   one.server.becomes({ role: "Secondary" });
-  await assert.rejects(help(one.parts, "remove", file), /is still running the mirror/);
+  await wording(t, masked(await rejectionOf(help(one.parts, "remove", file))));
   one.server.does["drbdsetup down md"] = () => void (one.server.state = undefined);
   await help(one.parts, "remove", file);
   await assert.rejects(Deno.stat(file), Deno.errors.NotFound);

@@ -9,7 +9,9 @@ import type { Region } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
 import { assertFound, notWell, onBench, type PreflightBench } from "./bench.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const VIP = "10.1.0.20/32";
 const GATEWAY = "rtb-000000ed9e";
 const UNUSED = "rtb-0000a0b1";
@@ -39,7 +41,7 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
     const report = await bench.run();
     assert.deepEqual(notWell(report), []);
     said = report.findings.flatMap(({ message }) =>
-      /^(rtb-\w+) has no route .*Baton will add the route when it moves the VIP to this server$/.exec(message)?.[1] ??
+      /^(rtb-\w+) has no route /.exec(message)?.[1] ??
         []
     );
     const tried = bench.sandbox.calls.list({ action: "CreateRoute" }).map(({ params }) => params.RouteTableId);
@@ -53,23 +55,18 @@ Deno.test("createRoute: what preflight says that activation adds is what it adds
   assert.deepEqual(routed(bench.sandbox.region), [...before, ...said].sort());
 });
 
-Deno.test("createRoute: preflight finds a listed gateway table before the activation fails on it", () =>
+Deno.test("createRoute: preflight finds a listed gateway table before the activation fails on it", (t) =>
   onBench("vip", {
     file: [["ip: 10.1.0.20,", `ip: 10.1.0.20, createRoute: true, tables: [rtb-0000ab01, ${GATEWAY}],`]],
     world: (bench) => addTables(region(bench)),
   }, async (bench) => {
-    assertFound(await bench.run(), [
-      "error",
-      5,
-      "awsvip1",
-      /rtb-000000ed9e is a gateway route table \(of igw-\w+\), in which EC2 does not allow a route for 10\.1\.0\.20\/32; remove rtb-/,
-    ]);
+    await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"]));
     assert.ok(
       bench.sandbox.calls.list({ action: "CreateRoute" }).every(({ params }) => params.RouteTableId !== GATEWAY),
     );
   }));
 
-Deno.test("sourceDestCheck: disable: preflight tests the call that turns the check off, and only where it is on", async () => {
+Deno.test("sourceDestCheck: disable: preflight tests the call that turns the check off, and only where it is on", async (t) => {
   const file: [string, string][] = [["ip: 10.1.0.20,", "ip: 10.1.0.20, sourceDestCheck: disable,"]];
   const action = "ModifyNetworkInterfaceAttribute";
   const eniOf = (bench: PreflightBench) => region(bench).networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!;
@@ -80,17 +77,15 @@ Deno.test("sourceDestCheck: disable: preflight tests the call that turns the che
     assert.equal(eniOf(bench).sourceDestCheck, true);
   });
   const allow = ["ec2:Describe*", "ec2:ReplaceRoute", "ec2:StopInstances"];
-  await onBench("vip", { file, world: on, allow }, async (bench) =>
-    assertFound(await bench.run(), [
-      "error",
-      5,
-      "awsvip1",
-      /eni-5a3a7902.*UnauthorizedOperation.*allow the action ec2:ModifyNetworkInterfaceAttribute/,
-    ]));
-  await onBench("vip", { file, allow }, async (bench) => assertFound(await bench.run()));
+  await onBench(
+    "vip",
+    { file, world: on, allow },
+    async (bench) => await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"])),
+  );
+  await onBench("vip", { file, allow }, async (bench) => void assertFound(await bench.run()));
 });
 
-Deno.test("preflight of an Elastic IP finds that the standby would permanently lose its own Elastic IP", () =>
+Deno.test("preflight of an Elastic IP finds that the standby would permanently lose its own Elastic IP", (t) =>
   onBench("eip", {
     world: (bench) => {
       const eni = region(bench).networkInterfaces.find(({ id }) => id === EIP_ENI)!;
@@ -101,24 +96,16 @@ Deno.test("preflight of an Elastic IP finds that the standby would permanently l
         tags: {},
       });
     },
-  }, async ({ run }) =>
-    assertFound(await run(), [
-      "error",
-      47,
-      "awseip1",
-      /will lose its own Elastic IP 203\.0\.113\.9 \(eipalloc-0000000e\) when the group starts here, and Baton will not restore it\. The private address [\d.]+ on eni-\w+ can have only one Elastic IP, and the group's Elastic IP \(eipalloc-1234abcd\) will take that place; associate one of the two/,
-    ])));
+  }, async ({ run }) => await wording(t, assertFound(await run(), ["error", 47, "awseip1"]))));
 
-Deno.test("preflight of an Elastic IP tests the exact association, including its private address", async () => {
+Deno.test("preflight of an Elastic IP tests the exact association, including its private address", async (t) => {
   const wrong = "privateIp: 10.0.99.99 ";
   const own = `eni: ${EIP_ENI} }`;
-  await onBench("eip", { file: [[own, `eni: ${EIP_ENI}, ${wrong}}`]] }, async ({ run }) =>
-    assertFound(await run(), [
-      "error",
-      5,
-      "awseip1",
-      /privateIp 10\.0\.99\.99 is not an address of eni-3c8a1e5f, which has 10\.\S+; EC2 will reject the association; correct privateIp for server2/,
-    ]));
+  await onBench(
+    "eip",
+    { file: [[own, `eni: ${EIP_ENI}, ${wrong}}`]] },
+    async ({ run }) => await wording(t, assertFound(await run(), ["error", 5, "awseip1"])),
+  );
   // A secondary address that the interface has.
   await onBench("eip", {
     file: [[own, `eni: ${EIP_ENI}, ${wrong}}`]],
@@ -146,7 +133,7 @@ Deno.test("preflight of an Elastic IP knows about a private address that the gro
     assert.ok(
       findings.some(({ subject, status, message }) =>
         subject === "awseip1" && status === "ok" &&
-        /10\.0\.20\.77 is not on eni-3c8a1e5f yet, which is expected: an aws-secondary-ip resource will assign the address/
+        /10\.0\.20\.77 .*eni-3c8a1e5f .*aws-secondary-ip/
           .test(message)
       ),
       JSON.stringify(findings.filter(({ subject }) => subject === "awseip1")),
@@ -156,22 +143,16 @@ Deno.test("preflight of an Elastic IP knows about a private address that the gro
 
 for (
   const [what, spot, allow, wanted] of [
-    ["a one-time Spot instance", "one-time", undefined, [
-      "error",
-      5,
-      "fence of server1",
-      /EC2 can't stop i-\w+ \(server server1\): a Spot instance with a one-time request .*\. Use another fence type, or an instance that EC2 can stop \(EBS root volume, and either On-Demand or persistent Spot\)/,
-    ]],
-    ["a Spot instance of which nothing may be asked", "one-time", ["ec2:DescribeSpot*"], [
+    ["a one-time Spot instance", "one-time", undefined, ["error", 5, "fence of server1"]],
+    ["a Spot instance whose request may not be read", "one-time", ["ec2:DescribeSpot*"], [
       "warning",
       5,
       "fence of server1",
-      /has permission to stop it, but fencing may still fail\. The instance is a Spot instance, which EC2 can stop only if its Spot request is persistent\. Baton could not check the request type: .*allow the action ec2:DescribeSpotInstanceRequests/,
     ]],
     ["a persistent one", "persistent", undefined, undefined],
   ] as const
 ) {
-  Deno.test(`preflight of a fence: ${what}`, () =>
+  Deno.test(`preflight of a fence: ${what}`, (t) =>
     onBench("vip", {
       ...(allow === undefined ? {} : {
         allow: ["V", "R", "N", "Se", "Su", "I", "A"].map((start) => `ec2:Describe${start}*`)
@@ -180,18 +161,24 @@ for (
       world: (bench) => {
         region(bench).instances.find(({ tags }) => tags.Name === "server1")!.spot = spot;
       },
-    }, async ({ run }) => assertFound(await run(), ...(wanted === undefined ? [] : [[...wanted] as never]))));
+    }, async ({ run }) => {
+      if (wanted === undefined) assertFound(await run());
+      else await wording(t, assertFound(await run(), [...wanted]));
+    }));
 }
 
-Deno.test("preflight and start both report that a script with CRLF line endings exists, but its interpreter does not", async () => {
+Deno.test("preflight and start both report that a script with CRLF line endings exists, but its interpreter does not", async (t) => {
   const path = (folder: string) => join(folder, "start.sh");
   await onBench("vip", {
     world: ({ folder }) => Deno.writeTextFile(path(folder), "#!/bin/sh\r\nexit 0\r\n"),
   }, async ({ run, folder }) => {
-    assertFound(
-      await run(),
-      ["error", 99, "app1", /start: .*start\.sh exists, but its first line ends with a carriage return.*sed -i/],
-      ["error", 99, "app1", /stop: .*start\.sh has Windows line endings \(CRLF\).*sed -i/],
+    await wording(
+      t,
+      assertFound(
+        await run(),
+        ["error", 99, "app1"],
+        ["error", 99, "app1"],
+      ),
     );
     await assert.rejects(
       () => exec([path(folder)], { signal: new AbortController().signal }),
@@ -199,7 +186,7 @@ Deno.test("preflight and start both report that a script with CRLF line endings 
         assert.ok(error instanceof Fault);
         assert.match(
           error.message,
-          /start\.sh exists, but its first line ends with a carriage return.*\/bin\/sh is not found/,
+          /start\.sh .*carriage return.*\/bin\/sh/,
         );
         assert.match(error.remedy, /sed -i/);
         return true;
@@ -208,17 +195,17 @@ Deno.test("preflight and start both report that a script with CRLF line endings 
     // The same for a name that is looked up in PATH.
     await assert.rejects(
       () => exec(["start.sh"], { env: { PATH: folder }, signal: new AbortController().signal }),
-      /start\.sh exists, but its first line ends with a carriage return/,
+      /start\.sh .*carriage return/,
     );
     await Deno.writeTextFile(path(folder), "#!/bin/sh -e\r\nexit 0\r\n");
     const passed = notWell(await run()).map(({ message }) => message).join();
-    assert.match(passed, /ends with a carriage return \(.*\), so \/bin\/sh receives "-e\\r" instead of "-e"/);
+    assert.match(passed, /carriage return.*\/bin\/sh .*"-e\\r" .*"-e"/);
     await Deno.writeTextFile(path(folder), "#!/opt/nosuch/interpreter -x\n");
     const missing = notWell(await run()).map(({ message }) => message).join();
-    assert.match(missing, /start\.sh exists, but its interpreter \/opt\/nosuch\/interpreter does not exist/);
+    assert.match(missing, /start\.sh .*interpreter \/opt\/nosuch\/interpreter/);
     await assert.rejects(
       () => exec([path(folder)], { signal: new AbortController().signal }),
-      /start\.sh exists, but its interpreter \/opt\/nosuch\/interpreter does not exist/,
+      /start\.sh .*interpreter \/opt\/nosuch\/interpreter/,
     );
   });
 });

@@ -19,6 +19,7 @@ import { setEnv } from "../../environment/variables.ts";
 import type { RoleSpec } from "../../../sandbox/roles.ts";
 import { eipTopology, type Sandbox, startSandbox, vipTopology } from "../../../sandbox/mod.ts";
 import { readRecord } from "../../../core/agent/votes/witness_record.ts";
+import { masked } from "../messages.ts";
 
 export const SELF = "server2";
 const NAT = "10.0.10.100";
@@ -149,26 +150,19 @@ export function notWell({ findings }: PreflightReport): ReportedFinding[] {
   return findings.filter(({ status }) => status !== "ok");
 }
 
-/**
- * Asserts that the findings that are not ok are exactly `wanted`: status, code, subject, and a pattern for the text.
- */
-export function assertFound(
-  report: PreflightReport,
-  ...wanted: [status: FindingStatus, code: number, subject: string, said: RegExp][]
-): void {
-  const found = notWell(report).map((one) => ({
-    ...one,
-    subject: one.subject.replace(/\/\S*\/baton-preflight-[^/]+/, "FOLDER"),
-  }));
-  const shown = found.map(({ status, code, subject, message, remedy }) =>
-    `${status} ${code} ${subject}: ${message}; ${remedy}`
-  ).join("\n");
-  assert.equal(found.length, wanted.length, `found:\n${shown}`);
-  for (const [status, code, subject, said] of wanted) {
-    const match = found.some((one) =>
-      one.status === status && one.code === code && one.subject === subject &&
-      said.test(`${one.message}; ${one.remedy}`)
-    );
-    assert.ok(match, `no ${status} ${code} ${subject} ${said} in:\n${shown}`);
-  }
+/** The status, code and subject of a finding. */
+export type Wanted = [status: FindingStatus, code: number, subject: string];
+
+/** Asserts that the findings that are not ok are exactly `wanted`. Returns them as lines for a snapshot. */
+export function assertFound(report: PreflightReport, ...wanted: Wanted[]): string[] {
+  const found = notWell(report);
+  const lines = found.map(({ status, code, subject, message, remedy }) =>
+    masked(`${status} ${code} ${subject}: ${message}; ${remedy}`)
+  ).sort();
+  assert.deepEqual(
+    found.map(({ status, code, subject }) => [status, code, masked(subject)]).sort(),
+    wanted.toSorted(),
+    `found:\n${lines.join("\n")}`,
+  );
+  return lines;
 }

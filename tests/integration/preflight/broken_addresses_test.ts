@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { assertFound, type Break, notWell, onBench, type PreflightBench } from "./bench.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const VIP = "aws-vip, ip: 10.1.0.20, vpc: vpc-1234abcd";
 const secondary = (ip: string, more: Partial<Break> = {}): Break => ({
   file: [[VIP, `aws-secondary-ip, ip: ${ip}`]],
@@ -18,12 +20,12 @@ Deno.test("preflight of a secondary address finds no problem, and assigns nothin
     assert.ok(tried(bench).every(({ params }) => params.DryRun === "true"));
   }));
 
-Deno.test("preflight of a secondary address finds one of another subnet", () =>
+Deno.test("preflight of a secondary address finds one of another subnet", (t) =>
   onBench("vip", secondary("10.0.110.50"), async (bench) => {
-    assertFound(await bench.run(), ["error", 7, "awsvip1", /10\.0\.110\.50 is outside subnet-0000002b/]);
+    await wording(t, assertFound(await bench.run(), ["error", 7, "awsvip1"]));
   }));
 
-Deno.test("preflight of a secondary address finds a foreign interface that has it", () =>
+Deno.test("preflight of a secondary address finds a foreign interface that has it", (t) =>
   onBench("vip", {
     ...secondary("10.0.120.50"),
     world: ({ sandbox }) => {
@@ -35,12 +37,7 @@ Deno.test("preflight of a secondary address finds a foreign interface that has i
       });
     },
   }, async (bench) => {
-    assertFound(await bench.run(), [
-      "error",
-      44,
-      "awsvip1",
-      /is assigned to eni-0f0f0f0f, which does not belong to any server/,
-    ]);
+    await wording(t, assertFound(await bench.run(), ["error", 44, "awsvip1"]));
   }));
 
 Deno.test("preflight of a floating address finds a server without its subnet", () =>

@@ -1,15 +1,14 @@
 /** Problems on the machine itself that preflight finds before an agent or a recovery would hit them. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { assertFound, type Break, onBench } from "./bench.ts";
+import { assertFound, type Break, onBench, type Wanted } from "./bench.ts";
+import { wordingOf } from "../../wording.ts";
 
-function finds(
-  what: string,
-  broken: Break,
-  ...wanted: Parameters<typeof assertFound> extends [unknown, ...infer Rest] ? Rest : never
-) {
-  Deno.test(`preflight of the machine finds ${what}`, () =>
-    onBench("vip", broken, async (bench) => assertFound(await bench.run(), ...wanted)));
+const wording = wordingOf(import.meta);
+
+function finds(what: string, broken: Break, ...wanted: Wanted[]) {
+  Deno.test(`preflight of the machine finds ${what}`, (t) =>
+    onBench("vip", broken, async (bench) => await wording(t, assertFound(await bench.run(), ...wanted))));
 }
 
 const AZ = "awsazw1: { type: aws-az, timeout: 3s }";
@@ -28,32 +27,22 @@ finds("an interconnect address that this machine does not have", {
     const addresses = join(folder, "machine/nics/eth0/addresses");
     await Deno.rename(join(addresses, host), join(addresses, "10.0.120.9"));
   },
-}, [
-  "error",
-  309,
-  "interconnect of server2",
-  /it has 10\.0\.120\.9\), so the agent can't start.*correct the interconnect/,
-]);
+}, ["error", 309, "interconnect of server2"]);
 
 finds("a recovery script that is not there", {
   file: [recovering("script: { command: [FOLDER/repair.sh] }")],
-}, ["error", 99, "awsazw1", /the program \S+repair\.sh, set in `recovery\.script`, does not exist/]);
+}, ["error", 99, "awsazw1"]);
 
 finds("a script before a failover that may not be executed", {
   file: [recovering("failovers: 1, before: { failover: { command: [FOLDER/baton.key] } }")],
-}, [
-  "error",
-  99,
-  "awsazw1",
-  /the program \S+baton\.key, set in `recovery\.before\.failover`, is not executable; chmod \+x/,
-]);
+}, ["error", 99, "awsazw1"]);
 
 finds("a state directory that everybody may write into", {
   world: async ({ folder }) => {
     await Deno.mkdir(join(folder, "state"), { recursive: true });
     await Deno.chmod(join(folder, "state"), 0o777);
   },
-}, ["error", 308, "state FOLDER/state", /mode 0777: it is world-writable.*chmod go-w/]);
+}, ["error", 308, "state TMP/state"]);
 
 finds("a drop-in that everybody may change", {
   world: async ({ folder }) => {
@@ -61,15 +50,15 @@ finds("a drop-in that everybody may change", {
     await Deno.writeTextFile(join(folder, "plugins", "mine.js"), "");
     await Deno.chmod(join(folder, "plugins", "mine.js"), 0o666);
   },
-}, ["error", 304, "FOLDER/plugins/mine.js", /mode 0666: it is world-writable.*chmod go-w \S+mine\.js/]);
+}, ["error", 304, "TMP/plugins/mine.js"]);
 
 finds("a watchdog that is required and not there", {
   file: [watched(", required: true")],
-}, ["error", 310, "watchdog /dev/watchdog", /there is no watchdog device.*modprobe softdog/]);
+}, ["error", 310, "watchdog /dev/watchdog"]);
 
 finds("a watchdog that is not required and not there", {
   file: [watched(", required: false")],
-}, ["warning", 310, "watchdog /dev/watchdog", /until then the agent runs without a watchdog/]);
+}, ["warning", 310, "watchdog /dev/watchdog"]);
 
 Deno.test("preflight of the machine lists what is present, and leaves the watchdog closed", () =>
   onBench("vip", {

@@ -1,12 +1,13 @@
 /** What preflight finds about route tables in another account, which are accessed by assuming a role. */
 import { assertFound, type Break, notWell, onBench, type PreflightBench } from "./bench.ts";
 import assert from "node:assert/strict";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const ACCOUNT = "222233334444";
 const ROLE = `arn:aws:iam::${ACCOUNT}:role/baton-routes`;
 const THEIRS = "rtb-0000a002";
-const NO_ROUTE =
-  /there is no route for 10\.1\.0\.20\/32 in the route tables accessible to the role arn:\S+; add the route .*createRoute: true/;
+const NO_ROUTE = /10\.1\.0\.20\/32 .*\brole arn:\S+; .*createRoute: true/;
 
 /** Runs a test with `options` on the VIP, and a table in another account with or without a route for it. */
 function withTheirs(
@@ -56,11 +57,11 @@ Deno.test("preflight of a VIP accepts a table in another account if the activati
     },
   ));
 
-Deno.test("preflight of a VIP finds a role whose account has no table in the VPC", () =>
+Deno.test("preflight of a VIP finds a role whose account has no table in the VPC", (t) =>
   onBench(
     "vip",
     withTheirs(`createRoute: true, assumeRole: ["${ROLE}"]`, { routed: true, theirs: false }),
-    async (bench) => assertFound(await bench.run(), ["error", 5, "awsvip1", NO_ROUTE]),
+    async (bench) => await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"])),
   ));
 
 for (
@@ -70,9 +71,8 @@ for (
     "CreateRoute",
   ]] as const
 ) {
-  Deno.test(`preflight of a VIP finds a role that may read its tables but not call ${action}`, () =>
+  Deno.test(`preflight of a VIP finds a role that may read its tables but not call ${action}`, (t) =>
     onBench("vip", withTheirs(`${options}assumeRole: ["${ROLE}"]`, { routed }), async (bench) => {
-      const denied = new RegExp(`${ROLE}: .*${THEIRS}.*UnauthorizedOperation.*allow the action ec2:${action}`);
-      assertFound(await bench.run(), ["error", 5, "awsvip1", denied]);
+      await wording(t, assertFound(await bench.run(), ["error", 5, "awsvip1"]));
     }));
 }

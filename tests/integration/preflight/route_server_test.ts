@@ -6,7 +6,9 @@ import type { Region, RouteServer } from "../../../sandbox/ec2/model.ts";
 import { vipTopology } from "../../../sandbox/mod.ts";
 import { createSandboxBench } from "../../conformance/sandbox_bench.ts";
 import { notWell, onBench } from "./bench.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const [ID, IP, ENDPOINT, OWN] = ["rs-0123456789abcdef0", "10.1.0.30", "10.0.120.250", "10.0.120.100"];
 const RESOURCE = `bgp1: { type: bgp, ip: ${IP}, routeServer: ${ID}, peers: [${ENDPOINT}], asn: 65001, peerAsn: 65000,
         socket: FOLDER/bird.ctl, folder: FOLDER/bird }\n      db1:`;
@@ -32,38 +34,32 @@ function addRouteServer(region: Region): RouteServer {
 const staticRoute = { destination: `${IP}/32`, eniId: "eni-4bc00502", origin: "CreateRoute" } as const;
 const tableOf = (region: Region) => region.routeTables.find(({ id }) => id === "rtb-0000ab01")!;
 
-const BREAKS: [expected: RegExp, breakIt: (server: RouteServer, region: Region) => unknown][] = [
-  [/^$/, () => {}],
-  [/^$/, (_, { networkInterfaces }) => {
+const BREAKS: [label: string, breakIt: (server: RouteServer, region: Region) => unknown][] = [
+  ["no mistake", () => {}],
+  ["the same address in another VPC", (_, { networkInterfaces }) => {
     const own = networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!;
     networkInterfaces.unshift({ ...own, id: "eni-0000cafe", vpcId: "vpc-0000cafe", sourceDestCheck: true });
   }],
-  [/^error: the route server \S+ does not exist/, (server) => server.id = "rs-1"],
-  [/^error: .* has the ASN 64512.*set `peerAsn` to 64512$/, (server) => server.asn = 64_512],
-  [/^warning: .* has route persistence enabled/, (server) => server.persistsRoutes = true],
-  [/^error: .* does not propagate routes to any route table/, (server) => server.tableIds = []],
-  [/^warning: .* does not propagate to rtb-0000b002, so clients in subnet-0000002b/, (server) => server.tableIds.pop()],
-  [
-    /^error: .* no available BGP endpoint .*one or more of 10.0.120.9 /,
-    (server) => server.endpoints[0]!.ip = "10.0.120.9",
-  ],
-  [
-    /^error: .* is not an available BGP peer .*create-route-server-peer/,
-    (server) => server.peers[0]!.ip = "10.0.110.100",
-  ],
-  [/^error: the route server peer rsp-1 expects the ASN 65002/, (server) => server.peers[0]!.asn = 65_002],
-  [/^warning: the route server peer rsp-1 does not use BFD/, (server) => server.peers[0]!.bfd = false],
-  [/^error: .* is not in the subnet of this server.*set `source` to 10.0.120.100/, ({ endpoints }) => {
+  ["no such route server", (server) => server.id = "rs-1"],
+  ["another ASN", (server) => server.asn = 64_512],
+  ["route persistence", (server) => server.persistsRoutes = true],
+  ["no propagation", (server) => server.tableIds = []],
+  ["a table without propagation", (server) => server.tableIds.pop()],
+  ["no endpoint at the address", (server) => server.endpoints[0]!.ip = "10.0.120.9"],
+  ["no peer for this server", (server) => server.peers[0]!.ip = "10.0.110.100"],
+  ["a peer with another ASN", (server) => server.peers[0]!.asn = 65_002],
+  ["a peer without BFD", (server) => server.peers[0]!.bfd = false],
+  ["an endpoint in another subnet", ({ endpoints }) => {
     endpoints[0]!.subnetId = "subnet-0000002a";
   }],
-  [/^error: .* no inbound rule that allows UDP 3784 from/, (_, region) => region.securityGroups[0]!.rules.pop()],
-  [/^error: the route table rtb-0000ab01 has a static route/, (_, region) => tableOf(region).routes.push(staticRoute)],
-  [/^error: the source.destination check of eni-5a3a7902 is on/, (_, { networkInterfaces }) => {
+  ["BFD is filtered", (_, region) => region.securityGroups[0]!.rules.pop()],
+  ["a static route", (_, region) => tableOf(region).routes.push(staticRoute)],
+  ["the source/destination check is on", (_, { networkInterfaces }) => {
     networkInterfaces.find(({ id }) => id === "eni-5a3a7902")!.sourceDestCheck = true;
   }],
 ];
 
-Deno.test("route server: each mistake gives one finding, with the least-privilege policy", async () => {
+Deno.test("route server: each mistake gives one finding, with the least-privilege policy", async (t) => {
   const file: [string, string][] = [["db1:", RESOURCE]];
   let allow: string[] = [];
   await onBench("vip", { file }, ({ config }) => {
@@ -72,7 +68,8 @@ Deno.test("route server: each mistake gives one finding, with the least-privileg
   });
   await onBench("vip", { file, allow }, async ({ sandbox: { region }, run }) => {
     const before = structuredClone(region);
-    for (const [expected, breakIt] of BREAKS) {
+    const lines: string[] = [];
+    for (const [label, breakIt] of BREAKS) {
       Object.assign(region, structuredClone(before));
       breakIt(addRouteServer(region), region);
       const found = notWell(await run()).filter(({ subject, symptom }) =>
@@ -80,12 +77,13 @@ Deno.test("route server: each mistake gives one finding, with the least-privileg
       )
         .map(({ status, message, remedy }) => `${status}: ${message}; ${remedy}`);
       assert.ok(found.length <= 1, found.join("\n"));
-      assert.match(found.join(), expected);
+      lines.push(`${label}: ${found[0] ?? "no finding"}`);
     }
+    await wording(t, lines);
   });
 });
 
-Deno.test("route server: the monitor reports what is installed, and never an error", async () => {
+Deno.test("route server: the monitor reports what is installed, and never an error", async (t) => {
   await using bench = await createSandboxBench(vipTopology());
   const { region, faults, calls } = bench.sandbox;
   const server = addRouteServer(region);
@@ -106,10 +104,10 @@ Deno.test("route server: the monitor reports what is installed, and never an err
   tableOf(region).routes.push(staticRoute);
   assert.match(await look(), /^warning: rtb-0000ab01 has rejected the route .* a static route/);
   server.tableIds = [];
-  assert.match(await look(), /^warning: .* has not installed the route .* in any route table/);
+  await wording(t, await look());
   faults.add({ kind: "hang" });
   assert.match(
     await look(),
-    /^normal: the monitor passes, although it could not verify the route on the VPC Route Server \S+: GetRouteServerRoutingDatabase/,
+    /^normal: .*: GetRouteServerRoutingDatabase/,
   );
 });

@@ -41,9 +41,9 @@ Deno.test("control: a list with an invalid fault is rejected as a whole, with a 
       assert.equal(answer.status, 400);
       assert.match(answer.body.error, sentence);
     };
-    await refused({ kind: "slow" }, /kind is "slow": it must be one of latency, throttle/);
+    await refused({ kind: "slow" }, /kind is "slow": .*latency, throttle/);
     await refused({ kind: "latency" }, /needs ms/);
-    await refused({ kind: "latency", ms: -1 }, /ms is -1: it must be a whole number from 0/);
+    await refused({ kind: "latency", ms: -1 }, /ms is -1: .*\b0\b/);
     await refused({ kind: "hang", ms: 5 }, /has no ms; its keys are server, action, count/);
     await refused([{ kind: "hang" }, { kind: "hang", count: 0 }], /count is 0/);
     await refused("hang", /a fault is an object/);

@@ -6,11 +6,19 @@ import { answer } from "../../../core/features/whatif/model/outcome.ts";
 import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
+import { wordingOf } from "../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** Returns the changes that were tried and helped, by configuration key. */
 function adviceOn(question: Question): Record<string, string[]> {
   const advice = advise(question, answer(question));
   return Object.fromEntries(advice.map(({ keyPath, tried }) => [keyPath.join("."), tried.map(({ label }) => label)]));
+}
+
+/** Returns all advice as lines for a snapshot. */
+function adviceLines(question: Question): string[] {
+  return Object.entries(adviceOn(question)).flatMap(([key, labels]) => labels.map((label) => `${key}: ${label}`));
 }
 
 function withGroup(spec: ClusterSpec, change: Partial<ClusterSpec["groups"][number]>, name = "failover1"): ClusterSpec {
@@ -25,35 +33,22 @@ Deno.test("a harmless fault gets no advice", () => {
   assert.deepEqual(adviceOn(whatIf(specOf("two"), [{ kind: "stop", group: "failover1" }])), {});
 });
 
-Deno.test("a single server is advised to add a second one", () => {
+Deno.test("a single server is advised to add a second one", async (t) => {
   const spec = specOf("two");
   const one = { ...withGroup(spec, { servers: ["server1"] }), servers: ["server1"] };
-  assert.deepEqual(adviceOn(whatIf(one, [CRASH])), {
-    servers: ["with a second server and a witness (a vote stored in S3, DynamoDB or etcd)"],
-  });
+  await wording(t, adviceLines(whatIf(one, [CRASH])));
 });
 
-Deno.test("two servers without a third vote are advised to add one", () => {
-  assert.deepEqual(adviceOn(whatIf(specOf("two"), [CRASH])), {
-    quorum: [
-      "with a witness (a vote stored in S3, DynamoDB or etcd)",
-      "with a tie-breaker (a ping, TCP or HTTP check; unlike a witness, it can allow split brain)",
-      "with a third server",
-      "with fencing, which lets a server take over after it has powered off the other",
-    ],
-  });
+Deno.test("two servers without a third vote are advised to add one", async (t) => {
+  await wording(t, adviceLines(whatIf(specOf("two"), [CRASH])));
 });
 
-Deno.test("a weak vote that both sides got: the strong alternatives are named, and were simulated", () => {
+Deno.test("a weak vote that both sides got: the strong alternatives are named, and were simulated", async (t) => {
   const question = whatIf(specOf("two-and-tie-breaker"), [CUT]);
   const [advice, ...others] = advise(question, answer(question));
   assert.deepEqual(others, []);
   assert.deepEqual(advice?.keyPath, ["quorum"]);
-  assert.deepEqual(advice.tried.map(({ label }) => label), [
-    "with a witness (a vote stored in S3, DynamoDB or etcd)",
-    "with a third server instead of the quorum tie-breaker",
-    "with fencing",
-  ]);
+  await wording(t, advice.tried.map(({ label }) => label));
   for (const { label, outcome } of advice.tried) {
     assert.deepEqual([outcome.groups[0]?.two, outcome.groups[0]?.down], [null, false], label);
   }
@@ -78,30 +73,19 @@ Deno.test("an outage that is caused by slow activation is not blamed on the timi
   assert.deepEqual(adviceOn(whatIf(specOf("three", { timing: TIMING_PRESETS.standard }), [CRASH], { times })), {});
 });
 
-Deno.test("a stalled machine: fencing is advised, or a timing that covers the stall", () => {
+Deno.test("a stalled machine: fencing is advised, or a timing that covers the stall", async (t) => {
   const still: Fault = { kind: "pause", server: "server1", forMs: 9_000 };
   const { fence } = adviceOn(whatIf(specOf("three"), [still]));
-  assert.deepEqual(fence, [
-    "with fencing and `fence.wait: always`",
-    "with `timing: { detection: 90s }`, which delays takeover enough for this stall of 9 s",
-  ]);
+  await wording(t, fence!);
   const suspended = adviceOn(whatIf(specOf("three"), [{ ...still, kind: "suspend" } as Fault]));
-  assert.deepEqual(
-    suspended["fence"],
-    ["with fencing and `fence.wait: always`"],
-    "no timing helps when the clock stands too",
-  );
+  assert.deepEqual(suspended["fence"], [fence![0]], "no timing helps when the clock stops too");
 });
 
-Deno.test("slow or failing fencing: votes that need no fencing are advised", () => {
-  const sound = [
-    "with a witness (a vote stored in S3, DynamoDB or etcd)",
-    "with a third server instead of the quorum tie-breaker",
-  ];
+Deno.test("slow or failing fencing: votes that need no fencing are advised", async (t) => {
   const slow = whatIf(specOf("two-and-tie-breaker-and-fence"), [CRASH]);
-  assert.deepEqual(adviceOn(slow), { quorum: sound });
+  await wording(t, adviceLines(slow));
   const broken = whatIf(specOf("two-and-tie-breaker-and-fence"), [{ kind: "fence-fails" }, CRASH]);
-  assert.deepEqual(adviceOn(broken), { fence: sound });
+  assert.deepEqual(adviceOn(broken), { fence: adviceOn(slow).quorum });
   const always = whatIf({ ...specOf("three"), fence: { wait: "always" } }, [CRASH]);
   assert.deepEqual(adviceOn(always), { "fence.wait": ["with `fence.wait: auto`"] });
 });
@@ -116,7 +100,7 @@ Deno.test("settings that wait for an operator: the automatic ones are advised", 
   assert.deepEqual(adviceOn(two)["survivor"], ["with `survivor: server1`"]);
 });
 
-Deno.test("placement limits: advice on the group's servers, exclusions and `healthy`", () => {
+Deno.test("placement limits: advice on the group's servers, exclusions and `healthy`", async (t) => {
   const few = whatIf(withGroup(specOf("five"), { servers: ["server1", "server2"] }), [CRASH_BOTH]);
   assert.deepEqual(adviceOn(few), {
     "groups.failover1.servers": ["with server3, server4 and server5 among the group's servers"],
@@ -127,9 +111,7 @@ Deno.test("placement limits: advice on the group's servers, exclusions and `heal
     servers: index === 0 ? ["server1", "server2"] : ["server2", "server1"],
   }));
   const excluded = whatIf({ ...specOf("three"), groups, exclusions: [rule] }, [CRASH]);
-  assert.deepEqual(adviceOn(excluded)["exclusions.apart.kind"], [
-    "with `kind: normal`, which lets the groups share a server as a last resort",
-  ]);
+  await wording(t, adviceOn(excluded)["exclusions.apart.kind"]!);
 });
 
 const MONITOR: MonitorSpec = {
@@ -149,7 +131,7 @@ function says(server: string): Fault {
   return { kind: "monitor", monitor: "azw", server, status: "error" };
 }
 
-Deno.test("monitors: advice when no server is healthy, and when a final action shuts all of them down", () => {
+Deno.test("monitors: advice when no server is healthy, and when a final action shuts all of them down", async (t) => {
   const monitorIntervals = new Map([["azw", 1_000]]);
   const healthy = { monitors: ["azw"], otherwise: "none" as const };
   const spec = withGroup({ ...specOf("three"), monitors: [MONITOR] }, { healthy });
@@ -157,9 +139,7 @@ Deno.test("monitors: advice when no server is healthy, and when a final action s
     ...whatIf(spec, [says("server2"), says("server3")], { monitorIntervals }),
   };
   const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };
-  assert.deepEqual(adviceOn(crashed), {
-    "groups.failover1.healthy": ["with `otherwise: any`, which starts the group anyway"],
-  });
+  await wording(t, adviceLines(crashed));
   const deadly: MonitorSpec = { ...MONITOR, recovery: { ...MONITOR.recovery, finalAction: "shutdown" } };
   const all = whatIf({ ...specOf("three"), monitors: [deadly] }, ["server1", "server2", "server3"].map(says), {
     monitorIntervals,

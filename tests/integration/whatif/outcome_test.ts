@@ -6,7 +6,9 @@ import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 import "../../property_seed.ts";
+import { wordingOf } from "../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 
 /** The outcome of the only group. */
@@ -42,14 +44,14 @@ for (const [name, timing] of Object.entries(TIMING_PRESETS)) {
   });
 }
 
-Deno.test("a fence that has to be waited for makes the outage longer by its time", () => {
+Deno.test("a fence that has to be waited for makes the outage longer by its time", async (t) => {
   const times = { ...DEFAULT_TIMES, fenceMs: 8_000 };
   const spec = specOf("two-and-fence");
   const [least, most] = crashBounds(spec.timing);
   const group = groupOf(whatIf(spec, [CRASH], { times }));
   // The other server gets a head start before this one may fence.
   assertNear(group.outageMs, least + 8_000, most + 8_000 + 2_100, "outage");
-  assert.match(group.decides, /server1 is confirmed to be off/);
+  await wording(t, group.decides);
 });
 
 Deno.test("a cut link between two servers causes split brain only with a weak vote", () => {
@@ -69,23 +71,20 @@ Deno.test("a cut link between two servers causes split brain only with a weak vo
   }
 });
 
-Deno.test("a split brain ends when the servers reach each other, and the group then stays down", () => {
+Deno.test("a split brain ends when the servers reach each other, and the group then stays down", async (t) => {
   const outcome = answer(whatIf(specOf("two-and-tie-breaker"), [CUT], { healMs: 10_000 }));
   const group = outcome.groups[0]!;
   assertNear(group.two?.untilMs ?? NaN, 10_000, 13_000, "the end");
   assert.equal(group.down, true);
-  assert.match(group.decides, /the group was stopped after a split brain between/);
+  await wording(t, group.decides);
   assert.ok(failed(outcome));
 });
 
-Deno.test("two servers without a third vote: no failover, and the group returns once the fault is repaired", () => {
+Deno.test("two servers without a third vote: no failover, and the group returns once the fault is repaired", async (t) => {
   const spec = specOf("two");
   const down = answer(whatIf(spec, [CRASH]));
   assert.deepEqual([down.groups[0]?.down, down.off, failed(down)], [true, ["server1"], true]);
-  assert.match(
-    down.groups[0]!.decides,
-    /server2 is waiting: server2 has no quorum: it can reach only 1 of 2 votes \(server2\) and needs 2/,
-  );
+  await wording(t, down.groups[0]!.decides);
   const healed = answer(whatIf(spec, [CRASH], { healMs: 5_000 }));
   assert.equal(failed(healed), false);
   assertNear(healed.groups[0]!.outageMs, 5_000, 15_000, "outage");

@@ -1,6 +1,10 @@
 import assert from "node:assert/strict";
 import { Busy, Hold } from "../../../../core/features/apply/hold.ts";
 import { fileWith, withServers } from "./servers.ts";
+import { rejectionOf } from "../../messages.ts";
+import { wordingOf } from "../../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 function request(interval: number, by: string) {
   return { text: fileWith(interval), without: [], mayMove: false, by };
@@ -33,13 +37,10 @@ Deno.test("concurrent applies on several servers: exactly one wins everywhere, a
   }
 });
 
-Deno.test("two applies on one server: the second is refused with the name of the first one's operator", () =>
+Deno.test("two applies on one server: the second is refused with the name of the first one's operator", (t) =>
   withServers(async ([server1]) => {
     const first = server1!.coordinator.apply(request(2, "alice"), AbortSignal.timeout(20_000));
-    await assert.rejects(
-      server1!.coordinator.apply(request(3, "bob"), AbortSignal.timeout(20_000)),
-      /the agent is already applying a configuration at the request of alice; wait until that has finished/,
-    );
+    await wording(t, await rejectionOf(server1!.coordinator.apply(request(3, "bob"), AbortSignal.timeout(20_000))));
     assert.equal((await first).generation, 1);
   }, 20));
 

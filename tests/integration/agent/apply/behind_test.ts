@@ -1,7 +1,10 @@
 /** A second apply must also meet the conditions of servers that have not yet loaded the first one. */
 import assert from "node:assert/strict";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
+import { rejectionOf } from "../../messages.ts";
+import { wordingOf } from "../../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const request = (text: string, mayMove = false) => ({ text, without: [], mayMove, by: "test" });
 const soon = () => AbortSignal.timeout(20_000);
 const intent = { version: 1, run: true, by: "test" };
@@ -13,32 +16,25 @@ async function behind(servers: readonly FileServer[], text: string, mayMove = fa
   for (const server of servers) server.groups = [{ name: "g", carrier: "server2", intent }];
 }
 
-Deno.test("a second apply needs the groups stopped while a lagging server has yet to load a change that needs that", () =>
+Deno.test("a second apply needs the groups stopped while a lagging server has yet to load a change that needs that", (t) =>
   withServers(async (servers) => {
     await behind(servers, fileWith(1, "timing: relaxed"));
     const next = fileWith(2, "timing: relaxed");
-    await assert.rejects(
-      servers[0]!.coordinator.apply(request(next), soon()),
-      /nothing was changed: server2 did not accept the change \(.* the timing settings can change only .*`baton stop g`.*server3 did not accept the change \(.* the timing settings can change only/,
-    );
+    await wording(t, await rejectionOf(servers[0]!.coordinator.apply(request(next), soon())));
     for (const { path } of servers) assert.equal(await Deno.readTextFile(path), fileWith(1, "timing: relaxed"));
     for (const server of servers) server.groups = [{ name: "g", carrier: null, intent: { ...intent, run: false } }];
     assert.equal((await servers[0]!.coordinator.apply(request(next), soon())).generation, 2);
   }));
 
-Deno.test("a second apply needs --allow-restart while an active server has yet to restart for the first", () =>
+Deno.test("a second apply needs --allow-restart while an active server has yet to restart for the first", (t) =>
   withServers(async (servers) => {
     await behind(servers, fileWith(1, "emergencyStop: reboot"), true);
     const next = fileWith(2, "emergencyStop: reboot");
-    await assert.rejects(
-      servers[0]!.coordinator.apply(request(next), soon()),
-      // server3 has to restart too, but runs no group.
-      /^ApplyRefused: nothing was changed: server2 did not accept the change \(the change requires an agent restart, which would interrupt the group g on server2.*--allow-restart\)$/,
-    );
+    await wording(t, await rejectionOf(servers[0]!.coordinator.apply(request(next), soon())));
     assert.equal((await servers[0]!.coordinator.apply(request(next, true), soon())).reach, "live");
   }));
 
-Deno.test("a group that only the up-to-date servers know must be stopped before an apply removes it", () =>
+Deno.test("a group that only the up-to-date servers know must be stopped before an apply removes it", (t) =>
   withServers(async (servers) => {
     const [one, two] = servers;
     await one!.coordinator.apply(
@@ -53,8 +49,5 @@ Deno.test("a group that only the up-to-date servers know must be stopped before 
     );
     await one!.takeUp();
     one!.groups = [{ name: "h", carrier: "server1", intent }];
-    await assert.rejects(
-      two!.coordinator.apply(request(fileWith(2)), soon()),
-      /nothing was changed: server1 did not accept the change \(a group must be stopped before it is removed: first run `baton stop h`/,
-    );
+    await wording(t, await rejectionOf(two!.coordinator.apply(request(fileWith(2)), soon())));
   }));

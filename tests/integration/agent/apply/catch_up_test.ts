@@ -52,8 +52,13 @@ Deno.test("a server with a frozen group keeps its configuration until the thaw, 
   withServers(async (servers) => {
     const three = servers[2]!;
     await missed(servers, () => three.groups = [{ name: "web", frozen: { server: "server3" } }]);
-    const message = "group web is in maintenance mode (frozen) on server3; to end maintenance mode, run baton thaw web";
-    assert.deepEqual(three.journal, [warning({ kind: "file-not-taken-up", why: { kind: "failed", message } })]);
+    assert.equal(three.journal.length, 1);
+    assert.partialDeepStrictEqual(three.journal[0], {
+      level: "warning",
+      kind: "file-not-taken-up",
+      why: { kind: "failed" },
+    });
+    assert.match(JSON.stringify(three.journal[0]), /server3.*baton thaw web/);
     assert.equal(await Deno.readTextFile(three.path), fileWith(1));
   }));
 

@@ -16,7 +16,7 @@ Deno.test("first configuration: the step that gains quorum stores it, even right
     try {
       applying.look();
       // Without quorum, the periodic check ends by reporting the edited file.
-      await eventually("the look has ended", () => applying.view.waits !== null);
+      await eventually("the check has ended", () => applying.view.waits !== null);
       assert.equal(await store.committed(), undefined);
       assert.equal((await store.provisional())?.text, fileWith(1));
       server.lacksQuorum = false;

@@ -9,7 +9,9 @@ import type { View } from "../../../../core/cluster/view.ts";
 import { eventually, inFolder, sleep } from "../../../unit/agent/helpers.ts";
 import { read } from "../../../unit/config/fakes.ts";
 import { fileWith } from "./servers.ts";
+import { wordingOf } from "../../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const BEFORE = fileWith(1);
 const NEW = fileWith(2);
 
@@ -92,13 +94,10 @@ Deno.test("rollback: all servers get the previous configuration unchanged, with 
     });
   }));
 
-Deno.test("rollback: waits for an unreachable server that has the new configuration, and reports that", () =>
+Deno.test("rollback: waits for an unreachable server that has the new configuration, and reports that", (t) =>
   rejecting(async ({ applying, asked, heard }) => {
     await eventually("that it waits", () => applying.view.waits !== null);
-    assert.match(
-      applying.view.waits!.text,
-      /^the new configuration failed on server1 \(the port is taken\), so server1 went back to the previous one\. .* once server2 is reachable$/,
-    );
+    await wording(t, applying.view.waits!.text);
     assert.deepEqual(asked, []);
     heard();
     await eventually("all are asked", () => asked.length > 0);
@@ -108,7 +107,7 @@ Deno.test("rollback: a refusal is reported once, and not retried immediately", (
   rejecting(async ({ applying, asked, notes }) => {
     await eventually(
       "that it has failed",
-      () => /could not roll back the other servers: not now\. Fix that/.test(applying.view.waits?.text ?? ""),
+      () => applying.view.waits?.text.includes("not now") === true,
     );
     // Long enough for three periodic checks of the configuration.
     await sleep(800);

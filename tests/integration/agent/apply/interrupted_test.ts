@@ -4,7 +4,10 @@ import { digestOf } from "../../../../core/base/synced_files.ts";
 import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
+import { rejectionOf } from "../../messages.ts";
+import { wordingOf } from "../../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const request = (interval: number, more = {}) => ({
   text: fileWith(interval),
   without: [],
@@ -36,7 +39,7 @@ Deno.test("a prepared configuration blocks other applies while its coordinator i
       for (const { coordinator } of [three, two, three]) {
         await assert.rejects(
           coordinator.apply(next, soon()),
-          /server1 is unreachable, and may have a newer configuration \(generation 1\) than the local server\. .* --gone server1/,
+          /server1 .*\(generation 1\).* --gone server1/,
         );
         assert.equal(three.applying.versions.prepared.digest, digest);
       }
@@ -54,7 +57,7 @@ Deno.test("a server that restarts during an apply keeps the prepared configurati
     await assert.rejects(three.coordinator.apply(request(3, { dryRun: true }), soon()), /server1 .*appl/);
     await assert.rejects(
       two.coordinator.apply(request(3), soon()),
-      /server3 did not accept the change \(server1 .*appl/,
+      /server3 .*\(server1 .*appl/,
     );
     await three.applying.commit(applied);
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
@@ -88,7 +91,7 @@ Deno.test("a stopping agent prepares no change that leaves a server out", () =>
     await prepare(two);
   }));
 
-Deno.test("a server prepares an undo only while it watches the group", () =>
+Deno.test("a server prepares an undo only while it watches the group", (t) =>
   withServers(async ([, two, three]) => {
     const failure = { group: "g", server: "server1", name: "db", message: "it failed" };
     const watched = { group: "g", server: "server1", size: 1, affected: ["db"], added: [] };
@@ -99,7 +102,7 @@ Deno.test("a server prepares an undo only while it watches the group", () =>
     const groups = [{ name: "g", phase: "online", raised: 1 }];
     three.applying.stepped(three.applying.versions.digest, { groups, monitors: [] });
     await prepare(two, undo);
-    await assert.rejects(prepare(three, undo), /group g may have run with the change/);
+    await wording(t, await rejectionOf(prepare(three, undo)));
     assert.equal(three.applying.versions.prepared, undefined);
   }));
 
@@ -131,14 +134,11 @@ Deno.test("a coordinator that can't commit a stamped configuration lets the othe
     await readsItsStamp(one);
   }));
 
-Deno.test("all servers keep a configuration whose stamp may have been written, and the operator is told so", () =>
+Deno.test("all servers keep a configuration whose stamp may have been written, and the operator is told so", (t) =>
   withServers(async (all) => {
     const [one] = all;
     stopsWhileStamping(one, "waits");
-    await assert.rejects(
-      one.coordinator.apply(request(2), soon()),
-      /is stopping\)\. The other servers may still apply the change/,
-    );
+    await wording(t, await rejectionOf(one.coordinator.apply(request(2), soon())));
     for (const { path, applying } of all) {
       assert.equal(await Deno.readTextFile(path), fileWith(1));
       assert.equal(applying.versions.prepared.generation, 1);

@@ -4,6 +4,10 @@ import { Buffer } from "node:buffer";
 import { handler } from "../../../../core/agent/channel/question.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, overRelay, pair, type Relay, sendRaw, soon } from "./helpers.ts";
+import { rejectionOf } from "../../messages.ts";
+import { wordingOf } from "../../../wording.ts";
+
+const wording = wordingOf(import.meta);
 
 /** The end of the HTTP headers. Most bytes before it can be changed without any effect. */
 const BODY = "\r\n\r\n";
@@ -44,7 +48,7 @@ Deno.test("channel: tampered data is rejected, in every message and in both dire
       };
       await assert.rejects(
         one.ask("server2", echo, "x", soon()),
-        /key|may or may not have been executed/,
+        /key|may not/,
         `${step} ${way}`,
       );
       assert.ok(changed, `${step} ${way}`);
@@ -53,7 +57,7 @@ Deno.test("channel: tampered data is rejected, in every message and in both dire
   });
 });
 
-Deno.test("channel: a replayed request is not executed again, nor is a retry after a lost response", () => {
+Deno.test("channel: a replayed request is not executed again, nor is a retry after a lost response", (t) => {
   let handled = 0;
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay, _two, to) => {
@@ -65,12 +69,12 @@ Deno.test("channel: a replayed request is not executed again, nor is a retry aft
     assert.equal(handled, 1);
     // The request arrives, but the connection breaks before the response, so the client resends it.
     cutFirstQuestion(relay, "back");
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /the request may or may not have been executed/);
+    await wording(t, await rejectionOf(one.ask("server2", echo, "x", soon())));
     assert.equal(handled, 2);
   });
 });
 
-Deno.test("channel: a truncated response is a failure, and is not waited for", () =>
+Deno.test("channel: a truncated response is a failure, and is not waited for", (t) =>
   overRelay([echoing], async (one, relay) => {
     let parts = 0;
     let first: number | undefined;
@@ -79,7 +83,7 @@ Deno.test("channel: a truncated response is a failure, and is not waited for", (
       return parts++ === 0 ? part : undefined;
     };
     const large = "x".repeat(1024 * 1024);
-    await assert.rejects(one.ask("server2", echo, large, soon()), /the request may or may not have been executed/);
+    await wording(t, await rejectionOf(one.ask("server2", echo, large, soon())));
     assert.equal(parts, 2);
   }));
 
@@ -92,13 +96,13 @@ Deno.test("channel: a request that did not arrive is resent, and executed once",
   });
 });
 
-Deno.test("channel: a replayed response to another request is rejected", () =>
+Deno.test("channel: a replayed response to another request is rejected", (t) =>
   overRelay([echoing], async (one, relay) => {
     assert.equal(await one.ask("server2", echo, "yes", soon()), "yes");
     const [hello, question] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
     for (const [step, recorded] of Object.entries({ hello, question })) {
       relay.alter = (part, way, connection) => way === "back" && relay.stepOf(connection) === step ? recorded : part;
-      await assert.rejects(one.ask("server2", echo, "no?", soon()), /not encrypted with this cluster's key/);
+      await wording(t, await rejectionOf(one.ask("server2", echo, "no?", soon())));
     }
   }));
 
@@ -161,6 +165,6 @@ Deno.test("channel: garbage gets no response, an unauthenticated request gets on
 Deno.test("channel: a connection from an address that is not a server's is not read, and is reported", () =>
   pair([echoing], async (_one, _two, to, refused) => {
     assert.equal(await sendRaw(to, new TextEncoder().encode("GET / HTTP/1.1\r\n\r\n")), "");
-    await eventually("it is said", () => refused.length > 0);
+    await eventually("it is reported", () => refused.length > 0);
     assert.deepEqual(refused[0], { kind: "traffic-refused", what: "connection", why: { kind: "no-peer-address" } });
   }, { two: { peers: new Map([["server1", [{ ...at(1), host: "192.0.2.1" }]]]) } }));

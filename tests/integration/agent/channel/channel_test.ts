@@ -6,7 +6,10 @@ import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts, heartbeatOf } from "../../../unit/agent/helpers.ts";
 import { at, echo, echoing, KEY, open, overRelay, pair, Relay, soon } from "./helpers.ts";
+import { rejectionOf } from "../../messages.ts";
+import { wordingOf } from "../../../wording.ts";
 
+const wording = wordingOf(import.meta);
 const OTHER_KEY = new TextEncoder().encode("z".repeat(64));
 
 Deno.test("channel: RPCs of up to a megabyte work, and are unreadable on the wire", () =>
@@ -20,7 +23,7 @@ Deno.test("channel: RPCs of up to a megabyte work, and are unreadable on the wir
     for (const word of ["secret", "echo", "server1", "server2", "xxxxxxxx"]) assert.ok(!wire.includes(word), word);
   }));
 
-Deno.test("channel: a handler knows its caller; its errors, unknown request types and schema mismatches are reported", () =>
+Deno.test("channel: a handler knows its caller; its errors, unknown request types and schema mismatches are reported", (t) =>
   pair([
     handler(echo, (text, { server }) => {
       if (text === "") throw new Error("there is nothing to say");
@@ -30,37 +33,25 @@ Deno.test("channel: a handler knows its caller; its errors, unknown request type
     assert.equal(await one.ask("server2", echo, "hello", soon()), "hello, server1");
     await assert.rejects(one.ask("server2", echo, "", soon()), { message: "there is nothing to say" });
     const unknown: Question<null, null> = { name: "dance", asked: done, answered: done };
-    await assert.rejects(
-      one.ask("server2", unknown, null, soon()),
-      /the Baton version on server2 does not support requests of type "dance"/,
-    );
+    await wording(t, await rejectionOf(one.ask("server2", unknown, null, soon())));
     const asked = { ...echo, asked: z.number() } as unknown as Question<number, string>;
-    await assert.rejects(
-      one.ask("server2", asked, 1, soon()),
-      /the servers run different versions of Baton, so the request \(type "echo"\) can't be parsed/,
-    );
+    await wording(t, await rejectionOf(one.ask("server2", asked, 1, soon())));
     const answered = { ...echo, answered: z.number() } as unknown as Question<string, number>;
-    await assert.rejects(
-      one.ask("server2", answered, "x", soon()),
-      /the servers run different versions of Baton, so the response \(request type "echo"\) can't be parsed/,
-    );
-    await assert.rejects(
-      one.ask("server3", echo, "x", soon()),
-      /server3 is not one of the other servers in server1's cluster\.yaml/,
-    );
+    await wording(t, await rejectionOf(one.ask("server2", answered, "x", soon())));
+    await wording(t, await rejectionOf(one.ask("server3", echo, "x", soon())));
   }));
 
-Deno.test("channel: a wrong key is reported at both ends, and no handler runs", () =>
+Deno.test("channel: a wrong key is reported at both ends, and no handler runs", (t) =>
   pair([handler(echo, () => assert.fail("it was asked"))], async (one, _two, _at, refused) => {
-    await assert.rejects(one.ask("server2", echo, "x", soon()), /server2 rejects the cluster key of server1/);
+    await wording(t, await rejectionOf(one.ask("server2", echo, "x", soon())));
     assert.deepEqual(refused, [{ kind: "traffic-refused", what: "question", why: { kind: "no-key" } }]);
   }, { one: { keys: new KeyRing([OTHER_KEY]) } }));
 
-Deno.test("channel: a request from another cluster, or from a server that is not configured, is refused", async () => {
+Deno.test("channel: a request from another cluster, or from a server that is not configured, is refused", async (t) => {
   const refuse = [handler(echo, () => assert.fail("it was asked"))];
   await pair(
     refuse,
-    (one) => assert.rejects(one.ask("server2", echo, "x", soon()), /server2 rejects the cluster key of server1/),
+    async (one) => await wording(t, await rejectionOf(one.ask("server2", echo, "x", soon()))),
     {
       one: { cluster: "d" },
     },
@@ -141,9 +132,7 @@ Deno.test("channel: a request to an unreachable server ends with its signal, and
   try {
     await assert.rejects(
       one.ask("server2", echo, "x", AbortSignal.timeout(700)),
-      new RegExp(
-        `server2 can't be reached over TCP at 127\\.0\\.0\\.1, port ${dead.port}: no process is listening on that port`,
-      ),
+      new RegExp(`server2 .*127\\.0\\.0\\.1, port ${dead.port}: .*listening`),
     );
     const caller = new AbortController();
     const asked = one.ask("server2", echo, "x", caller.signal);
