@@ -392,7 +392,7 @@ export async function silence(url: string, thrown: unknown, { waitedMs, changes 
   }
   return `${url} accepts connections but did not respond within ${duration(waitedMs)}` +
     `${changes ? ", so it is not known whether the request was carried out" : ""}. If the agent process is ` +
-    "suspended (state T in \`ps\`), resume it with \`kill -CONT PID\`; if it hangs, restart it. Its groups stop " +
+    "stopped (state T in \`ps\`), resume it with \`kill -CONT PID\`; if it hangs, restart it. Its groups stop " +
     "when their leases expire, and another server may take them over";
 }
 

@@ -218,7 +218,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "check that it can reach their targets too. Also find out whether the machine stalled.",
   },
   "paused": {
-    meaning: "This server has lost quorum and its lease has expired, so Baton has suspended the group's processes " +
+    meaning: "This server has lost quorum and its lease has expired, so Baton has paused the group's processes " +
       "and removed its IP addresses. The group resumes if quorum returns within `maxPause` and no other server has " +
       "taken it over.",
     todo: "Restore this server's connection to the other servers, or to the witness (a vote stored in S3, " +
@@ -227,7 +227,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "resumed": { meaning: "The paused group is running again, with the same processes and connections." },
   "pause-ended": {
     meaning: "The group was paused when this server lost quorum, and can't resume. Baton kills its processes while " +
-      "they are still suspended, and then stops its resources.",
+      "they are still paused, and then stops its resources.",
     todo: "`baton status` shows which server starts the group next. If quorum returned too late, consider increasing " +
       "`maxPause`.",
   },
@@ -256,8 +256,8 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
       "prevents split brain.",
   },
   "suspended": {
-    meaning: "This machine was suspended or stalled for longer than the timing settings tolerate.",
-    todo: "Look for a live migration, a snapshot, a system suspend, or an overloaded host.",
+    meaning: "This machine slept or stalled for longer than the timing settings tolerate.",
+    todo: "Look for a live migration, a snapshot, hibernation, or an overloaded host.",
   },
   "plugin": {
     meaning: "The agent has killed the process of a misbehaving drop-in plugin, or has detected a new " +

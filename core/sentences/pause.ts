@@ -10,12 +10,12 @@ import { quoted, type Wording } from "./words.ts";
 /** The clauses for these reasons; see `why.ts`. */
 export const PAUSE_CLAUSES: Wording<PauseWhys> = {
   "resumed": ({ forMs }) =>
-    `Baton suspended the group's processes when quorum was lost, and resumed them after ${measured(forMs)}`,
+    `Baton paused the group's processes when quorum was lost, and resumed them after ${measured(forMs)}`,
   "pause-expired": ({ limitMs }) => `quorum did not return within ${measured(limitMs)} (\`maxPause\`)`,
   "pause-unconfirmed": ({ withinMs }) =>
     `quorum returned, but the cluster did not approve resuming the group within ${measured(withinMs)}`,
   "pause-failed": ({ failure }) =>
-    `quorum was lost, and suspending the group's processes until quorum returns did not work ${quoted(failure)}`,
+    `quorum was lost, and pausing the group's processes until quorum returns did not work ${quoted(failure)}`,
   "resume-failed": ({ failure }) =>
     `the group was paused during a loss of quorum, and then failed to resume ${quoted(failure)}`,
   "claimed-elsewhere": ({ epoch }) => `another server has begun to take over the group (epoch ${epoch})`,
@@ -38,7 +38,7 @@ export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappe
       `Baton is killing the processes of ${group}` +
       (why.kind === "pause-failed" || why.kind === "resume-failed"
         ? ""
-        : ", which it had suspended when quorum was lost") +
+        : ", which it had paused when quorum was lost") +
       `. Reason: ${clause(why)}.`,
     "cleanup-failed": ({ why, inMs }) => `${clause(why)}. Baton tries again in ${measured(inMs)}.`,
   };

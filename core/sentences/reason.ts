@@ -164,7 +164,7 @@ const SENTENCES: Wording<Happenings> = {
     `Heartbeats can't be exchanged with ${peer}, although it appears to be running. ${quoted(unclear)}`,
   "peer-impossible": ({ peer, me }) =>
     `Rejected a heartbeat from ${peer}: it acknowledges a heartbeat that ${me} has not sent yet.`,
-  "suspended": ({ forMs }) => `The machine was suspended for ${measured(forMs)}.`,
+  "suspended": ({ forMs }) => `The machine slept for ${measured(forMs)}.`,
 
   // Votes.
   "votes-same": ({ peer }) => `${peer} and the local server are configured with the same quorum members again.`,

@@ -75,7 +75,7 @@ const CLAUSES: Wording<Whys> = {
   ...FAILED_STOP_CLAUSES,
   "switch-fired": () => "the agent appeared to hang, so Baton's failsafe (a helper process) forced the group to stop",
   "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
-  "suspended": ({ forMs }) => `the machine was suspended for ${measured(forMs)}`,
+  "suspended": ({ forMs }) => `the machine slept for ${measured(forMs)}`,
   "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
 
   // Reasons related to a freeze.

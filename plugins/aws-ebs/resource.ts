@@ -106,7 +106,7 @@ const awsEbs: ResourcePlugin<AwsEbsOptions> = {
     );
     if (multiAttach) {
       return `${volume} has Multi-Attach enabled, so another server could be writing to the volume when the ` +
-        "suspended processes resume";
+        "paused processes resume";
     }
     const state = attachments.find(({ instanceId }) => instanceId === instance)?.state ?? "detached";
     return state === "attached"

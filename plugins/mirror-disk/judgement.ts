@@ -62,7 +62,7 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   if (isCopying(state)) {
     const whose = disk === "UpToDate" ? "the other server's replica" : "this server's replica";
     return peer.paused
-      ? ["suspended", `the resynchronization of ${whose} is suspended; ${missing}`]
+      ? ["suspended", `the resynchronization of ${whose} is paused; ${missing}`]
       : ["recovering", `${whose} is being resynchronized; ${missing}`];
   }
   if (disk === "Inconsistent") {

@@ -90,17 +90,17 @@ export const MIRROR_TASKS: Readonly<
     },
   },
   pause: {
-    will: () => "Baton will suspend resynchronizing the mirror. New writes will still go to both servers.",
+    will: () => "Baton will pause resynchronizing the mirror. New writes will still go to both servers.",
     async run(context) {
       const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
-      return isCopying(state) ? "the resynchronization is suspended" : "future resynchronizations are suspended";
+      return isCopying(state) ? "the resynchronization is paused" : "future resynchronizations are paused";
     },
   },
   resume: {
     will: () => "Baton will resume resynchronizing the mirror, from the current replica to the outdated one.",
     async run(context) {
       await reach(context, ["resume-sync"], ({ peer }) => !peer.paused);
-      return "resynchronization is no longer suspended";
+      return "resynchronization is no longer paused";
     },
   },
   resize: {

@@ -45,7 +45,7 @@ mirror-disk resource or its group; you can omit it if there is only one.
                      on both servers; the second run completes the mirror
   recover            reattach a failed disk and reconnect the replicas
   verify             compare the replicas block by block
-  pause, resume      suspend or resume resynchronization
+  pause, resume      pause or resume resynchronization
   resize             grow the mirror after you have enlarged the partitions
 
 Every task except status describes what it will do, and requires --yes to run.

@@ -65,7 +65,7 @@ export class ProgramFence implements ServiceFence {
 
   freeze(): void {
     const obstacle = this.#wasKilled ? "it is not running" : this.unpausable;
-    if (obstacle !== undefined) throw new Error(`Baton can't reliably suspend the resource, because ${obstacle}`);
+    if (obstacle !== undefined) throw new Error(`Baton can't reliably pause the resource, because ${obstacle}`);
     this.#frozen = [cgroupOf(this.mark)!];
     freezer.freeze(this.#frozen[0]!);
     this.#frozen.push(...loginsOf(this.mark));

@@ -180,7 +180,7 @@ export class UnitFence implements ServiceFence {
   freeze(): void {
     if (this.#fenced === "paused") return;
     const obstacle = this.#fenced || this.#state === "stopped" ? "it is not running" : this.#currentObstacle();
-    if (obstacle !== undefined) throw new Error(`Baton can't reliably suspend the service, because ${obstacle}`);
+    if (obstacle !== undefined) throw new Error(`Baton can't reliably pause the service, because ${obstacle}`);
     this.#fenced = "paused";
     this.#targets.forEach(setBar);
     for (const { cgroup } of this.#all) freezer.freeze(cgroup);

@@ -22,7 +22,7 @@ export function outageWords(cause: Outage, group: string): Told {
       const inTime = leftMs === null ? "in time" : `within ${measured(leftMs)}`;
       return {
         what: `${group} is paused on ${server}`,
-        why: `${server} lost quorum, so Baton suspended the group's processes. They resume if ${server} regains ` +
+        why: `${server} lost quorum, so Baton paused the group's processes. They resume if ${server} regains ` +
           `quorum ${inTime}, unless another server has taken over the group.${votes ? ` ${votesText(votes)}` : ""}`,
         todo: votes ? votesTodo(votes) : [`wait a moment; if this persists, run on ${server}: baton status`],
       };

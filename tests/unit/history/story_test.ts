@@ -308,7 +308,7 @@ Deno.test("outage report: a machine that slept served no clients meanwhile", () 
     for (const reference of ["server1", "server2"]) {
       const story = storyOf(cluster, reference);
       assert.deepEqual([story.from?.server, story.to?.server], ["server1", "server2"], reference);
-      assert.deepEqual(beginningText(story), ["The machine of server1 was suspended for 20 s."]);
+      assert.deepEqual(beginningText(story), ["The machine of server1 slept for 20 s."]);
       // The last second before the sleep is not part of any lease that a server must wait for.
       assert.ok(Math.abs(story.outageMs! - 2_900) < 200, `${story.outageMs} ms by the clock of ${reference}`);
     }

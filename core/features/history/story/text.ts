@@ -85,7 +85,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
       if (because.length === 0) return [`${server} stopped ${group}.`];
       return because.map((reason) =>
         reason.kind === "suspended"
-          ? `The machine of ${server} was suspended for ${measured(reason.forMs)}.`
+          ? `The machine of ${server} slept for ${measured(reason.forMs)}.`
           : reason.kind === "repaired"
           ? `Clients could not reach ${group}, because the resource "${reason.resource}" was not working. ` +
             quoted(reason.failure)

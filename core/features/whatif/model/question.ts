@@ -117,7 +117,7 @@ export function wordsOf(fault: Fault): string {
     case "pause":
       return `${fault.server} stalls for ${duration(fault.forMs)}`;
     case "suspend":
-      return `${fault.server} is suspended for ${duration(fault.forMs)}`;
+      return `${fault.server} sleeps for ${duration(fault.forMs)}`;
     case "hang":
       return `the agent on ${fault.server} hangs for ${duration(fault.forMs)}`;
     case "tie-breaker":

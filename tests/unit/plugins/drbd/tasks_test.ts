@@ -66,8 +66,8 @@ Deno.test("drbd: a task is done when the state shows it, whatever the command re
   const tasks = [
     ["resize", "resize", {}, { sizeKiB: 200_000 }, /is now 200000 KiB/],
     ["verify", "verify", {}, { replication: "VerifyS" }, /verification is running/],
-    ["pause", "pause-sync", {}, { replication: "PausedSyncS" }, /the resynchronization is suspended/],
-    ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /no longer suspended/],
+    ["pause", "pause-sync", {}, { replication: "PausedSyncS" }, /the resynchronization is paused/],
+    ["resume", "resume-sync", { replication: "PausedSyncS" }, { replication: "SyncSource" }, /no longer paused/],
   ] as const;
   await Promise.all(tasks.map(async ([task, command, before, after, said]) => {
     const server = new Played();
