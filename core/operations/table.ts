@@ -286,7 +286,10 @@ groups until \`baton undrain\`, even after a restart. It still votes.
 
 A group that no other server can take over keeps running where it is. It moves
 as soon as a standby becomes eligible, even after this command has exited.
-Without --wait, the command exits as soon as no more groups can move.`,
+
+The command exits when the server runs no groups. Without --wait, it gives up at
+once if no other server can take over any of the remaining groups. It waits for
+any other obstacle, such as a frozen group, until its time is up.`,
       waitsFor: "drain",
       exit: "0 the server runs no groups; 1 refused, or a group remains on the\n" +
         "server (the reason is printed); 2 usage error.",

@@ -71,7 +71,7 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
   const subject = `watchdog ${name}`;
   const device = os.watchdog(name);
   const remedy = required
-    ? "or remove `watchdog.required` from cluster.yaml, so that the agent starts without the watchdog"
+    ? "or set `watchdog.required` to false in cluster.yaml, so that the agent starts without the watchdog"
     : "until then the agent runs without a watchdog";
   const missing = (message: string, remedy: string) =>
     (required ? broken : doubtful)(subject, FAULT_CODES.watchdog, message, remedy);
