@@ -22,6 +22,9 @@ export const URL_HELP = `  --url URL          the agent's API address, if it dif
 /** The help text of `--json`. */
 export const JSON_HELP = "  --json             print the result as JSON";
 
+/** The description of `--verbose` for commands that print their progress. */
+export const VERBOSE_PROGRESS = "explain each wait in full";
+
 /** Returns whether `argv` asks for JSON, also if something else is wrong with it. */
 export function asksJson(argv: readonly string[]): boolean {
   const end = argv.indexOf("--");

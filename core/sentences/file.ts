@@ -95,6 +95,24 @@ const waits = (me: string): Wording<FileWaits> => ({
     }`,
 });
 
+/** Returns the progress line for a wait of `me` that ends by itself; undefined if the wait needs its full text. */
+export function briefFileWait(wait: FileWait, me: string): string | undefined {
+  switch (wait.kind) {
+    case "comes-before":
+      return wait.is === "behind" ? `Waiting for ${wait.server} to switch first.` : undefined;
+    case "settles":
+      return `Waiting for ${wait.group} to come online.`;
+    case "moves":
+      return `Moving ${list(wait.groups.map(({ group, to }) => `${group} to ${to}`))}.`;
+    case "stops":
+      return `Stopping ${list(wait.groups)} on ${me}.`;
+    case "restarts":
+      return `Restarting the agent on ${me}.`;
+    default:
+      return undefined;
+  }
+}
+
 /** Describes which start failed with a new configuration, and why. */
 export function failedChangeText({ group, server, name, message }: FailedChange): string {
   return `${group} failed to start on ${server} with the new configuration (${name}: ${message})`;

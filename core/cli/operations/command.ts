@@ -13,7 +13,7 @@ import type { ToldView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
-import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, type RunFlag, URL_HELP } from "../options.ts";
+import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, type RunFlag, URL_HELP, VERBOSE_PROGRESS } from "../options.ts";
 import { withLastWords } from "../last_words.ts";
 import { printDone, type Result } from "../result.ts";
 import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";
@@ -70,6 +70,7 @@ function optionsOf(fields: Fields, words: CommandWords): Option[] {
       "--wait SECONDS",
       "how long to wait for the result; 0: don't wait. Default:\nwhile groups stop and start, and 60 s more",
     ],
+    waits(words) && ["--verbose", VERBOSE_PROGRESS],
   ];
   return options.filter((option) => !!option);
 }

@@ -71,8 +71,9 @@ export async function awaitGoals(
   const results = [...refused];
   const end = (about: string, state: Result["state"], text: string) =>
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
-  // `told` is the progress text that was last printed, and `looks` counts the consecutive polls that showed a failure.
-  let left = goals.map((goal) => ({ goal, text: "the operation was requested", told: "", looks: 0 }));
+  // `line` is the current progress line, `told` the last one printed, and `looks` counts the consecutive polls that
+  // showed a failure.
+  let left = goals.map((goal) => ({ goal, text: "the operation was requested", line: "", told: "", looks: 0 }));
   const isPatient = options.string !== undefined && options.string("wait") === undefined;
   for (let limitMs = waitMs; left.length > 0 && passedMs() < limitMs;) {
     const askedMs = passedMs();
@@ -85,6 +86,7 @@ export async function awaitGoals(
       const fate = one.goal.fate(view, Date.now());
       one.looks = fate.is === "over" ? one.looks + 1 : 0;
       one.text = fate.text;
+      one.line = fate.is === "in progress" && !options.boolean("verbose") ? fate.brief ?? fate.text : fate.text;
       if (isPatient && fate.is === "in progress" && fate.isAdvancing) extraMs = pauseMs + passedMs() - askedMs;
       if (fate.is === "done") {
         end(about, "done", fate.text);
@@ -117,11 +119,11 @@ export async function awaitGoals(
 }
 
 /** Prints the state of an operation, unless only the durations in its text have changed. */
-function showProgress(one: { goal: Goal; text: string; told: string }, passedMs: number): void {
-  const kind = one.text.replace(/[\d.]+ (?:ms|s|min|h|days)\b/g, "");
+function showProgress(one: { goal: Goal; line: string; told: string }, passedMs: number): void {
+  const kind = one.line.replace(/[\d.]+ (?:ms|s|min|h|days)\b/g, "");
   if (kind === one.told) return;
   one.told = kind;
-  printMessage(`${measured(passedMs).padStart(7)}  ${one.goal.about}: ${one.text}`);
+  printMessage(`${measured(passedMs).padStart(7)}  ${one.goal.about}: ${one.line}`);
 }
 
 const GOALS = { start: "online", stop: "offline", move: "online on", freeze: "frozen", thaw: "thawed" } as const;

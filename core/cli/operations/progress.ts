@@ -5,10 +5,11 @@
  * @module
  */
 import { mayBeActive } from "../../cluster/groups/status.ts";
+import type { Why } from "../../cluster/reasons/why.ts";
 import { whereIs } from "../../explain/where.ts";
 import { resetAfter } from "../../sentences/problems/away.ts";
 import { clause } from "../../sentences/why.ts";
-import type { ToldGroup, ToldView } from "../../sentences/view.ts";
+import type { ToldDrain, ToldGroup, ToldView, Worded } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 
 /** The requested operation. */
@@ -21,8 +22,11 @@ export type Progress =
   | { is: "done"; text: string }
   /** `final` is false if the failure may be temporary. */
   | { is: "over"; text: string; final: boolean }
-  /** `isAdvancing`: a start or stop is under way, which has a timeout of its own. */
-  | { is: "in progress"; text: string; isAdvancing?: true };
+  /**
+   * `brief` replaces `text` in a progress line without `--verbose`. `isAdvancing`: a start or stop is under way, which
+   * has a timeout of its own.
+   */
+  | { is: "in progress"; text: string; brief?: string; isAdvancing?: true };
 
 /** The reasons for a server not being ready that don't go away by themselves. */
 const LASTING: readonly string[] = ["drained", "left", "removed", "stuck", "excluded"];
@@ -48,7 +52,51 @@ export function progressOf({ groups }: ToldView, name: string, wish: GroupReques
   const held = wish.op === "stop" || group.carrier !== null ? undefined : heldBy(group, groups);
   if (held !== undefined) return { is: "over", text: held, final: false };
   const place = group.carrier === null ? whereIs(group, nowMs) : `${status} on ${group.carrier}`;
-  return { is: "in progress", text: `${place}; ${(group.waiting ?? group.why).text}`, ...advanceOf([group]) };
+  const text = `${place}; ${(group.waiting ?? group.why).text}`;
+  return { is: "in progress", text, brief: briefState(group, status) ?? text, ...advanceOf([group]) };
+}
+
+/** The short forms of a group's status on its active server. A failure has none, because it needs its reason. */
+const BRIEF_STATUS: Readonly<Record<string, string>> = {
+  "online-pending": "starting",
+  "offline-pending": "stopping",
+  "online": "still online",
+};
+
+/** Returns the short form of a group's state, such as `starting on b`; undefined if only the full text will do. */
+function briefState(group: ToldGroup, status: string): string | undefined {
+  const { carrier, known, intent, paused, waiting, why } = group;
+  const wait = waiting === null ? undefined : briefWait(waiting);
+  if (carrier === null) {
+    if (!intent.run || "failure" in why) return undefined;
+    return wait ?? (known ? "waiting for a server to take over" : undefined);
+  }
+  const state = paused ? "paused" : BRIEF_STATUS[status];
+  return state && `${state} on ${carrier}${wait === undefined ? "" : `; ${wait}`}`;
+}
+
+/** Returns what a group is waiting for; undefined if that only repeats where the group is. */
+function briefWait(waiting: Worded<Why>): string | undefined {
+  switch (waiting.kind) {
+    case "carried":
+    case "not-its-server":
+    case "asked-for":
+    case "first":
+    case "had-it-last":
+      return undefined;
+    case "awaits-monitors":
+      return `waiting for ${list(waiting.monitors)} to pass`;
+    case "starts-after":
+      return `waiting for ${waiting.group} to come online`;
+    case "stops-after":
+      return `waiting for ${list(waiting.groups)} to stop`;
+    case "may-be-active":
+      return `waiting until ${waiting.holder} is considered down`;
+    case "too-few-agree":
+      return `waiting for votes (${waiting.votes.length} of ${waiting.total}, ${waiting.needed} needed)`;
+    default:
+      return waiting.text;
+  }
 }
 
 /**
@@ -151,9 +199,10 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
   });
   if (left.length > 0) {
     const text = left.every(({ why }) => why === null) ? movingText(left.map(({ group }) => group)) : lines.join("\n");
+    const brief = left.some(({ group }) => isFrozen(group)) ? undefined : briefDrain(left);
     return !patient && left.every(({ why }) => why?.kind === "no-other-able")
       ? { is: "over", text: `${text}\nThe drain continues as soon as another server can take over`, final: false }
-      : { is: "in progress", text, ...advanceOf(groups) };
+      : { is: "in progress", text, brief: brief ?? text, ...advanceOf(groups) };
   }
   // An unreachable server may keep running a group with the witness's vote, or until its lease expires.
   const held = groups.filter(({ carrier, known, intent, voteRecord: { holder, released }, servers }) =>
@@ -174,6 +223,17 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
   const down = groups.filter(({ carrier, intent }) => carrier === null && intent.run);
   const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");
   return { is: "done", text: `${nowhere}${name} is drained: it runs no groups` };
+}
+
+/** Returns the short form of a drain's state; undefined if a group is held up by more than the order of the moves. */
+function briefDrain(left: ToldDrain["left"]): string | undefined {
+  if (left.some(({ why }) => why !== null && why.kind !== "drains-after")) return undefined;
+  const moving = left.filter(({ why }) => why === null).map(({ group }) => group);
+  const queued = left.filter(({ why }) => why !== null).map(({ group }) => group);
+  return [
+    ...moving.length > 0 ? [`moving ${list(moving)}`] : [],
+    ...queued.length > 0 ? [`${list(queued)} will move next`] : [],
+  ].join("; ");
 }
 
 function movingText(groups: readonly string[]): string {

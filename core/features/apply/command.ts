@@ -27,7 +27,8 @@ import {
 /** `baton apply`. */
 export const apply: Command = {
   help: `baton apply NEW [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
-            [--gone SERVER,...] [--force] [--dry-run] [--wait SECONDS] [--json]
+            [--gone SERVER,...] [--force] [--dry-run] [--wait SECONDS]
+            [--verbose] [--json]
 
 Validates the configuration file NEW, shows how it differs from the committed
 configuration and what must restart, and sends it to every server together with

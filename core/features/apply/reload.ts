@@ -36,7 +36,8 @@ const CONTENTION_MS = { inAll: 90_000, pause: 1_000 };
 /** `baton reload`. */
 export const reload: Command = {
   help: `baton reload [-c FILE [--url URL]] [--without SERVER,...] [--allow-restart]
-             [--gone SERVER,...] [--force] [--dry-run] [--wait SECONDS] [--json]
+             [--gone SERVER,...] [--force] [--dry-run] [--wait SECONDS]
+             [--verbose] [--json]
 
 Applies this server's edited cluster.yaml and its drop-in plugins to all
 servers, like baton apply. If the cluster already uses them, nothing changes,

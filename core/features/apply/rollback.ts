@@ -31,7 +31,7 @@ import { find } from "./startup.ts";
 export const rollback: Command = {
   help: `baton rollback [GENERATION] [-c FILE [--url URL]] [--without SERVER,...]
                [--allow-restart] [--gone SERVER,...] [--force] [--dry-run]
-               [--wait SECONDS] [--json]
+               [--wait SECONDS] [--verbose] [--json]
 baton rollback --list [-c FILE] [--json]
 
 Applies an earlier configuration and its drop-in plugins to all servers, like

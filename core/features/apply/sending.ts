@@ -9,7 +9,7 @@ import { FAULT_CODES } from "../../base/fault.ts";
 import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { printMessage, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig, warningLines } from "../../cli/config_file.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, URL_HELP } from "../../cli/options.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, URL_HELP, VERBOSE_PROGRESS } from "../../cli/options.ts";
 import { printStep, type Result } from "../../cli/result.ts";
 import type { FileRefusal } from "../../cluster/reasons/file.ts";
 import { testsChanges } from "../../compat/committed_configuration.ts";
@@ -24,7 +24,7 @@ import { answering, taken } from "./taken.ts";
 
 export const OPTIONS = {
   string: ["config", "without", "gone", "wait", "url"],
-  boolean: ["allow-restart", "force", "dry-run"],
+  boolean: ["allow-restart", "force", "dry-run", "verbose"],
 } as const;
 
 export const OPTIONS_HELP = `${CONFIG_HELP}
@@ -36,6 +36,7 @@ export const OPTIONS_HELP = `${CONFIG_HELP}
   --dry-run          only show what would be done, or why it would be refused
   --wait SECONDS     how long to wait until all servers use the configuration
                      and all groups are online; 0: do not wait; default 300
+  --verbose          ${VERBOSE_PROGRESS}
 ${URL_HELP}
 ${JSON_HELP}
 
@@ -190,7 +191,8 @@ export async function follow(
   const clients = [client, AgentClient.of(after.config, options)];
   const say = (text: string) => applied.changed === false ? undefined : printStep(options, text);
   const { setAsidePath } = new ConfigStore(after.config.path, after.config.stateDir);
-  return await taken(clients, applied, { before: status, waitMs, say, setAsidePath });
+  const verbose = options.boolean("verbose");
+  return await taken(clients, applied, { before: status, waitMs, say, verbose, setAsidePath });
 }
 
 /** Prints the warnings that only the agents have found. */

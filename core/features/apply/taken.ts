@@ -10,7 +10,7 @@ import type { AgentClient, Status } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Result } from "../../cli/result.ts";
 import type { FailedChange, Rollback } from "../../cluster/reasons/file.ts";
-import { failedChangeText } from "../../sentences/file.ts";
+import { briefFileWait, failedChangeText } from "../../sentences/file.ts";
 import type { ApplyOutcome } from "./coordinator.ts";
 
 const POLL_MS = 200;
@@ -44,6 +44,8 @@ export interface Following {
   waitMs: number;
   /** Prints a line of progress: a completed step, or a long wait. */
   say(text: string): void;
+  /** True to explain each wait in full. */
+  verbose: boolean;
   /** The path to which a rollback moves the failed configuration. */
   setAsidePath: string;
 }
@@ -59,7 +61,7 @@ export async function taken(
     ApplyOutcome,
     "digest" | "generation" | "order" | "cannotStart"
   >,
-  { waitMs, say, setAsidePath, ...following }: Following,
+  { waitMs, say, verbose, setAsidePath, ...following }: Following,
 ): Promise<Result[]> {
   const before = activeServersIn(following.before);
   const told = new Set(failedStartsIn(following.before).map(failedChangeText));
@@ -74,6 +76,7 @@ export async function taken(
   };
   const failure = (message: string): WorkError => new WorkError(message, FAULT_CODES.refused, { results });
   let last = "";
+  let brief: string | undefined;
   let said = { wait: "", atMs: startedMs };
   let down: string[] = [];
   while (performance.now() - startedMs < waitMs) {
@@ -111,6 +114,7 @@ export async function taken(
       if (lost) throw failure(`${failedChangeText(lost)}. Fix the cause, or run \`baton rollback\``);
       last = seen.file.waits ? ` ${seen.server} is waiting: ${seen.file.waits.text}.` : "";
       const retimes = seen.view.files?.retimes ?? [];
+      brief = verbose || !waits || retimes.length > 0 ? undefined : briefFileWait(waits, seen.server);
       if (retimes.length > 0) last = ` Waiting for ${retimes.join(", ")} to switch to the new timing settings.`;
       else if (order.every((server) => done.has(server))) {
         const now = activeServersIn(seen);
@@ -130,7 +134,7 @@ export async function taken(
         }
       }
     }
-    const wait = last.trim() || (down.length > 0 ? `Waiting for ${down.join(", ")} to come online.` : "");
+    const wait = brief ?? (last.trim() || (down.length > 0 ? `Waiting for ${down.join(", ")} to come online.` : ""));
     if (wait !== "" && wait !== said.wait && performance.now() - said.atMs > SAY_MS) {
       said = { wait, atMs: performance.now() };
       say(wait);

@@ -14,7 +14,7 @@ import { AgentClient, type Status } from "../../cli/agent_client.ts";
 import { type Command, UsageError, WorkError } from "../../cli/command.ts";
 import { configPath, openConfig } from "../../cli/config_file.ts";
 import { awaitGoals, type Goal, groupGoal, waitOf } from "../../cli/operations/goals.ts";
-import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP } from "../../cli/options.ts";
+import { CONFIG_HELP, JSON_HELP, type Options, readOptions, URL_HELP, VERBOSE_PROGRESS } from "../../cli/options.ts";
 import { restartInPlace } from "../../cli/operations/restart_in_place.ts";
 import { printDone } from "../../cli/result.ts";
 import { stateFindings } from "../preflight/stored_files.ts";
@@ -39,7 +39,8 @@ export interface RestartParts {
 
 /** `baton restart`. */
 export const restart: Command = {
-  help: `baton restart GROUP|RESOURCE [-c FILE [--url URL]] [--wait SECONDS] [--json]
+  help: `baton restart GROUP|RESOURCE [-c FILE [--url URL]] [--wait SECONDS] [--verbose]
+              [--json]
 baton restart [-c FILE] [--wait SECONDS] [--json]
 
 Restarts a group on its active server, or one resource together with those that
@@ -57,11 +58,12 @@ to start, the groups stay frozen and keep running.
 
 ${CONFIG_HELP}
   --wait SECONDS     how long to wait for each step; default 60
+  --verbose          ${VERBOSE_PROGRESS}
 ${URL_HELP}
 ${JSON_HELP}
 
 Exit status: 0 success, 1 failure, 2 usage error.`,
-  options: { string: ["config", "url", "wait"], args: ["GROUP|RESOURCE?"] },
+  options: { string: ["config", "url", "wait"], boolean: ["verbose"], args: ["GROUP|RESOURCE?"] },
 
   async run(argv) {
     const options = readOptions("restart", argv, restart.options);

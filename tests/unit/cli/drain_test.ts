@@ -23,7 +23,7 @@ function drained(before: (world: World) => void, force = false) {
 Deno.test("drain: it is in progress until no group is left, and then done", async (t) => {
   const { world, fate } = drained(() => {});
   const { text, ...progress } = fate();
-  assert.deepEqual(progress, { is: "in progress", isAdvancing: true });
+  assert.deepEqual(progress, { is: "in progress", brief: "moving failover1", isAdvancing: true });
   while (world.machine("server1").active("failover1")) world.run(1);
   assert.equal(fate().is, "in progress", "it is not online on the other server yet");
   world.run(3_000);

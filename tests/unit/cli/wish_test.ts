@@ -1,7 +1,8 @@
 /** Tests how a command such as `baton move` decides from the status whether its request has completed. */
 import assert from "node:assert/strict";
 import { localClock } from "../../../core/base/local_time.ts";
-import type { ToldGroup, ToldView } from "../../../core/sentences/view.ts";
+import type { Why } from "../../../core/cluster/reasons/why.ts";
+import { type ToldGroup, type ToldView, toldWhy } from "../../../core/sentences/view.ts";
 import { drainProgress, type GroupRequest, type Progress, progressOf } from "../../../core/cli/operations/progress.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -46,8 +47,8 @@ Deno.test("progress: a request is done when the group is in the requested state"
   const stopped = { version: 3, run: false, by: "alice" };
   assert.equal(fate(viewOf({ intent: stopped }), { op: "stop" }).is, "done");
   const lastKnown = { server: "server2", agoMs: 5_000 };
-  const { text, ...progress } = fate(viewOf({ intent: stopped, known: false, lastKnown }), { op: "stop" });
-  assert.deepEqual(progress, { is: "in progress" }, "a server in a minority does not know that the group is down");
+  const { text, is } = fate(viewOf({ intent: stopped, known: false, lastKnown }), { op: "stop" });
+  assert.equal(is, "in progress", "a server in a minority does not know that the group is down");
   await wording(t, text.replace(localClock(NOW - 5_000), "TIME"));
 });
 
@@ -84,11 +85,33 @@ Deno.test("progress: a dead target and a failed stop are reported, and a pending
   assert.deepEqual(fate(viewOf({ carrier: "server2", intent: toServer2 }, coming), { op: "move", to: "server2" }), {
     is: "in progress",
     text: "online-pending on server2; it is so",
+    brief: "starting on server2",
     isAdvancing: true,
   });
   const stopped = { version: 3, run: false, by: "alice" };
   const stuck = viewOf({ carrier: "server1", intent: stopped }, [{ status: "offline-failure" }]);
   assert.match(fate(stuck, { op: "stop" }).text, /not be stopped on server1.*baton explain web/);
+});
+
+Deno.test("progress: the short line names a wait only if the state does not imply it", async (t) => {
+  const briefOf = (waiting: Why | null, status?: Server["status"]): string | undefined => {
+    const group = { carrier: status ? "server1" : null, waiting: waiting && toldWhy(waiting), startAfter: [] };
+    const progress = fate(viewOf({ ...group, intent: toServer2 }, status && [{ status }]), {
+      op: "move",
+      to: "server2",
+    });
+    return progress.is === "in progress" ? progress.brief : assert.fail(progress.text);
+  };
+  await wording(t, [
+    briefOf({ kind: "carried", server: "server1", status: "offline-pending" }, "offline-pending")!,
+    briefOf({ kind: "stops-after", groups: ["db"] }, "online")!,
+    briefOf({ kind: "awaits-monitors", monitors: ["app-check"] }, "online-pending")!,
+    briefOf(null, "offline-failure")!,
+    briefOf(null)!,
+    briefOf({ kind: "starts-after", group: "db", on: null })!,
+    briefOf({ kind: "too-few-agree", votes: ["server2"], total: 3, needed: 2, third: [] })!,
+    briefOf({ kind: "starts-at-once", server: "server2", limit: 1 })!,
+  ]);
 });
 
 Deno.test("progress: a freeze is done when enough voters have stored it, and a thaw when the active server has ended it", () => {
