@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { exactly } from "../base/durations.ts";
+import { exactly, measured, noLess } from "../base/durations.ts";
 import { list } from "./words.ts";
 
 /** The evidence for the beginning of an outage. */
@@ -31,6 +31,27 @@ export interface Titled {
 export function storyTitle(story: Titled, certain = false): string {
   if (story.to === null) return downText(story, certain);
   return `${changeText(story, story.to.server)} ${outageText(story)}`.trimEnd();
+}
+
+/** Like {@linkcode storyTitle}, but gives an estimated outage as one figure or a range, without its assumptions. */
+export function briefTitle(story: Titled, certain = false): string {
+  const estimate = story.to && estimateText(story);
+  return estimate ? `${changeText(story, story.to!.server)} ${estimate}` : storyTitle(story, certain);
+}
+
+/** Bounds that differ by more than this share of the upper one are given as a range. */
+const RANGE_SHARE = 0.2;
+
+/** Returns the short form of an outage that is known only within bounds; undefined for any other. */
+function estimateText({ began, outageMs, from, without }: Titled): string | undefined {
+  if (without.length > 0 || from === null || began === null || outageMs === null || outageMs <= 0) return undefined;
+  const { how, laterMs, cutOffMs } = began;
+  if (laterMs === null || laterMs >= outageMs) return `Outage at most ${noLess(outageMs)}.`;
+  if (laterMs === 0 && cutOffMs === 0 && how !== "silent") return undefined;
+  const [leastMs, mostMs] = [outageMs - laterMs, outageMs + cutOffMs];
+  return mostMs - leastMs > RANGE_SHARE * mostMs
+    ? `Outage between ${measured(leastMs)} and ${measured(mostMs)}.`
+    : `Outage about ${measured((leastMs + mostMs) / 2)}.`;
 }
 
 function downText({ group, from, began, drill }: Titled, certain: boolean): string {

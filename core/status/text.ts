@@ -119,8 +119,8 @@ function lasted(since: string, nowMs: number): string {
 function latestChange({ latestChange, at }: StatusReport): string[] {
   // The table already shows since when a group is online. Without a preceding outage there is nothing to add.
   if (latestChange === null || latestChange.from === null) return [];
-  const { at: changed, what } = latestChange;
-  return ["", ...wrapped(`Latest change at ${sinceText(changed, Date.parse(at))}: ${what}`, "  ", "")];
+  const { at: changed, brief } = latestChange;
+  return ["", ...wrapped(`Latest change at ${sinceText(changed, Date.parse(at))}: ${brief}`, "  ", "")];
 }
 
 function slowStopLines({ name, slowStop }: GroupReport): string[] {

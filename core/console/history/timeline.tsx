@@ -85,11 +85,11 @@ export function Timeline(
         </div>
       </div>
       <ol class="steps">
-        {phases.map(({ fromMs, toMs, text }, index) => (
+        {phases.map(({ fromMs, toMs, text, brief = text }, index) => (
           <li key={index} class={chosen === index ? "chosen" : ""} {...marks(index)}>
             <span class="quiet">{index + 1}</span>
             <strong>{exactly(toMs - fromMs)}</strong>
-            <span>{text}</span>
+            <span>{brief}</span>
           </li>
         ))}
       </ol>

@@ -31,7 +31,7 @@ export function Why({ summary, query }: { summary: Summary; query: URLSearchPara
             <a href={whyLink(story.group, story.servedMs ?? beganMs + 1_000)}>{timeText(beganMs)}</a>
           </p>
         )}
-        <h2>{story.title}</h2>
+        <h2>{story.brief ?? story.title}</h2>
         {story.beginning.map((text) => <p key={text}>{text}</p>)}
         <Timeline story={story} />
         {story.drill?.result && <p>{story.drill.result.text}</p>}
@@ -47,10 +47,10 @@ export function Why({ summary, query }: { summary: Summary; query: URLSearchPara
       {earlier.length > 0 && (
         <Section title="Earlier changes">
           <ul class="card lines">
-            {earlier.map(({ group, ms, outageMs, title }) => (
+            {earlier.map(({ group, ms, outageMs, title, brief = title }) => (
               <li key={`${group} ${ms}`}>
                 <span class="quiet">{ms !== null && timeText(ms)}</span>
-                {ms === null ? title : <a href={whyLink(group, ms + Math.max(0, outageMs ?? 0))}>{title}</a>}
+                {ms === null ? brief : <a href={whyLink(group, ms + Math.max(0, outageMs ?? 0))}>{brief}</a>}
               </li>
             ))}
           </ul>

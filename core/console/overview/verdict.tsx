@@ -37,7 +37,7 @@ export function Verdict(
       {latestChange && (
         <p class="latest">
           <span class="quiet">{`Latest change, ${timeText(latestChange.at, at)}: `}</span>
-          <a href={whyLink(latestChange.group)}>{latestChange.what}</a>
+          <a href={whyLink(latestChange.group)}>{latestChange.brief}</a>
         </p>
       )}
     </section>

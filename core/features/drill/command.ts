@@ -32,7 +32,8 @@ const MIN_OUTAGE_MS = 1_000;
 /** `baton drill`. */
 export const drill: Command = {
   help: `baton drill GROUP --yes [--how move|agent|isolation|power] [--probe PROBE]
-            [--max-outage TIME] [--consent-power] [-c FILE [--url URL]] [--json]
+            [--max-outage TIME] [--consent-power] [--verbose]
+            [-c FILE [--url URL]] [--json]
 
 Rehearses a failover, which causes real downtime. The drill measures the outage,
 shows how long each phase took, and compares the result with a limit: Baton's
@@ -55,6 +56,7 @@ command only describes what would happen.
                      Required for power drills, for agent and isolation drills
                      with fencing, and for agent drills with a watchdog
   --yes              start the drill
+  --verbose          show the timeline in full, as baton why --verbose does
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
@@ -80,7 +82,7 @@ Exit status: 0 the outage was within the limit; 1 it was not, or the drill was
 refused; 2 usage error.`,
   options: {
     string: ["config", "url", "how", "probe", "max-outage"],
-    boolean: ["yes", "consent-power"],
+    boolean: ["yes", "consent-power", "verbose"],
     args: ["GROUP"],
   },
 
@@ -108,7 +110,7 @@ refused; 2 usage error.`,
     await keepResult(client, wish, rehearsed, verdict);
     const { told, ...rest } = rehearsed;
     const data = { group, how, promisedMs, ...verdict, ...rest, story: told?.story ?? null };
-    printResult(options, data, () => drillText(wish, rehearsed, styleFor(Deno.stdout.isTerminal())));
+    printResult(options, data, () => drillText(wish, rehearsed, styleFor(Deno.stdout.isTerminal()), options.boolean("verbose")));
     return verdict.passed ? 0 : 1;
   },
 };

@@ -97,7 +97,7 @@ export async function rehearse(
     const begunMs = performance.now();
     const what = `${group} to serve clients again (at most ${
       noLess(wish.promisedMs)
-    }, according to \`baton check --verbose\`)`;
+    })`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
     // An isolated server can send its records only after the isolation.

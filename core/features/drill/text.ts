@@ -49,8 +49,8 @@ export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
   return { outageMs, limitMs, passed: outageMs !== null && outageMs <= limitMs };
 }
 
-/** Formats the report of a drill. */
-export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): string {
+/** Formats the report of a drill. `verbose` selects the full text of its timeline. */
+export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, verbose = false): string {
   const { group, how, promisedMs, maxOutageMs } = wish;
   const { probe, told, missing, movedBack, shortened, carrier } = rehearsed;
   const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
@@ -91,7 +91,7 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style): 
   const verdict = `${passed ? style.good("passed") : style.bad("failed")}: ${limit} an outage of at most ` +
     `${noLess(limitMs)}. ${found}.`;
   return [
-    ...(story ? [renderTold(told!, missing, group, style), ""] : []),
+    ...(story ? [renderTold(told!, missing, group, style, null, verbose), ""] : []),
     ...[...paragraphs, verdict].flatMap((text) => wrapped(text, "")),
   ].join("\n");
 }

@@ -8,7 +8,7 @@ import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "../../cli/options
 
 /** `baton why`. */
 export const why: Command = {
-  help: `baton why [GROUP] [--last | --at TIME] [-c FILE [--url URL]] [--json]
+  help: `baton why [GROUP] [--last | --at TIME] [--verbose] [-c FILE [--url URL]] [--json]
 
 Explains a group's latest failover, switchover or outage from the history of all
 servers: what caused it, how long each phase took, and how long clients were
@@ -18,6 +18,7 @@ why Baton last shut down or rebooted a server, once its agent is running again.
   --last             show the latest change; the default
   --at TIME          show the change at this time, or the latest one before it:
                      14:12, 2h (ago), 2026-01-31T14:12
+  --verbose          add the voters, exact bounds, assumptions and clock offsets
 ${CONFIG_HELP}
 ${URL_HELP}
 ${JSON_HELP}
@@ -26,7 +27,7 @@ If the local agent is not running, only this server's own history is used.
 Exit status: 0 success, 1 nothing was found in the history.`,
   options: {
     string: ["config", "url", "at"],
-    boolean: ["last"],
+    boolean: ["last", "verbose"],
     args: ["GROUP?"],
   },
 

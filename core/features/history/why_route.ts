@@ -6,7 +6,7 @@
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
-import { storyTitle } from "../../sentences/outage.ts";
+import { briefTitle, storyTitle } from "../../sentences/outage.ts";
 import { type ToldStory, toldStory } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
 import type { FoundStory } from "./find_story.ts";
@@ -35,6 +35,8 @@ export type WhyAnswer = Omit<FoundStory["told"], "story" | "earlier"> & {
     outageMs: number | null;
     /** A summary of the change, in one or two sentences. */
     title: string;
+    /** The title without caveats. Earlier releases omit it. */
+    brief?: string;
   }[];
   /** Up to three recent shutdowns and reboots by Baton, latest first. Earlier releases omit it. */
   powerActions?: ToldStory["because"];
@@ -57,6 +59,7 @@ export function whyAnswer(
     ms: change.began?.ms ?? change.servedMs,
     outageMs: change.outageMs,
     title: storyTitle(change),
+    brief: briefTitle(change),
   }));
   const powerActions = actions.map((reason) => ({ ...reason, text: sentenceOf(reason) }));
   return { ...told, story: story && toldStory(story, present?.certain), earlier, powerActions, missing, present };

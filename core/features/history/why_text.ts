@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { storyTitle } from "../../sentences/outage.ts";
+import { briefTitle, storyTitle } from "../../sentences/outage.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { findStory, type WantedStory } from "./find_story.ts";
 import { defined } from "../../base/defined.ts";
@@ -13,7 +13,7 @@ import { type Story, tellStory, type Told } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
 import { sentenceOf } from "../../sentences/reason.ts";
-import { beginningText, phaseText } from "./story/text.ts";
+import { beginningText, briefBeginningText, briefPhaseText, phaseText } from "./story/text.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
 import type { Options } from "../../cli/options.ts";
@@ -37,6 +37,7 @@ export async function printStory(options: Options): Promise<void> {
   const atMs = at === undefined || options.boolean("last") ? undefined : wholeTimeOption("at", at);
   const client = await AgentClient.find(options);
   const told = await storyOf(client, defined({ group, atMs }));
+  const verbose = options.boolean("verbose");
   printResult(options, told, () => {
     if (told.story === null && atMs !== undefined) {
       const what = `no start, move or outage of ${group ?? "any group"} before ${localTime(atMs)}`;
@@ -45,18 +46,18 @@ export async function printStory(options: Options): Promise<void> {
     const actions = (told.powerActions ?? []).flatMap(({ text }) => wrapped(text, "    ", "  "));
     const power = actions.length === 0 ? [] : ["", "Latest shutdowns and reboots by Baton:", ...actions];
     if (told.story === null && !told.present?.problems.length && power.length > 0) return power.slice(1).join("\n");
-    const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present);
-    return [text, ...power, ...earlierLines(told.earlier)].join("\n");
+    const text = renderTold(told, told.missing, group, styleFor(Deno.stdout.isTerminal()), told.present, verbose);
+    return [text, ...power, ...earlierLines(told.earlier, verbose)].join("\n");
   });
 }
 
 /** Formats the earlier changes, each with the time to pass to `--at`. */
-export function earlierLines(earlier: WhyAnswer["earlier"]): string[] {
+export function earlierLines(earlier: WhyAnswer["earlier"], verbose = false): string[] {
   if (earlier.length === 0) return [];
   return [
     "",
     "Earlier changes (for details, run baton why --at TIME):",
-    ...earlier.flatMap(({ ms, title }) => wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${title}`, "    ", "  ")),
+    ...earlier.flatMap(({ ms, title, brief = title }) => wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${verbose ? title : brief}`, "    ", "  ")),
   ];
 }
 
@@ -71,8 +72,8 @@ export async function storyOf(client: AgentClient, wanted: WantedStory): Promise
 }
 
 /**
- * Formats an outage report. `present`: the current problems of a group that is online nowhere. Throws a {@linkcode
- * WorkError} if there is no outage to report.
+ * Formats an outage report. `present`: the current problems of a group that is online nowhere. `verbose` adds
+ * definitions and caveats. Throws a {@linkcode WorkError} if there is no outage to report.
  */
 export function renderTold(
   { story, now: online, reference, clocks }: Omit<Told, "earlier">,
@@ -80,6 +81,7 @@ export function renderTold(
   group: string | undefined,
   style: Style,
   present: Present | null = null,
+  verbose = false,
 ): string {
   const now = problemLines((present?.problems ?? []).map((problem) => ({ ...problem, since: null })), style, 0);
   if (story === null) {
@@ -87,9 +89,10 @@ export function renderTold(
     if (now.length === 0) throw new WorkError(`${none}; baton status lists the groups`);
     return [style.bold(`T${none.slice(1)}.`), ...now].join("\n");
   }
-  const differing = clocks.filter(({ aheadMs, measured }) => !measured || Math.abs(aheadMs) >= CLOCKS_MS);
+  const differing = clocks.filter(({ aheadMs, measured }) => verbose && (!measured || Math.abs(aheadMs) >= CLOCKS_MS));
   const beganMs = story.began?.ms ?? story.phases[0]?.fromMs ?? story.servedMs;
-  const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${storyTitle(story, present?.certain)}`;
+  const summary = (verbose ? storyTitle : briefTitle)(story, present?.certain);
+  const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${summary}`;
   const more = [
     ...(story.drill?.result ? wrapped(sentenceOf(story.drill.result), "") : []),
     ...online.filter(({ group }) => group === story.group)
@@ -107,7 +110,7 @@ export function renderTold(
   return [
     ...wrapped(title, "").map(style.bold),
     "",
-    ...timesOf(story, style),
+    ...timesOf(story, style, verbose),
     ...now,
     ...more.length === 0 ? [] : ["", ...more],
   ].join("\n");
@@ -122,7 +125,7 @@ function clockText({ server, aheadMs, measured }: Told["clocks"][number], refere
 }
 
 /** Returns one line for each phase, with its duration; the durations add up to the last line. */
-function timesOf(story: Story, style: Style): string[] {
+function timesOf(story: Story, style: Style, verbose: boolean): string[] {
   const { phases, servedMs, onlineMs, began } = story;
   const line = (left: string, text: string) => {
     const [first = "", ...others] = wrapped(text, " ".repeat(16), `  ${left.padEnd(14)}`);
@@ -130,7 +133,8 @@ function timesOf(story: Story, style: Style): string[] {
   };
   const lines: string[] = [];
   const beganMs = began?.ms ?? phases[0]?.fromMs;
-  const beginning = beginningText(story);
+  const beginning = (verbose ? beginningText : briefBeginningText)(story);
+  const describe = verbose ? phaseText : briefPhaseText;
   // An outage begins with a failure, or else with the stop at the end of the causes.
   const timed = began?.how === "failed" ? 0 : beginning.length - 1;
   if (beganMs !== undefined) {
@@ -141,7 +145,7 @@ function timesOf(story: Story, style: Style): string[] {
   // The ends of the phases are rounded, not their durations, so that the durations add up to the last line.
   const sinceMs = (ms: number) => SHOWN_MS * Math.round((ms - (beganMs ?? 0)) / SHOWN_MS);
   for (const phase of phases) {
-    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, phaseText(phase, story)));
+    lines.push(...line(`+ ${exactly(sinceMs(phase.toMs) - sinceMs(phase.fromMs))}`, describe(phase, story)));
   }
   if (servedMs !== null) {
     const measured = beganMs !== undefined && (story.outageMs !== null || story.from === null);
@@ -152,7 +156,9 @@ function timesOf(story: Story, style: Style): string[] {
       : ` Baton reported the group as online ${exactly(confirmedMs)} later.`;
     const served = story.without.length > 0 ? `${story.group} was online` : "Clients were served";
     const again = story.from === null ? "" : " again";
-    lines.push(...line(total, `${served}${again} at ${bareClock(servedMs)}.${confirmed}`));
+    const brief = story.without.length > 0 ? `${story.group} online` : "clients served";
+    const when = `${again} at ${bareClock(servedMs)}`;
+    lines.push(...line(total, verbose ? `${served}${when}.${confirmed}` : `${brief}${when}`));
   }
   return lines;
 }

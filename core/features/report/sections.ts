@@ -81,7 +81,7 @@ export async function collect(options: Options): Promise<{ cluster: string; sect
     ["Latest start, move or outage of a group", async () => {
       const agent = await client();
       const told = await storyOf(agent, {});
-      return renderTold(told, told.missing, undefined, style, told.present);
+      return renderTold(told, told.missing, undefined, style, told.present, true);
     }],
     ["Journals of all servers", async () => {
       const { missing } = await history();

@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import { localTime } from "../../../core/base/local_time.ts";
 import { WorkError } from "../../../core/cli/command.ts";
 import { tellStory } from "../../../core/features/history/story/story.ts";
+import type { Phase } from "../../../core/features/history/story/phases.ts";
+import { toldStory } from "../../../core/features/history/story/text.ts";
+import { briefTitle, type OutageEvidence } from "../../../core/sentences/outage.ts";
 import { styleFor } from "../../../core/base/style.ts";
 import { findStory } from "../../../core/features/history/find_story.ts";
 import { earlierLines, renderTold } from "../../../core/features/history/why_text.ts";
@@ -18,7 +21,7 @@ const wording = wordingOf(import.meta);
 const told = toldOf();
 
 Deno.test("baton why: the phases add up, fit 80 columns, and missing data is named", () => {
-  const text = renderTold(told, [{ server: "server1", why: "no answer" }], undefined, styleFor(false));
+  const text = renderTold(told, [{ server: "server1", why: "no answer" }], undefined, styleFor(false), null, true);
   for (const line of text.split("\n")) assert.ok(line.length <= 80, line);
   assert.ok(text.startsWith(`${localTime(BEGAN_MS)}: web moved from server1 to server2, in a drill by`), text);
   const seconds = [...text.matchAll(/^ {2}([+=]) (\d+\.\d\d) s/gm)].map(([, sign, number]) => [sign, Number(number)]);
@@ -27,6 +30,35 @@ Deno.test("baton why: the phases add up, fit 80 columns, and missing data is nam
   assert.match(words, /The clock of server1 is 60 min behind that of server2\./);
   assert.match(words, /The clock offset between server3 and server2 was not measured/);
   assert.match(words, /The history of server1 is unavailable: no answer\./);
+});
+
+Deno.test("baton why: by default the steps are short, and a failure keeps its code and message", async (t) => {
+  const at = { fromMs: BEGAN_MS, toMs: BEGAN_MS + 1_000, server: "server2" };
+  const won = { kind: "won", me: "server2", group: "web", epoch: 2, votes: ["server2", "(witness)"], total: 3 };
+  const phases: Phase[] = [
+    { ...at, kind: "detection", reason: info({ kind: "peer-silent", peer: "server1", forMs: 3_000 }) },
+    { ...at, kind: "detection", reason: info({ kind: "peer-died", peer: "server1", group: "web" }) },
+    { ...at, kind: "votes", reason: won as unknown as Reason },
+    { ...at, kind: "start", resource: "app", failure: { code: 5, message: "no such unit" } },
+    { ...at, kind: "start", resource: "app" },
+  ];
+  const { phases: described } = toldStory({ ...told.story!, phases });
+  await wording(t, described.flatMap(({ brief, text }) => [brief!, `  ${text}`]));
+  const text = renderTold({ ...told, story: { ...told.story!, phases } }, [], undefined, styleFor(false));
+  for (const { brief } of described) assert.ok(text.includes(`${brief}\n`), text);
+  assert.doesNotMatch(text, /clock/);
+});
+
+Deno.test("baton why: an estimated outage is one figure, or a range if its bounds differ much", async (t) => {
+  const titleOf = (laterMs: number | null, cutOffMs: number, how: OutageEvidence): string =>
+    briefTitle({ ...told.story!, drill: null, outageMs: 13_890, began: { how, laterMs, cutOffMs } });
+  await wording(t, [
+    titleOf(0, 0, "stopped"),
+    titleOf(1_000, 0, "silent"),
+    titleOf(10_000, 0, "failed"),
+    titleOf(0, 8_000, "stopped"),
+    titleOf(null, 0, "ended"),
+  ]);
 });
 
 Deno.test("baton why: a drill has its result", async (t) => {

@@ -4,7 +4,8 @@
  *
  * @module
  */
-import { storyTitle } from "../../../sentences/outage.ts";
+import { briefTitle, storyTitle } from "../../../sentences/outage.ts";
+import { asStep, briefBeginning, briefPhase } from "./brief.ts";
 import type { Drill } from "./drill.ts";
 import type { Phase } from "./phases.ts";
 import type { Story } from "./story.ts";
@@ -23,6 +24,8 @@ import { explainedVoters } from "../../../sentences/why.ts";
 export interface ToldStory extends Story {
   /** A summary of the change, in one or two sentences. */
   title: string;
+  /** The title without caveats. Earlier releases omit it. */
+  brief?: string;
   /** Each entry is a sentence about how the outage began. */
   beginning: string[];
   drill: (Drill & { result: (NonNullable<Drill["result"]> & { text: string }) | null }) | null;
@@ -40,6 +43,8 @@ export interface ToldStory extends Story {
 export interface ToldPhase extends Phase {
   /** The phase, described in a sentence. */
   text: string;
+  /** The phase in a few words. Earlier releases omit it. */
+  brief?: string;
 }
 
 /** Adds the messages to an outage report. For `certain` see `storyTitle`. */
@@ -47,11 +52,12 @@ export function toldStory(story: Story, certain = false): ToldStory {
   const result = story.drill?.result ?? null;
   return {
     title: storyTitle(story, certain),
+    brief: briefTitle(story, certain),
     beginning: beginningText(story),
     ...story,
     drill: story.drill && { ...story.drill, result: result && { ...result, text: sentenceOf(result) } },
     without: [...story.without],
-    phases: story.phases.map((phase) => ({ ...phase, text: phaseText(phase, story) })),
+    phases: story.phases.map((phase) => ({ ...phase, text: phaseText(phase, story), brief: briefPhaseText(phase, story) })),
     because: story.because.map((reason) => ({ ...reason, text: sentenceOf(reason) })),
   };
 }
@@ -94,6 +100,20 @@ export function beginningText({ group, began, from, because }: Story): string[] 
     default:
       return from === null ? ["The history has no earlier records of this group."] : [];
   }
+}
+
+/** Like {@linkcode beginningText}, in short. It omits a move request that the following stop repeats. */
+export function briefBeginningText(story: Story): string[] {
+  const brief = briefBeginning(story);
+  if (brief !== undefined) return [brief];
+  const isRepeated = story.because.some((reason) => reason.kind === "deactivating" && reason.why.kind === "moved");
+  const because = story.because.filter(({ kind }) => !isRepeated || kind !== "operator-moves");
+  return beginningText({ ...story, because }).map(asStep);
+}
+
+/** Like {@linkcode phaseText}, in short. */
+export function briefPhaseText(phase: Phase, story: Story): string {
+  return briefPhase(phase, story, phaseText(phase, story));
 }
 
 /** Describes what the time of a phase was spent on. */
