@@ -164,9 +164,8 @@ function promised(config: ClusterConfig, group: GroupConfig): { moveMs: number |
 function suggestWitness({ path, servers, quorum, witness, fence }: ClusterConfig): string[] {
   if (witness !== undefined || fence !== undefined || servers.length % 2 === 1) return [];
   const what = quorum.length > 0
-    ? "To rule out split brain, replace the tie-breaker (a ping, TCP or HTTP check) with a witness (a vote stored " +
-      "in S3, DynamoDB or etcd):"
-    : "To keep quorum when half of the servers fail, add a witness (a vote stored in S3, DynamoDB or etcd):";
+    ? "To rule out split brain, replace the tie-breaker with a witness:"
+    : "To keep quorum when half of the servers fail, add a witness:";
   return [folded(what), `  baton witness -c ${path}`];
 }
 
@@ -182,7 +181,7 @@ function describeVote({ quorum, tieBreaker, witness, fence }: ClusterConfig): st
     ...together,
     fence !== undefined
       ? "Fencing prevents split brain: a standby takes over only after the unreachable server is confirmed off. " +
-        "The tie-breaker (a ping, TCP or HTTP check) alone would not be enough, because both sides of a partition " +
+        "The tie-breaker alone would not be enough, because both sides of a partition " +
         "may reach it."
       : "The tie-breaker does not prevent split brain: if both sides of a partition can reach it, both may run a " +
         "group until they reconnect.",

@@ -19,7 +19,6 @@ import type {
   TakenUp,
 } from "../cluster/reasons/file.ts";
 import { duration } from "../base/durations.ts";
-import { WITNESS_STORE } from "./witness.ts";
 import { list, worded, type Wording } from "./words.ts";
 
 const DOWN: Readonly<Record<DownWhy, string>> = {
@@ -29,7 +28,7 @@ const DOWN: Readonly<Record<DownWhy, string>> = {
   "no-witness": "a server that still counts the vote of the removed witness could reach quorum by itself",
   regrouped: "the change removes a resource from one group and adds what may be the same resource to another, " +
     "and a resource must not run twice",
-  witness: "the change replaces the witness (a vote stored in S3, DynamoDB or etcd), " +
+  witness: "the change replaces the witness, " +
     "and the two witnesses, old and new, could vote for different servers",
 };
 
@@ -190,7 +189,7 @@ function named(kind: string, names: readonly string[]): string {
 const OBSTACLES: Wording<FileObstacles> = {
   "unheard": ({ server }) =>
     `${server} is unreachable: start its agent, or skip it with --without ${server} if it is down`,
-  "frozen": ({ group }) => `${group} is in maintenance mode (frozen): first run \`baton thaw ${group}\``,
+  "frozen": ({ group }) => `${group} is frozen: first run \`baton thaw ${group}\``,
   "up": ({ groups, why, old = [] }) =>
     `${downText(why)}: first run ${groups.map((group) => `\`baton stop ${group}\``).join(", ")}` +
     (old.length === 0 ? "" : `, or upgrade Baton on ${list(old)}`),
@@ -224,17 +223,17 @@ const OBSTACLES: Wording<FileObstacles> = {
     `If the old machine will never return, add --gone ${server}. Otherwise start Baton on the old machine, ` +
     "then run `baton raise-version` on any server to raise the cluster version",
   "record-lost": ({ servers }) =>
-    `${WITNESS_STORE} has lost a record, so Baton can't tell whether ${list(servers)} committed another ` +
+    `the witness has lost a record, so Baton can't tell whether ${list(servers)} committed another ` +
     `configuration. ${untilHeard(servers)}`,
   "unacquainted": ({ servers }) =>
     `the local server is new, and ${list(servers)} might know none of the servers that remain: ` +
     `first start Baton on ${list(servers)}, or apply the change on an older server that remains`,
   "witness-needed": () =>
-    `${WITNESS_STORE} is unreachable. Baton must record the change there, ` +
+    "the witness is unreachable. Baton must record the change there, " +
     "so that the servers that you skip (--without) learn of the change when they return",
   "may-return": ({ server }) =>
     `${server} is down, and could cause a split brain if it returns with the old configuration. The cluster has ` +
-    "no witness (a vote stored in S3, DynamoDB or etcd) to prevent that. " +
+    "no witness to prevent that. " +
     `Start Baton on ${server}, or add --gone ${server} if that machine will never return`,
   "still-runs": ({ server }) =>
     `the new configuration removes ${server}, but its agent is still running: stop that agent first`,
@@ -304,7 +303,7 @@ const REFUSALS: Wording<FileRefusals> = {
     "nothing was changed: " +
     (overtaken
       ? "another server started a different configuration change first"
-      : `Baton must first record the change in ${WITNESS_STORE}, and that write did not finish in time`),
+      : "Baton must first record the change in the witness, and that write did not finish in time"),
   "not-in-place": ({ message }) =>
     `nothing was changed. The server that coordinates this change failed to commit the configuration: ${message}`,
   "undecided": ({ message }) =>

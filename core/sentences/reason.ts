@@ -10,7 +10,6 @@ import type { DrillHappenings, DrillHow, DrillResult } from "../cluster/reasons/
 import type { Credentials, Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
 import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
-import { WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopSentences } from "./failed_stop.ts";
@@ -21,7 +20,6 @@ import { RECOVERY_SENTENCES } from "./recovery.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
 import { carriersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
-import { WITNESS_STORE } from "./witness.ts";
 import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
@@ -97,7 +95,7 @@ const COPY_SENTENCES: Wording<
   "goes-on-without": ({ group, without, votes }) =>
     `Writes to the mirrored data of ${group} continue without the replica on ${list(without)}. ` +
     `A majority has agreed to mark that replica as outdated. The votes came from ${
-      list(voters(votes.map((vote) => vote === WITNESS_VOTE ? WITNESS_STORE : vote)))
+      list(voters(votes))
     }.`,
 };
 
@@ -191,7 +189,7 @@ const SENTENCES: Wording<Happenings> = {
     sentence(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
   "witness-lost": ({ failure }) =>
-    sentence(`Baton can't use the witness (the external quorum vote): ${failureText(failure)}`),
+    sentence(`Baton can't use the witness: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
     `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
@@ -261,7 +259,7 @@ const SENTENCES: Wording<Happenings> = {
     `${votes.length} of ${total}.`,
   "epoch-raised": ({ me, group, epoch, peer }) =>
     `${me} keeps running ${group}. ${peer} had an outdated record of which server runs the group. ` +
-    `To override that record, ${me} has raised the group's epoch (election term) to ${epoch}.`,
+    `To override that record, ${me} has raised the group's epoch to ${epoch}.`,
   "activated": ({ resource }) => `Started the resource ${resource}.`,
   "activation-failed": ({ resource, failure, next, tries }) =>
     `Failed to start the resource ${resource}. ${quoted(failure)}` +
@@ -310,7 +308,7 @@ const SENTENCES: Wording<Happenings> = {
   "intents-ended": (facts) => clause({ kind: "intents-ended", ...facts }),
   "removed-from-file": ({ me, generation }) =>
     `${me} was removed from the cluster in configuration generation ${generation}, and will not start any group. ` +
-    `${me} read this in the cluster's record in S3, DynamoDB or etcd (the witness).`,
+    `${me} read this in the witness.`,
   "stamp-void": ({ generation }) =>
     `A configuration change (generation ${generation}) was started, but no server has the new configuration. ` +
     "Baton treats the change as abandoned, and keeps the current configuration.",
@@ -352,25 +350,25 @@ const SENTENCES: Wording<Happenings> = {
 
   // Freezes.
   "freeze-refused": ({ group, why }) =>
-    `The group ${group} can't enter maintenance mode (baton freeze): ${clause(why)}.`,
+    `The group ${group} can't be frozen: ${clause(why)}.`,
   "frozen": ({ group, me }) =>
     `${group} is frozen on ${me}: recovery and failover are disabled, and you can safely stop the agent.`,
   "adopted": ({ group }) =>
-    `The agent has started and found ${group} running in maintenance mode (frozen), so it leaves the group up.`,
+    `The agent has started and found ${group} running and frozen, so it leaves the group up.`,
   "adoption-waits": ({ group, resource, failure }) =>
-    `${group} is in maintenance mode (frozen) and is left untouched, but the agent can't determine whether ` +
+    `${group} is frozen and is left untouched, but the agent can't determine whether ` +
     `the resource "${resource}" is running. ` +
     quoted(failure),
   "not-adopted": ({ group, failure, thawed }) =>
     thawed
-      ? `Maintenance mode (baton freeze) has ended for the group ${group}, ` +
+      ? `The group ${group} was thawed, ` +
         "but Baton can't confirm that all its resources are running. " +
         `Baton is stopping the remaining resources, and will then start the group again. ${quoted(failure)}`
-      : `The agent restarted during maintenance mode (frozen), and found the group ${group} only partly running. ` +
+      : `The agent restarted during a freeze, and found the group ${group} only partly running. ` +
         `${quoted(failure)} Baton is stopping the remaining resources. ` +
         `${group} stays down until you run: baton thaw ${group}`,
   "not-guarded": ({ group, failure }) =>
-    `${group} can't leave maintenance mode (frozen) yet, because a required helper process is not ready. ` +
+    `${group} can't be thawed yet, because a required helper process is not ready. ` +
     quoted(failure),
   "freeze-not-noted": ({ group, message }) =>
     `Do not edit the resources of the group ${group} in cluster.yaml until you end maintenance mode (baton thaw). ` +
@@ -379,7 +377,7 @@ const SENTENCES: Wording<Happenings> = {
   "thawed": ({ group, me }) => `${group} is no longer frozen on ${me}.`,
   "pin-ended": ({ group, peer, by }) =>
     `${by} has confirmed that ${peer} is off, so another server may now take over ${group}. ` +
-    `Until now, maintenance mode (baton freeze) prevented a failover from ${peer}.`,
+    `Until now, the freeze prevented a failover from ${peer}.`,
 
   // Monitors.
   "monitor-forced": ({ monitor, by }) =>
@@ -432,7 +430,7 @@ const SENTENCES: Wording<Happenings> = {
   "recovery-suspended": ({ monitor, skipped }) =>
     `Monitor "${monitor}" is suspended, so Baton skipped the recovery step that was due (${STEPS[skipped]}).`,
   "recovery-frozen": ({ monitor, group }) =>
-    `Skipped recovery for monitor ${monitor}: ${group} is in maintenance mode (frozen).`,
+    `Skipped recovery for monitor ${monitor}: ${group} is frozen.`,
   "failover-skipped": ({ group, why }) => `Skipped the failover of ${group}: ${clause(why)}.`,
 
   // Final actions.

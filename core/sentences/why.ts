@@ -26,10 +26,6 @@ import { PAUSE_CLAUSES } from "./pause.ts";
 import { inSentences, list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
-const TIE_BREAKER = "the tie-breaker (a ping, TCP or HTTP check)";
-/** The witness, for a reader who may not know the term. */
-export const WITNESS = "the witness (a vote stored in S3, DynamoDB or etcd)";
-
 const CLAUSES: Wording<Whys> = {
   // Why a group is where it is, or is being stopped.
   "agent-started": () => "the agent has just started",
@@ -69,18 +65,18 @@ const CLAUSES: Wording<Whys> = {
       ? `, and no recovery attempts are left (final action: "${step.action}")`
       : `, ${stepText(step)}`),
   "lease-ended": ({ group, why }) =>
-    `the server's permission (lease) to run ${group} has expired, because ${clause(why)}`,
+    `the lease of ${group} has expired, because ${clause(why)}`,
   ...PAUSE_CLAUSES,
   ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
-  "switch-fired": () => "the agent appeared to hang, so Baton's failsafe (a helper process) forced the group to stop",
+  "switch-fired": () => "the agent appeared to hang, so the dead man's switch forced the group to stop",
   "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine slept for ${measured(forMs)}`,
   "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
 
   // Reasons related to a freeze.
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
-  "adopted": () => "at that time the agent started, and found the group already running in maintenance mode (frozen)",
+  "adopted": () => "at that time the agent started, and found the group already running and frozen",
   "not-adopted": ({ failure }) =>
     "the agent restarted while the group was in maintenance mode, and found the group only partly running " +
     `${quoted(failure)}. Baton therefore decided to stop the whole group`,
@@ -88,21 +84,21 @@ const CLAUSES: Wording<Whys> = {
     `the agent is checking whether every resource of the group ${group} is still running` +
     (thawed ? ". If the check is inconclusive, the agent will restart the group" : ""),
   "freeze-waits": ({ group, votes, needed, alone }) =>
-    `${group} enters maintenance mode (baton freeze) once ${needed} quorum members have acknowledged the request` +
+    `${group} will be frozen once ${needed} quorum members have acknowledged the request` +
     `${alone ? ", including one on another machine" : ""}; ` +
     `so far: ${votes.length === 0 ? "none" : `${votes.length} (${voters(votes).join(", ")})`}`,
   "thaw-waits": ({ group, missing = [], voteAt }) =>
     voteAt !== undefined
-      ? `${group} stays in maintenance mode (frozen) until quorum returns. The local server stopped gracefully ` +
+      ? `${group} stays frozen until quorum returns. The local server stopped gracefully ` +
         `earlier, and can't count toward quorum again until it reconnects to ${voteAt}`
       : missing.length > 0
-      ? `${group} stays in maintenance mode (frozen) until its active server has quorum. ` +
+      ? `${group} stays frozen until its active server has quorum. ` +
         `The active server is waiting for a response from ${list(missing)}`
-      : `${group} stays in maintenance mode (frozen) until Baton has re-enabled two safeguards: the quorum check, ` +
+      : `${group} stays frozen until Baton has re-enabled two safeguards: the quorum check, ` +
         "and a helper process that stops the group if the agent crashes",
   "pin-ended": ({ group }) =>
     "while this server was unreachable, an operator or fencing reported it as powered off. That report allows " +
-    `another server to take over ${group} even in maintenance mode (frozen), so the group must not run here`,
+    `another server to take over ${group} even while it is frozen, so the group must not run here`,
   "file-changes": () => "the active server is applying a new configuration",
   "not-whole": ({ resources }) => `${list(resources)} ${resources.length === 1 ? "is" : "are"} not up`,
   "unseen": ({ resource }) =>
@@ -144,7 +140,7 @@ const CLAUSES: Wording<Whys> = {
   "other-witness": ({ servers }) =>
     `${list(servers)} might still be using the quorum settings of the previous configuration`,
   "witness-later-file": ({ generation }) =>
-    `${WITNESS} does not count yet. The cluster has a newer configuration (generation ${generation}), ` +
+    `the witness does not count yet. The cluster has a newer configuration (generation ${generation}), ` +
     "and a server must apply that configuration before it can use the witness",
   "move-held": ({ group, why }) =>
     `The group ${group} was not moved, because it would be unable to start after the move. Reason: ${clause(why)}.`,
@@ -231,13 +227,13 @@ const CLAUSES: Wording<Whys> = {
   "tie-breaker-reached": ({ agoMs }) =>
     `the tie-breaker ${agoMs === null ? "has never responded" : `last responded ${ago(agoMs)}`}`,
   "tie-breaker-new": ({ forMs, ofMs }) =>
-    `${TIE_BREAKER} adds a vote only after it has been reachable for ${measured(ofMs)} ` +
+    `the tie-breaker adds a vote only after it has been reachable for ${measured(ofMs)} ` +
     `(${measured(forMs)} so far)`,
   "tie-breaker-other-times": ({ server }) =>
-    `${TIE_BREAKER} adds a vote only if all servers use the same timing settings. ` +
+    "the tie-breaker adds a vote only if all servers use the same timing settings. " +
     `The settings in the cluster.yaml of ${server} differ`,
   "tie-breaker-not-silent": ({ server, silentMs, ofMs }) =>
-    `${TIE_BREAKER} adds a vote only after ${server} has been unreachable for ` +
+    `the tie-breaker adds a vote only after ${server} has been unreachable for ` +
     `${measured(ofMs)} (${measured(silentMs)} so far)`,
   "tie-breaker-restarted": ({ server, whom }) =>
     `the vote of ${server} is missing, because ${server} has restarted and receives no heartbeats from ${whom}. ` +
@@ -249,24 +245,24 @@ const CLAUSES: Wording<Whys> = {
     `the group can't start until ${server} either communicates normally or is fenced. ${server} is up, but sends ` +
     `unreadable packets (${unclearText(unclear)}). Baton does not fence in this case, so you must fix the cause`,
   "no-witness": () => "there is no witness",
-  "witness-lost": ({ message }) => `Baton can't use ${WITNESS}: ${message}`,
+  "witness-lost": ({ message }) => `Baton can't use the witness: ${message}`,
   "witness-empty": ({ group, unseen, differs }) =>
-    `${WITNESS} does not count yet, because that storage has no record of this group. ` +
+    "the witness does not count yet, because it has no record of this group. " +
     (differs
       ? `Baton creates the record once the configuration on ${list(unseen)} also contains ${group}`
       : `Baton creates the record only after contacting ${list(unseen)}, ` +
         "to make sure that the group is not running there"),
   "witness-forgot": ({ group, agoMs }) =>
-    `${WITNESS} lost data ${ago(agoMs)}, and no longer knows which server runs ${group}. ` +
+    `the witness lost data ${ago(agoMs)}, and no longer knows which server runs ${group}. ` +
     "Another server might still be running the group. The witness delays its vote to give that server time to stop",
   "witness-waits": ({ holder, epoch, silentMs, ofMs }) =>
-    `${WITNESS} is still assigned to ${holder}, the last active server (epoch ${epoch}). ` +
+    `the witness is still assigned to ${holder}, the last active server (epoch ${epoch}). ` +
     `That vote becomes free if ${holder} does not renew it for ${measured(ofMs)} (${measured(silentMs)} so far)`,
   "witness-knows": ({ holder, epoch }) =>
     holder === null
-      ? `${WITNESS} no longer votes for the local server (election epoch ${epoch})`
-      : `${WITNESS} now votes for ${holder} to run the group (election epoch ${epoch})`,
-  "witness-silent": () => `${WITNESS} could not be counted either`,
+      ? `the witness no longer votes for the local server (election epoch ${epoch})`
+      : `the witness now votes for ${holder} to run the group (election epoch ${epoch})`,
+  "witness-silent": () => "the witness could not be counted either",
 
   // Reasons related to fencing another server.
   ...fenceClauses("the server to be fenced"),
@@ -338,7 +334,7 @@ const CLAUSES: Wording<Whys> = {
   "unknown-server": ({ server, servers }) => `There is no server ${server}; the servers are ${servers.join(", ")}.`,
   "requests-ended": ({ of, version }) => ended(of, version),
   "is-frozen": ({ group, server }) =>
-    `${group} is in maintenance mode (frozen)${server === null ? "" : ` on ${server}`}. ` +
+    `${group} is frozen${server === null ? "" : ` on ${server}`}. ` +
     `First run: baton thaw ${group}`,
   "not-frozen": ({ group }) => `${group} is not frozen.`,
   "not-online": ({ group }) => `${group} is not online. Only a group that is online can be frozen.`,
@@ -515,7 +511,7 @@ function ended(of: string, version: number): string {
 }
 
 function noVoteWhileUp(server: string): string {
-  return `${server} is evidently still up, and ${TIE_BREAKER} only replaces the vote of a server that is down`;
+  return `${server} is evidently still up, and the tie-breaker only replaces the vote of a server that is down`;
 }
 
 function noFurther(server: string, leftMs: number): string {
@@ -534,7 +530,7 @@ export function voters(votes: readonly string[]): string[] {
 
 /** Like {@linkcode voters}, but also says what a witness or a tie-breaker is. */
 export function explainedVoters(votes: readonly string[]): string[] {
-  return votes.map((vote) => vote === WITNESS_VOTE ? WITNESS : vote === TIE_BREAKER_VOTE ? TIE_BREAKER : vote);
+  return votes.map((vote) => vote === WITNESS_VOTE ? "the witness (a vote stored in S3, DynamoDB or etcd)" : vote === TIE_BREAKER_VOTE ? "the tie-breaker (a ping, TCP or HTTP check)" : vote);
 }
 
 function passedText(passed: Extract<Why, { kind: "next" }>["before"]): string {

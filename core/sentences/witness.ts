@@ -5,9 +5,6 @@
  * @module
  */
 
-/** The name of the witness in messages about writes to it. */
-export const WITNESS_STORE = "the witness (the quorum store in S3, DynamoDB or etcd)";
-
 /** Covers both cases, another cluster and an earlier setup, because only an operator knows which applies. */
 export const FOREIGN_REMEDY =
   "give each cluster its own name, or its own `prefix` in the witness settings; if the record is left over from " +
@@ -39,7 +36,7 @@ export function foreignHolder(
   const other = `the witness record ${cluster}/${group} belongs to another cluster with the same name`;
   const marked = `${other}: it was written with a different cluster key, or by servers at other addresses`;
   if (isOwn === undefined) {
-    return `${WITNESS_STORE} already has a record named ${cluster}/${group}. That record was written with a ` +
+    return `the witness already has a record named ${cluster}/${group}. That record was written with a ` +
       "different cluster key, or by servers at other addresses. It may belong to another cluster with the same name, " +
       "or to an earlier setup of this cluster. The local server can't tell which until it has joined the cluster";
   }

@@ -188,10 +188,11 @@ function voteLines({ votes, groups, servers }: StatusReport, style: Style): stri
 }
 
 function monitorRow(
-  { name, status, code, message, checkedAt, failures, of }: MonitorReport,
-  { at }: StatusReport,
+  { name, group, status, code, message, checkedAt, failures, of }: MonitorReport,
+  report: StatusReport,
   style: Style,
 ): Cell[] {
+  const { at } = report;
   const found = code === null ? message : numbered(code, message);
   const ageMs = checkedAt === null ? 0 : Date.parse(at) - Date.parse(checkedAt);
   const value = found !== "" && ageMs > FRESH_MS ? `${ago(ageMs)}: ${found}` : found;
@@ -202,9 +203,15 @@ function monitorRow(
     state(status, style),
     {
       text: [failing, value].filter((part) => part !== "").join("; ") ||
-        (status === "offline" ? "no check result on this server" : ""),
+        (status === "offline" ? offlineText(group, report) : ""),
     },
   ];
+}
+
+/** Explains why a monitor has no result. Usually its group, and so its check, runs on another server. */
+function offlineText(group: string | null, { server, groups }: StatusReport): string {
+  const active = groups.find(({ name }) => name === group)?.servers ?? [];
+  return active.length === 0 || active.includes(server) ? "no result here" : `${group} runs on ${list(active)}`;
 }
 
 function state(is: string, style: Style): Cell {

@@ -23,20 +23,20 @@ export async function witnessPreflight<Options>(
   try {
     if (!context.thorough) {
       await plugin.read(context, NO_RECORD);
-      return [fine(name, "the witness (a quorum vote stored outside the cluster) is reachable")];
+      return [fine(name, "the witness is reachable")];
     }
     const { honoured, message } = await probeConditions(plugin, context);
     if (honoured) {
       return [fine(
         name,
-        "the witness (a quorum vote stored outside the cluster) is reachable. " +
+        "the witness is reachable. " +
           `Its store enforces conditional writes: ${message}`,
       )];
     }
     return [broken(
       name,
       FAULT_CODES.conditions,
-      "the witness (a quorum vote stored outside the cluster) is unsafe. " +
+      "the witness is unsafe. " +
         `Its store failed a test of conditional writes: ${message}. ` +
         "In a network partition, both sides could obtain this vote",
       "use a store that supports conditional writes: Amazon S3, DynamoDB, or etcd 3.4 or later",

@@ -206,10 +206,8 @@ function inOrder(groups: readonly { name: string; stopAfter?: readonly string[] 
 async function tellVersion(client: AgentClient, options: Options): Promise<void> {
   const { cluster, view: { version } } = await client.status();
   const text = version?.couldUse
-    ? `the cluster "${cluster}" can be raised to cluster version ${version.couldUse} (the version of the agents' ` +
-      "protocol and stored state); nothing was changed"
-    : `the cluster "${cluster}" uses cluster version ${version?.uses} (the version of the agents' protocol and ` +
-      "stored state)";
+    ? `the cluster "${cluster}" can be raised to cluster version ${version.couldUse}; nothing was changed`
+    : `the cluster "${cluster}" uses cluster version ${version?.uses}`;
   printDone(options, { about: cluster, state: "done", text });
 }
 

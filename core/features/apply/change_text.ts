@@ -25,7 +25,7 @@ export function describeChange(before: ClusterConfig, after: ClusterConfig, hasN
     ...named("Changed groups", change.groups),
     ...(change.tieBreakers
       ? [
-        "The settings of the tie-breakers (ping, TCP or HTTP checks that count towards quorum) have changed. Each " +
+        "The settings of the tie-breakers have changed. Each " +
         "server keeps using the old checks until the new checks succeed on that server.",
       ]
       : []),

@@ -234,7 +234,7 @@ export function printRehearsal(options: Options, plan: Plan, outcome: ApplyOutco
 }
 
 function raiseText(version: number): string {
-  return `This change raises the cluster version (the agents' protocol version) to ${version}. ` +
+  return `This change raises the cluster version to ${version}. ` +
     "After that, no server can be downgraded to Baton 0.1.0.";
 }
 

@@ -138,7 +138,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
     );
     const thaw = left.length === 0
       ? ""
-      : ` Before you do, run \`baton thaw\`: the restart may have left ${list(left)} in maintenance mode (frozen), ` +
+      : ` Before you do, run \`baton thaw\`: the restart may have left ${list(left)} frozen, ` +
         "which prevents a move to another server.";
     throw failure(
       thrown,

@@ -93,7 +93,7 @@ function unclearFindings(news: PeerNews, server: string): Finding[] {
   const why = news.unclear.get(server);
   if (why === undefined) return [];
   const remedy = `fix this soon: ${server} does not count towards quorum while its packets can't be used. If quorum ` +
-    `relies on a tie-breaker (a ping, TCP or HTTP check), the groups on ${server} also can't fail over, because ` +
+    `relies on a tie-breaker, the groups on ${server} also can't fail over, because ` +
     "they might still be running there";
   return [broken(server, FAULT_CODES.unclear, `packets arrive from ${server} but can't be used: ${why}`, remedy)];
 }

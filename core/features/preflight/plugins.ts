@@ -244,7 +244,7 @@ export async function recordFindings(
     text = (await witness?.plugin.read(context, key))?.text;
   } catch (thrown) {
     const finding = findingOfThrown(context.name, thrown);
-    const message = `can't read the record ${key} from the witness (a vote stored in S3, DynamoDB or etcd): ` +
+    const message = `can't read the record ${key} from the witness: ` +
       finding.message;
     return [{ ...finding, status: "unknown", message }];
   }

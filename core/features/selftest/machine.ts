@@ -122,9 +122,9 @@ async function deadMan({ os, folder, signal }: Context): Promise<string> {
   const diedMs = performance.now();
   while (await readIfThere(join(folder, "fired")) === undefined) await pause(LOOK_MS, signal);
   const tied = stdout.slice("armed".length).trim();
-  return "the dead man's switch (a helper process that stops the groups if the agent dies) reacted " +
+  return "the dead man's switch reacted " +
     `${measured(performance.now() - diedMs)} after a test process died` +
-    (tied && ". However, killing the whole Baton service would kill this helper too, because Baton could not move " +
+    (tied && ". However, killing the whole Baton service would kill the switch too, because Baton could not move " +
         `the helper out of the service's cgroup or job object. Details: ${tied}`);
 }
 

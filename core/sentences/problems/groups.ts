@@ -3,7 +3,6 @@ import { measured } from "../../base/durations.ts";
 import type { Frozen } from "../../problems/problem.ts";
 import { strayRemedy } from "../service.ts";
 import { asker, clause } from "../why.ts";
-import { WITNESS_STORE } from "../witness.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import { firstStartWords, outageWords } from "./outage.ts";
@@ -42,7 +41,7 @@ export const GROUP_WORDS: Words<Kinds> = {
     if (witnessed !== null) {
       return {
         what: `${votes.me} can't determine whether ${name} is online`,
-        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently written to ${WITNESS_STORE}. ` +
+        why: `${votes.me} can't reach ${witnessed}, but ${witnessed} has recently written to the witness. ` +
           `If these writes continue, ${witnessed} is still running ${name}, and ` +
           `only the network between the two servers is broken. If they stop, ${name} fails over automatically.`,
         todo: [`check whether ${name} is online on ${witnessed}: run baton status there`],
@@ -148,14 +147,14 @@ function frozenWords(facts: Frozen, group: string): Told {
   const off = away === null ? [] : [`if ${away.server} does not come back, ${confirmOff(away.server)}`];
   if (server === null) {
     return {
-      what: `${group} is not in maintenance mode (frozen) yet`,
+      what: `${group} is not frozen yet`,
       why: `${asked} The active server has not responded yet.`,
       todo: [`wait a moment; to cancel the request: baton thaw ${group}`],
     };
   }
   if (ending) {
     return {
-      what: `${group} is still in maintenance mode (frozen) on ${server}`,
+      what: `${group} is still frozen on ${server}`,
       why: `${by} has asked to end maintenance mode. The agent of ${server} must confirm that request, ` +
         "and no confirmation has arrived yet.",
       todo: away === null
@@ -165,21 +164,21 @@ function frozenWords(facts: Frozen, group: string): Told {
   }
   if (!confirmed) {
     return {
-      what: `${group} is not in maintenance mode (frozen) yet: do not stop the agent of ${server}`,
+      what: `${group} is not frozen yet: do not stop the agent of ${server}`,
       why: `${asked} A majority has not acknowledged the request yet, so ${group} may still fail over.`,
       todo: [...back, `bring back the other servers; to cancel the request: baton thaw ${group}`],
     };
   }
   if (away !== null) {
     return {
-      what: `${group} is in maintenance mode (frozen) on ${server}, whose agent is unreachable`,
+      what: `${group} is frozen on ${server}, whose agent is unreachable`,
       why: `${asked} Clients are still served if ${server} itself is up. No other server will take over ${group}.`,
       todo: [...back, thaw, ...off],
     };
   }
   const forgetful = missing.length === 0 ? "" : ` The request has not reached ${list(missing)} yet.`;
   return {
-    what: `${group} is ${over ? "still " : ""}in maintenance mode (frozen) on ${server}`,
+    what: `${group} is ${over ? "still " : ""}frozen on ${server}`,
     why: `${asked} In this mode, recovery and failover are disabled, ` +
       `and ${group} keeps running even if the agent of ${server} is stopped.${forgetful}`,
     todo: over

@@ -81,7 +81,7 @@ export function outageWords(cause: Outage, group: string): Told {
     case "frozen":
       return {
         what,
-        why: `${group} was put in maintenance mode (frozen) on ${cause.server}, and is no longer running there. ` +
+        why: `${group} was frozen on ${cause.server}, and is no longer running there. ` +
           "No server will start the group until you end maintenance mode.",
         todo: [`end maintenance mode: baton thaw ${group}`],
       };
@@ -190,7 +190,7 @@ function onItsWay(
   if (empty) {
     return {
       what: `${group} is down, and is waiting for ${list(empty.unseen)}`,
-      why: `The witness (a vote stored in S3, DynamoDB or etcd) has no record of which server runs ${group}, ` +
+      why: `The witness has no record of which server runs ${group}, ` +
         `so Baton can't rule out that ${group} is running on ${list(empty.unseen)}.`,
       todo: [
         ...away.map((one) => bringBack(one, "the other servers")),

@@ -5,7 +5,6 @@
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { predicate, told } from "../why.ts";
-import { WITNESS_STORE } from "../witness.ts";
 import { list, quoted, sentence } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Words } from "./told.ts";
@@ -54,19 +53,19 @@ export const SERVER_WORDS: Words<Kinds> = {
     ],
   }),
   "witness-read-only": ({ servers, obstacle }) => ({
-    what: `${WITNESS_STORE} accepts no writes from ${list(servers)}`,
+    what: `the witness accepts no writes from ${list(servers)}`,
     why: sentence(
       `If a server fails or is stopped, the witness's vote will not be available for quorum: ` +
         `${servers[0]} ${obstacleText(obstacle)}`,
     ),
     todo: [
       obstacleRemedy(obstacle, list(servers)),
-      `do not stop any server until ${WITNESS_STORE} accepts writes again`,
+      "do not stop any server until the witness accepts writes again",
     ],
   }),
   "witness-untested": ({ servers, obstacle }) => ({
-    what: `${list(servers)} can't test write access to ${WITNESS_STORE}`,
-    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If that store became full or ` +
+    what: `${list(servers)} can't test write access to the witness`,
+    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If the store became full or ` +
       "read-only, Baton would not notice until a failover needed the witness's vote.",
     todo: [obstacleRemedy(obstacle, list(servers))],
   }),
@@ -119,8 +118,8 @@ export const SERVER_WORDS: Words<Kinds> = {
       `As a side effect, a failover from ${me} to ${name} now starts only after ${measured(waitsMs)}.`,
     todo: [
       `find out what is loading the CPU or the network of ${name}`,
-      `if the slow responses make ${me} lose quorum, add a witness (a vote stored in S3, DynamoDB or etcd), ` +
-      `or stop the agent on ${name}. A tie-breaker (a ping, TCP or HTTP check) counts toward quorum only when ` +
+      `if the slow responses make ${me} lose quorum, add a witness, ` +
+      `or stop the agent on ${name}. A tie-breaker counts toward quorum only when ` +
       `${name} is down, not when it is slow`,
     ],
   }),
@@ -146,7 +145,7 @@ export const SERVER_WORDS: Words<Kinds> = {
     todo: ["finish the upgrade on all servers"],
   }),
   "version-can-rise": ({ uses, couldUse }) => ({
-    what: `the cluster version (the protocol between servers) is ${uses}, but all servers support version ${couldUse}`,
+    what: `the cluster version is ${uses}, but all servers support version ${couldUse}`,
     why: "Until you raise it, each server can be downgraded to its previous release, " +
       "and features that need the new version are disabled.",
     todo: ["when you are sure that you will not downgrade: baton raise-version"],

@@ -54,6 +54,16 @@ Deno.test("status: each next step is printed once, and problems that add none ta
   assert.match(text, /^WARNING: server2 is unreachable \(10 s\)\nWARNING: server3 is unreachable \(10 s\)$/m);
 });
 
+Deno.test("status: a standby names the server on which a group's check runs", () => {
+  const report = reportOf(statusOf(), NOW);
+  const monitor = { ...report.monitors[0]!, name: "app-check", group: "failover1", status: "offline" };
+  const monitors = [{ ...monitor, code: null, message: "", checkedAt: null, failures: 0 }];
+  const rowOn = (server: string): string =>
+    renderReport({ ...report, server, monitors }, STYLE).find((line) => line.startsWith("app-check"))!;
+  assert.match(rowOn("server2"), /runs on server1$/);
+  assert.doesNotMatch(rowOn("server1"), /runs on/);
+});
+
 Deno.test("status: it fits 80 columns, however long names and messages are; -o wide leaves nothing out", () => {
   const long = "a-monitor-with-a-name-that-says-everything-about-what-it-looks-at";
   const view = viewAfter(

@@ -6,7 +6,7 @@
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import { list } from "../../../sentences/words.ts";
-import { clause, voters, WITNESS } from "../../../sentences/why.ts";
+import { clause, voters } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
 import type { Both, Carried, Span } from "./ledger.ts";
@@ -190,7 +190,7 @@ function decision(
   const votes = stage.world.machine(keeper).engine?.view().votes;
   return votes
     ? `${keeper} keeps running ${group}. ${keeper} has ${votes.visible.length} of ${votes.total} quorum votes, from ${
-      list(voters(votes.visible.map((vote) => vote === WITNESS_VOTE ? WITNESS : vote)))
+      list(voters(votes.visible))
     }.`
     : `${keeper} still serves group ${group}, although the Baton agent on ${keeper} is not running.`;
 }
