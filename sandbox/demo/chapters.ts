@@ -76,7 +76,7 @@ export async function tell(story: Story): Promise<void> {
   if (cluster.kind === "eip") {
     await story.step(
       "drop-in monitor triggers failover",
-      "Port 443 of the regional endpoint becomes unreachable from server2; the drop-in monitor port443 detects it.",
+      "Port 443 of the regional endpoint becomes unreachable from server2. The drop-in monitor port443 detects it.",
       operateMs + 2 * moveMs,
       () => cluster.endpoints.get(server2.name)!.listen(false),
       () => story.carriedBy(server1),

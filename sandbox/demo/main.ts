@@ -4,6 +4,7 @@
  */
 import type { Kind } from "./kind.ts";
 import { join } from "node:path";
+import { measured } from "../../core/base/durations.ts";
 import { serveButtons } from "./buttons.ts";
 import { logOf, tell } from "./chapters.ts";
 import { tellWitness } from "./sound_vote.ts";
@@ -27,6 +28,7 @@ const colour = Deno.stdout.isTerminal() && !Deno.noColor;
 const paint = (code: number, text: string) => colour ? `\x1b[${code}m${text}\x1b[0m` : text;
 
 const USAGE = `deno task demo [--exit|--play] [--only vip|witness|eip] [--json FILE] [--keep]
+               [--verbose]
 
 Runs three clusters on this machine, with real agents and a simulated EC2 and
 S3. Injects failures, and prints the outcome and duration of each step. Needs no
@@ -37,6 +39,7 @@ root, AWS account or configuration.
   --only NAME  run only this cluster
   --json FILE  write the measured times to this file
   --keep       keep the agents' files
+  --verbose    also print each step's reason and timeline, and a table of times
 
 Set BATON_DEMO_EXECUTABLE to run a compiled executable instead of the source.
 Exit status: 0 all steps passed in time, 1 a step failed, 2 usage error.`;
@@ -47,6 +50,7 @@ export interface DemoOptions {
   play?: boolean | undefined;
   json?: string | undefined;
   keep?: boolean | undefined;
+  verbose?: boolean | undefined;
   only?: string | undefined;
 }
 
@@ -71,16 +75,8 @@ export async function demo(values: DemoOptions): Promise<number> {
         console.log(`Web consoles: ${cluster.machines.map(({ statusUrl }) => `${statusUrl}/console`).join(" ")}`);
       }
       const story = new Story(cluster, {
-        happens: (text) => console.log(`\n  ${text}`),
-        came: (step) => {
-          const mark = step.ok ? paint(32, "ok") : paint(31, "FAILED");
-          const outage = step.outageMs > 0 ? `, clients waited ${step.outageMs} ms` : "";
-          const late = step.lateMs > 0 ? `, plus ${step.lateMs} ms for CPU load` : "";
-          console.log(
-            `  ${mark} after ${step.milliseconds} ms (limit ${step.limitMs} ms${late})${outage}: ${step.reason}`,
-          );
-          if (step.outageMs > 0 || step.carrier === null) console.log(`\n${step.why.replaceAll(/^(?=.)/gm, "    ")}`);
-        },
+        happens: (text) => console.log(values.verbose ? `\n  ${text}` : `  ${firstSentence(text)}`),
+        came: (step) => console.log(values.verbose || !step.ok ? fullResult(step) : briefResult(step, cluster)),
       });
       const told = kind === "witness" ? tellWitness(story) : tell(story);
       await Promise.race([told, interrupted.then(() => Promise.reject(new Error("interrupted")))]);
@@ -95,7 +91,7 @@ export async function demo(values: DemoOptions): Promise<number> {
   const tolerated = clusters.reduce((sum, { observer }) => sum + observer.toleratedOverlaps, 0);
   const looks = clusters.reduce((sum, { observer }) => sum + observer.looks, 0);
   const ok = failure === undefined && steps.length > 0 && overlaps === 0 && steps.every((step) => step.ok);
-  console.log(`\n${table(steps)}\n`);
+  console.log(values.verbose ? `\n${table(steps)}\n` : "");
   console.log(
     `${steps.filter((step) => step.ok).length} of ${steps.length} steps passed, EC2 latency ${EC2_LATENCY_MS} ms; ` +
       `split brain in ${overlaps} of ${looks} samples` +
@@ -137,6 +133,26 @@ export async function demo(values: DemoOptions): Promise<number> {
   return ok ? 0 : 1;
 }
 
+function firstSentence(text: string): string {
+  return text.replace(/(?<=\.) .*/, "");
+}
+
+/** Returns the result of a step that has passed, in one line. */
+function briefResult({ milliseconds, outageMs }: Step, { observer }: DemoCluster): string {
+  const active = observer.carriers().join(" and ") || "no server";
+  const outage = outageMs > 0 ? `, outage ${measured(outageMs)}` : "";
+  return `    ${paint(32, "ok")} after ${measured(milliseconds)}: active on ${active}${outage}`;
+}
+
+/** Returns the result of a step with its limit and reason, and the output of `baton why` after an outage. */
+function fullResult({ ok, milliseconds, limitMs, lateMs, outageMs, reason, carrier, why }: Step): string {
+  const mark = ok ? paint(32, "ok") : paint(31, "FAILED");
+  const outage = outageMs > 0 ? `, clients waited ${outageMs} ms` : "";
+  const late = lateMs > 0 ? `, plus ${lateMs} ms for CPU load` : "";
+  const timeline = outageMs > 0 || carrier === null ? `\n\n${why.replaceAll(/^(?=.)/gm, "    ")}` : "";
+  return `  ${mark} after ${milliseconds} ms (limit ${limitMs} ms${late})${outage}: ${reason}${timeline}`;
+}
+
 /** Offers the buttons until `interrupted`. */
 async function play(clusters: readonly DemoCluster[], interrupted: Promise<void>): Promise<void> {
   await using buttons = serveButtons(clusters);
@@ -163,5 +179,7 @@ async function tail(path: string): Promise<string> {
 
 if (import.meta.main) {
   const [flag, text] = [{ type: "boolean" }, { type: "string" }] as const;
-  Deno.exit(await demo(taskOptions(USAGE, { exit: flag, play: flag, json: text, keep: flag, only: text })));
+  Deno.exit(
+    await demo(taskOptions(USAGE, { exit: flag, play: flag, json: text, keep: flag, verbose: flag, only: text })),
+  );
 }

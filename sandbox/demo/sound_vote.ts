@@ -18,7 +18,7 @@ export async function tellWitness(story: Story): Promise<void> {
   let cutMs = 0;
   await story.step(
     "witness: one active server",
-    `For ${quietMs / 1_000} s, the servers can't reach each other, but both can still reach the witness.`,
+    `For ${quietMs / 1_000} s, the servers can reach the witness, but not each other.`,
     quietMs + moveMs,
     () => {
       cluster.cut();

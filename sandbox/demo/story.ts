@@ -24,7 +24,7 @@ export interface Step {
   outageMs: number;
   /** The latest outage as `baton why` tells it, in milliseconds; null if clients have had none, or if it goes on. */
   toldMs: number | null;
-  /** The present output of `baton why`; empty if it knows nothing. */
+  /** The output of `baton why --verbose` after the step; empty if it has nothing to report. */
   why: string;
 }
 
@@ -33,6 +33,7 @@ export type Expectation = () => Promise<string | undefined>;
 
 /** Reports the steps as they happen. */
 export interface Teller {
+  /** Announces a step. The first sentence of `text` must be enough by itself, and fit on one line. */
   happens(text: string): void;
   came(step: Step): void;
 }
@@ -77,7 +78,7 @@ export class Story {
     const outageMs = Math.round(observer.takeLongest()?.mostMs ?? 0);
     const asked = this.#asked(where?.carrier ?? null);
     const had = observer.ended;
-    const { status, text } = await asked.baton("why", "--last");
+    const { status, text } = await asked.baton("why", "--last", "--verbose");
     const told = had === null ? null : await toldOutage(this.cluster, asked, had);
     const problems = [
       ...overlaps > 0 ? [`split brain: two servers ran the group at once in ${overlaps} samples`] : [],

@@ -17,8 +17,8 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   observer.tolerates = true;
   await story.step(
     "weak vote: split brain",
-    "The servers can't reach each other, but both can still reach the tie-breaker. A weak vote does not prevent " +
-      "a split brain in this case.",
+    "A weak vote allows a split brain if only the link between the servers is cut. " +
+      "Both servers can still reach the tie-breaker.",
     // The other server has just returned, and its tie-breaker counts only after it has been reachable for the whole
     // detection time.
     detectionMs + 2 * moveMs,
@@ -32,7 +32,7 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   );
   await story.step(
     "weak vote: both stop",
-    "The servers can reach each other again.",
+    "The servers can reach each other again, and detect the split brain.",
     // One heartbeat, a pause and the stop time.
     intervalMs + detectionMs - leaseMs,
     () => cluster.heal(),
@@ -45,7 +45,7 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   observer.tolerates = false;
   await story.step(
     "weak vote: an operator decides",
-    `The group does not start by itself: an operator runs baton move failover1 ${carrier.name}.`,
+    `An operator runs: baton move failover1 ${carrier.name}. The group does not start by itself.`,
     operateMs,
     async () => {
       const { status, text } = await carrier.baton("move", "failover1", carrier.name);
