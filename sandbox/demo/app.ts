@@ -1,6 +1,6 @@
 /**
  * The service of the demo on one machine. It is a process that `app.sh` starts. Windows has no `sh`, and a batch file
- * can't learn the id of a process, so there it is a folder that exists while it runs.
+ * can't get a process ID, so there the service is a directory that exists while it runs.
  *
  * @module
  */
@@ -16,7 +16,7 @@ export interface App {
   /** Returns a command of its `script` resource. */
   command(action: "start" | "stop"): string[];
   runs(): boolean;
-  /** Ends it, as a loss of power does. */
+  /** Kills the service, as a power loss would. */
   end(): void;
 }
 

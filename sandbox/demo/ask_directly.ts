@@ -5,7 +5,7 @@
  */
 import { Agent, request } from "node:http";
 
-/** Returns the JSON of an answer with status 200. Rejects for any other answer, and after `ms` milliseconds. */
+/** Returns the JSON body of a 200 response. Rejects for any other response, and after `ms` milliseconds. */
 export function askDirectly(url: string, ms: number): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const withoutProxies = { keepAlive: false, proxyEnv: {} };

@@ -1,15 +1,15 @@
 const [PROCESS_ALL_ACCESS, CTRL_BREAK_EVENT] = [0x1f_ffff, 1n];
 
 /**
- * Asks a process to end in order: by SIGTERM, or by Ctrl-Break on Windows. A console would send that to all of its
- * processes, so this starts the thread that handles it in the one that is meant.
+ * Requests a graceful exit of a process: with SIGTERM, or with Ctrl-Break on Windows. A console would send Ctrl-Break
+ * to all of its processes, so this starts the handler thread directly in the target process.
  */
 export function askToStop(pid: number): void {
   if (Deno.build.os !== "windows") {
     try {
       return Deno.kill(pid, "SIGTERM");
     } catch {
-      // It has ended in this very moment.
+      // The process has just exited.
       return;
     }
   }
@@ -19,7 +19,7 @@ export function askToStop(pid: number): void {
       parameters: ["usize", "buffer", "usize", "pointer", "usize", "u32", "buffer"],
       result: "usize",
     },
-    // It has the same address in all processes.
+    // The handler has the same address in all processes.
     CtrlRoutine: { type: "pointer" },
     OpenProcess: { parameters: ["u32", "i32", "u32"], result: "usize" },
   });

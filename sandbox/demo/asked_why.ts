@@ -1,5 +1,5 @@
 /**
- * Asks `baton why` about the latest outage, and compares its length with what clients had.
+ * Compares the latest outage according to `baton why` with the outage that clients saw.
  *
  * @module
  */
@@ -8,25 +8,25 @@ import type { Machine } from "./machine.ts";
 import type { SeenOutage } from "./observer.ts";
 import { apartMs, meantBy, spanText, type ToldStory } from "./told_outage.ts";
 
-/** The time in which servers that hear each other again can ask each other, in milliseconds. */
+/** The time that reconnected servers may need before they can exchange requests, in milliseconds. */
 const REJOIN_MS = 10_000;
 const PAUSE_MS = 200;
 
-/** The answer to `baton why --json`. */
+/** The output of `baton why --json`. */
 interface Told {
   story: ToldStory & { outageMs: number | null } | null;
   missing: { server: string }[];
 }
 
-/** An outage of clients, as `baton why` tells it. */
+/** An outage as `baton why` reports it. */
 export interface ToldOutage {
-  /** Its length; null if it tells none. In milliseconds. */
+  /** Its length in milliseconds; null if none is reported. */
   toldMs: number | null;
-  /** Where it disagrees with clients; null if it does not. */
+  /** How the report differs from what clients saw; null if they agree. */
   problem: string | null;
 }
 
-/** Asks `asked` about the latest outage, which clients have seen as `had`. */
+/** Queries a server for the latest outage, and compares it with the one that clients saw. */
 export async function toldOutage(cluster: DemoCluster, asked: Machine, had: SeenOutage): Promise<ToldOutage> {
   const { story, missing } = await ask(cluster, asked);
   if (story === null || story.outageMs === null) {
@@ -34,13 +34,13 @@ export async function toldOutage(cluster: DemoCluster, asked: Machine, had: Seen
   }
   const former = missing.map(({ server }) => server).find((server) => server === story.from?.server);
   const served = former !== undefined && cluster.machine(former).pid !== undefined;
-  // Without a survivor only its own last record is known, and it writes one each half a minute.
+  // If no server survived, the only evidence is the server's own last record, which it writes every 30 s.
   const alone = story.phases.some(({ kind }) => kind === "agent-start");
   const { intervalMs, leaseMs, switchMs, exactMs } = cluster.times;
   const spans = meantBy(story, {
     intervalMs,
-    // A carrier that is only cut off serves until its lease ends. In the partition with a witness, only that hears it,
-    // and it is asked once in a lease.
+    // An isolated active server keeps serving until its lease expires. In the partition with a witness, only the
+    // witness sees that server, and it is read once per lease.
     silentMs: served || alone ? Infinity : cluster.kind === "witness" ? leaseMs : intervalMs,
     switchMs,
   });
@@ -55,7 +55,7 @@ export async function toldOutage(cluster: DemoCluster, asked: Machine, had: Seen
   };
 }
 
-/** Asks again while a server can't be asked that the others hear. */
+/** Runs `baton why`, and retries while the history of a reachable server is still missing. */
 async function ask(cluster: DemoCluster, asked: Machine): Promise<Told> {
   for (const untilMs = performance.now() + REJOIN_MS;;) {
     const { status, answer } = await asked.baton("why", "--last", "--json");

@@ -1,12 +1,12 @@
 /**
- * A page with a button for each fault of the demo, to press while the consoles show what the agents make of it.
+ * A page with a button for each fault of the demo, for use while the consoles show how the agents respond.
  *
  * @module
  */
 import type { DemoCluster } from "./cluster.ts";
 import type { Machine } from "./machine.ts";
 
-/** The faults by their labels. Windows has no signal that freezes a process. */
+/** The faults by their labels. Windows has no equivalent of SIGSTOP. */
 const FAULTS: Readonly<Record<string, (cluster: DemoCluster, machine: Machine) => Promise<void> | void>> = {
   "Kill the agent": (_, machine) => machine.kill(),
   ...Deno.build.os === "windows" ? {} : { "Hang the agent": (_, machine) => signal(machine, "SIGSTOP") },
@@ -38,7 +38,7 @@ export function serveButtons(clusters: readonly DemoCluster[]): Buttons {
     }
     const form = new URLSearchParams(await request.text());
     const cluster = clusters.find(({ kind }) => kind === form.get("cluster"));
-    // One after the other: a repair must not start an agent that is still ending.
+    // Run one at a time: a repair must not start an agent that is still exiting.
     const done = pressed.then(() => cluster && press(cluster, form.get("server"), form.get("do") ?? ""));
     pressed = done.catch(() => {});
     await done;
@@ -48,7 +48,7 @@ export function serveButtons(clusters: readonly DemoCluster[]): Buttons {
     url: `http://127.0.0.1:${server.addr.port}${path}`,
     async [Symbol.asyncDispose]() {
       await server.shutdown();
-      // A frozen agent could not stop.
+      // An agent that got SIGSTOP could not exit.
       for (const machine of clusters.flatMap(({ machines }) => machines)) signal(machine, "SIGCONT");
     },
   };

@@ -1,6 +1,6 @@
 /**
- * The steps of the demo for both topologies: start, kill -9, return, move, partition, healing, loss of a zone. With the
- * Elastic IP, the guide's port-443 monitor also moves the group away.
+ * The steps of the demo for both topologies: start, kill -9, rejoin, switchover, partition, repair, and loss of a zone.
+ * With the Elastic IP, the guide's port-443 monitor also triggers a failover.
  */
 import { join } from "node:path";
 import { EC2_LATENCY_MS } from "./cluster.ts";
@@ -104,7 +104,7 @@ export async function tell(story: Story): Promise<void> {
   );
 }
 
-/** Starts both agents. The group has to be online on the first server, and the second has to be ready. */
+/** Starts both agents. Expects the group to be online on the first server, and the second to be ready. */
 export async function begin(story: Story): Promise<void> {
   const { observer, times, machines: [server1, server2] } = story.cluster;
   await story.step("start", "Both agents start.", times.startMs, () => {

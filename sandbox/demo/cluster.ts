@@ -61,7 +61,7 @@ export class DemoCluster {
     addLatency(sandbox, kind);
     const names = topology.servers.map(({ name }) => name);
     const ports = names.map(() => freePort());
-    // wires[i] carries the packets to server i.
+    // wires[i] relays the packets to server i.
     wires.push(...await Promise.all(ports.map((port) => Wire.open(port))));
     const endpoints = new Map(names.map((name) => [name, new RegionalEndpoint()]));
     await Deno.mkdir(join(folder, "plugins"), { recursive: true });
@@ -115,7 +115,7 @@ export class DemoCluster {
     for (const wire of this.wires) wire.cut = true;
   }
 
-  /** True while the servers do not hear each other. */
+  /** True while the servers can't reach each other. */
   get isCut(): boolean {
     return this.wires.some(({ cut }) => cut);
   }
@@ -168,13 +168,13 @@ export class DemoCluster {
     await turnOff(machine, this.wires);
   }
 
-  /** Lets AWS report all zones and instances as well again. */
+  /** Makes AWS report all zones and instances as healthy again. */
   restoreZones(): void {
     for (const zone of this.sandbox.region.zones) zone.state = "available";
     for (const instance of this.sandbox.region.instances) instance.state = "running";
   }
 
-  /** Ends everything, once. */
+  /** Shuts the cluster down. Further calls do nothing. */
   close(): Promise<void> {
     return this.#closed ??= this.#close();
   }
@@ -197,8 +197,8 @@ const FILES: Readonly<Record<Kind, (parts: FileParts) => string>> = {
 };
 
 /**
- * A machine without power sends nothing, not even the end of its connections. With two servers, that is as if the wires
- * were cut.
+ * A machine without power sends nothing, not even a TCP reset. With two servers, that is equivalent to cutting the
+ * interconnect.
  */
 async function turnOff(machine: Machine | undefined, wires: readonly Wire[]): Promise<void> {
   for (const wire of wires) wire.cut = true;

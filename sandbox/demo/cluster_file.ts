@@ -16,17 +16,17 @@ export interface FileParts {
   key: string;
 }
 
-/** Returns the file for chapter 4: a VIP behind routes, with NAT instances as tie-breakers. */
+/** Returns the configuration for chapter 4: a VIP behind routes, with NAT instances as tie-breakers. */
 export function vipFile(parts: FileParts): string {
   return vipWith("demo-vip", `quorum:\n  nat: { type: ping, addresses: [${parts.nats.join(", ")}] }`, parts);
 }
 
-/** Returns the same file with a witness in a bucket. */
+/** Returns the same configuration with a witness in a bucket. */
 export function witnessFile(parts: FileParts): string {
   return vipWith("demo-witness", `quorum:\n  witness: { type: s3, bucket: ${parts.bucket} }`, parts);
 }
 
-/** Returns the same file for three servers, which need no further vote. */
+/** Returns the same configuration for three servers, which need no additional vote. */
 export function threeFile(parts: FileParts): string {
   return vipWith("demo-three", "", parts);
 }
@@ -60,7 +60,7 @@ ${zoneMonitor(parts)}
 }
 
 /**
- * Returns the file for chapter 5: an Elastic IP, with port 443 of the regional endpoint as the tie-breaker and the
+ * Returns the configuration for chapter 5: an Elastic IP, with port 443 of the regional endpoint as the tie-breaker and the
  * target of the drop-in.
  */
 export function eipFile(parts: FileParts): string {

@@ -18,7 +18,7 @@ export class Lateness {
   readonly #waitedNs = new Map<number | typeof SELF, number>();
   #totalNs = 0;
 
-  /** `proc` is the folder where the kernel shows processes. */
+  /** `proc` is the mount point of procfs. */
   constructor(private readonly proc = "/proc") {
     this.look();
     this.#totalNs = 0;
@@ -45,7 +45,7 @@ export class Lateness {
       const waitedNs = Number(Deno.readTextFileSync(`${this.proc}/${pid}/schedstat`).split(" ")[1]);
       return Number.isFinite(waitedNs) ? waitedNs : undefined;
     } catch {
-      // The process has ended, or the kernel has no such file.
+      // The process has exited, or the kernel has no such file.
       return undefined;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * A process whose standard error goes straight into a file. On Windows each pipe would keep one of the few threads that
- * Deno has for all of its files, and the fifth agent would take the last one.
+ * A process whose standard error goes straight into a file. On Windows each pipe would occupy one of the few threads
+ * that Deno has for file I/O, and the fifth agent would take the last one.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { spawn } from "node:child_process";
 import { closeSync, openSync } from "node:fs";
 import { constants } from "node:os";
 
-/** A command line, with all of its variables. */
+/** A command line, with its complete environment. */
 export interface Program {
   program: string;
   args: string[];
@@ -19,9 +19,9 @@ export interface Program {
 /** A running process. */
 export interface LoggedProcess {
   pid: number;
-  /** Its exit status; after a signal, 128 and the number of that signal. */
+  /** Its exit status; after a signal, 128 plus the signal number. */
   status: Promise<number>;
-  /** Returns false if it has ended. */
+  /** Returns false if it has exited. */
   kill(signal: "SIGTERM" | "SIGKILL" | 0): boolean;
 }
 

@@ -1,4 +1,4 @@
-/** A server of the demo: a folder that represents the machine, and a real agent process. */
+/** A server of the demo: a directory that represents the machine, and a real agent process. */
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath as fromFileUrl } from "node:url";
@@ -11,16 +11,16 @@ import { startOrdinary } from "./priority.ts";
 /** The parts of a machine. */
 export interface MachineParts {
   name: string;
-  /** Its folder, which contains `cluster.yaml`. */
+  /** Its directory, which contains `cluster.yaml`. */
   folder: string;
   mac: string;
   /** The addresses that answer its pings. */
   reachable: readonly string[];
   statusPort: number;
   env: Record<string, string>;
-  /** The path of a compiled `baton` on this server. Absent: the one from source. */
+  /** The path of a compiled `baton` on this server. By default, Baton runs from source. */
   executable?: string;
-  /** The path of the service's script. Absent: the one of the demo. */
+  /** The path of the service's script. By default, the demo's own. */
   app?: string;
   /** Additional options for its agent. */
   runOptions?: readonly string[];
@@ -67,12 +67,12 @@ let commandOf = (args: readonly string[]): readonly [string, ...string[]] => {
   return executable ? [executable, ...args] : [Deno.execPath(), "run", "-A", "-q", MAIN, ...args];
 };
 
-/** Lets the machines run another Baton than that of the source. */
+/** Sets the command that runs Baton, in place of running it from source. */
 export function runMachinesWith(command: typeof commandOf): void {
   commandOf = command;
 }
 
-/** Longer than any agent needs to leave, also on a very busy machine. In milliseconds. */
+/** Longer than any agent needs to exit, even on a very busy machine. In milliseconds. */
 const STOP_MS = 120_000;
 
 /** One server. */
@@ -108,7 +108,7 @@ export class Machine {
   }
 
   get pid(): number | undefined {
-    // An agent may end by itself, after a final action.
+    // An agent may exit by itself, after a final action.
     return this.#agent?.kill(0) ? this.#agent.pid : undefined;
   }
 
@@ -152,25 +152,25 @@ export class Machine {
     await dying;
   }
 
-  /** Stops the agent in order, and kills it if that does not end. Returns the exit status. */
+  /** Stops the agent gracefully, and kills it if it does not exit. Returns the exit status. */
   async stop(): Promise<number> {
     const agent = this.#agent;
     this.#agent = null;
     if (!agent) return 0;
-    // The id of a process that has ended may be that of another one by now.
+    // The ID of a process that has exited may have been reused.
     if (agent.kill(0)) askToStop(agent.pid);
     const limit = setTimeout(() => agent.kill("SIGKILL"), STOP_MS);
     return await agent.status.finally(() => clearTimeout(limit));
   }
 
   /**
-   * Runs a command of `baton` on this server. `answer`: only its standard output, which is JSON if that was asked for.
+   * Runs a command of `baton` on this server. `answer` is only its standard output, which is JSON with `--json`.
    */
   baton(...args: string[]): Promise<Ran> {
     return this.batonOf(this.parts.executable, ...args);
   }
 
-  /** Runs a command of another executable than its own on this server. */
+  /** Runs a command on this server with a different executable. */
   async batonOf(executable: string | undefined, ...args: string[]): Promise<Ran> {
     const { program, ...options } = this.#program([...args, "-c", this.#config], executable);
     const pipes = { stdin: "null", stdout: "piped", stderr: "piped" } as const;
@@ -182,12 +182,12 @@ export class Machine {
     return { status: output.code, text: `${answer}${remarks}`.trim(), answer: answer! };
   }
 
-  /** Returns the answer to GET /api/v1/status, or null when there is none. */
+  /** Returns the response to GET /api/v1/status, or null when there is none. */
   async status(): Promise<SeenStatus | null> {
     try {
       return await askDirectly(`${this.statusUrl}/api/v1/status`, 1_000) as SeenStatus;
     } catch {
-      // It does not run (yet).
+      // The agent is not running, or not yet.
       return null;
     }
   }

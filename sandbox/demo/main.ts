@@ -1,6 +1,6 @@
 /**
- * The demo: `deno task demo`. It runs EC2 and S3, two topologies with two servers, weak and sound votes, real agents
- * and real failures, and shows the reason and the time of each step.
+ * The demo: `deno task demo`. It runs real agents against a simulated EC2 and S3, injects failures, and shows the
+ * result and duration of each step. It covers two topologies with two servers each, and both weak and strong votes.
  */
 import type { Kind } from "./kind.ts";
 import { join } from "node:path";
@@ -21,7 +21,7 @@ const TITLES: Record<Exclude<Kind, "three">, string> = {
   witness: "A strong vote: a network partition with a witness in an S3 bucket instead of a ping tie-breaker",
 };
 
-/** With a larger total delay than this, the machine counts as busy. In milliseconds. */
+/** The machine counts as busy if the total CPU wait exceeds this, in milliseconds. */
 const BUSY_MS = 2_000;
 
 const colour = Deno.stdout.isTerminal() && !Deno.noColor;
@@ -44,7 +44,7 @@ root, AWS account or configuration.
 Set BATON_DEMO_EXECUTABLE to run a compiled executable instead of the source.
 Exit status: 0 all steps passed in time, 1 a step failed, 2 usage error.`;
 
-/** The choices of a user; {@linkcode USAGE} explains them. */
+/** The command-line options; see {@linkcode USAGE}. */
 export interface DemoOptions {
   exit?: boolean | undefined;
   play?: boolean | undefined;
@@ -81,7 +81,7 @@ export async function demo(values: DemoOptions): Promise<number> {
       const told = kind === "witness" ? tellWitness(story) : tell(story);
       await Promise.race([told, interrupted.then(() => Promise.reject(new Error("interrupted")))]);
       steps.push(...story.steps);
-      // It would only take processor time from the next one.
+      // A finished cluster would take CPU time from the next one.
       if (values.exit && story.steps.every(({ ok }) => ok)) await cluster.close();
     }
   } catch (thrown) {
@@ -153,7 +153,7 @@ function fullResult({ ok, milliseconds, limitMs, lateMs, outageMs, reason, carri
   return `  ${mark} after ${milliseconds} ms (limit ${limitMs} ms${late})${outage}: ${reason}${timeline}`;
 }
 
-/** Offers the buttons until `interrupted`. */
+/** Serves the page of fault buttons until `interrupted`. */
 async function play(clusters: readonly DemoCluster[], interrupted: Promise<void>): Promise<void> {
   await using buttons = serveButtons(clusters);
   console.log(`\nRunning until Ctrl-C. Open this page to reach the consoles and inject faults:\n  ${buttons.url}`);

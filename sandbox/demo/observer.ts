@@ -17,44 +17,44 @@ export interface Observed {
 }
 
 /**
- * A time without an answer for clients. It lasted at least from the first look that found nobody to the last one, and
- * at most from the answer before to the answer after.
+ * An outage as clients saw it. It lasted at least from the first failed sample to the last, and at most from the
+ * successful sample before it to the one after.
  */
 export interface SeenOutage extends Span {
-  /** The last answer before, and the first one after, on the clock of `performance.now()`. */
+  /** The last successful sample before the outage and the first after it, on the clock of `performance.now()`. */
   fromMs: number;
   toMs: number;
 }
 
 /** The time between two observations, in milliseconds. */
 const EVERY_MS = 10;
-/** The lateness is read after so many of them, because that costs more. */
+/** The CPU wait is read only once in this many samples, because reading it is expensive. */
 const LOOKS_PER_MEASUREMENT = 5;
-/** Several routes change one after the other, so clients may be without an answer for a moment. In milliseconds. */
+/** Several routes change one after the other, so clients may be unserved for a moment. In milliseconds. */
 const LEAST_MS = 50;
-/** Events so close to the ends of an outage may have been late because of them. In milliseconds. */
+/** CPU waits this close to the start or end of an outage may have distorted its length. In milliseconds. */
 const AROUND_MS = 1_000;
 /** Waits for a processor are remembered for this time, in milliseconds. */
 const REMEMBERED_MS = 120_000;
 
 /** Observes one cluster. */
 export class Observer {
-  /** Observations with two carriers at once. Must stay 0. */
+  /** The number of samples with two active servers. Must stay 0. */
   overlaps = 0;
-  /** The same while that is allowed: with a weak vote, when both sides of a partition reach the tie-breaker. */
+  /** The number of such samples while a split brain is expected, because both sides reach the tie-breaker. */
   toleratedOverlaps = 0;
-  /** True while two carriers are allowed. */
+  /** True while a split brain is expected. */
   tolerates = false;
   looks = 0;
-  /** The latest outage that has ended, without the shortest. */
+  /** The latest outage that has ended, ignoring very short ones. */
   #latest: SeenOutage | null = null;
   #answeredMs: number | null = null;
   #longest: SeenOutage | null = null;
-  /** The first and the latest look that found nobody; null if somebody answered at the latest look. */
+  /** The first and the latest failed sample of the current outage; null if the latest sample succeeded. */
   #silence: { fromMs: number; toMs: number } | null = null;
   #timer: ReturnType<typeof setInterval> | undefined;
   readonly #lateness = new Lateness();
-  /** The same without commands: only what decides when an outage begins, ends and is noticed. */
+  /** The CPU wait without that of CLI commands, which do not affect the timing of an outage. */
   readonly #ownLateness = new Lateness();
   #waits: { atMs: number; ms: number }[] = [];
 
@@ -75,7 +75,7 @@ export class Observer {
       .map(({ name }) => name);
   }
 
-  /** Returns the server that answers clients now. */
+  /** Returns the server that serves clients now. */
   answering(): string | null {
     const target = this.cluster.target();
     if (target === null) return null;
@@ -84,12 +84,12 @@ export class Observer {
     return this.cluster.kind === "eip" || machine.addresses().includes("10.1.0.20") ? target : null;
   }
 
-  /** The latest outage; null if there was none, if one goes on, or if two carriers are allowed now. */
+  /** The latest outage; null if there was none, if it is not over, or if a split brain is expected. */
   get ended(): SeenOutage | null {
     return this.#silence !== null || this.tolerates ? null : this.#latest;
   }
 
-  /** Returns the longest outage that has ended since this was last asked; null if none has. */
+  /** Returns the longest outage that has ended since the last call; null if none has. */
   takeLongest(): SeenOutage | null {
     const longest = this.#longest;
     this.#longest = null;
@@ -102,8 +102,8 @@ export class Observer {
   }
 
   /**
-   * Returns how long this process and the agents waited around the ends of an outage, in milliseconds. By so much the
-   * agents may have noticed the ends later than clients, or clients later than the agents.
+   * Returns how long this process and the agents waited for a CPU around the start and end of an outage, in
+   * milliseconds. The measurements of the agents and of the clients may differ by that much.
    */
   waitedAround({ fromMs, toMs }: SeenOutage): number {
     return this.#waits.reduce((sum, { atMs, ms }) => {
@@ -126,7 +126,7 @@ export class Observer {
       this.#silence = { fromMs: this.#silence?.fromMs ?? atMs, toMs: beginMs };
       return;
     }
-    // Without a look that found nobody, only the observer was late.
+    // Without a failed sample there was no outage: the observer itself was delayed.
     if (this.#silence !== null && this.#answeredMs !== null) this.#note(this.#answeredMs, this.#silence, atMs);
     this.#silence = null;
     this.#answeredMs = beginMs;

@@ -1,17 +1,17 @@
 /**
- * Hands out ports of loopback for agents that start later. Several programs and test files do this at the same time,
- * and a port that is only looked at could be given to two of them. So each reserves a block of ports for as long as it
+ * Allocates loopback ports for agents that start later. Several programs and test files do this at the same time,
+ * and a port that is only probed could be given to two of them. So each reserves a block of ports for as long as it
  * runs.
  *
  * @module
  */
 
 /**
- * Linux gives outgoing connections ports from 32768 on. A port below stays free until somebody asks for it, so an agent
- * that starts later still gets it.
+ * Linux gives outgoing connections ports from 32768 on. A lower port stays free until a program binds it, so an
+ * agent that starts later still gets it.
  */
 const PORTS = { first: 10_240, last: 32_767 } as const;
-/** The number of ports in a block. The first one is the mark of its owner. */
+/** The number of ports in a block. The owner listens on the first one, as a lock. */
 const BLOCK = 128;
 
 const mark = reserve();
@@ -28,7 +28,7 @@ export function freePort(): number {
   throw new Error(`all ports from ${block} to ${block + BLOCK - 1} are in use`);
 }
 
-/** Asks the kernel's tables, because a socket that tries a port may outlive its closing. 06 is TIME_WAIT, 0A LISTEN. */
+/** Reads the kernel's tables, because a socket that probes a port may linger after closing. 06 is TIME_WAIT, 0A LISTEN. */
 export function portsInUse(states = /^(?!06)/): Set<number> {
   const tables = ["tcp", "udp", "tcp6", "udp6"].map((name) => {
     try {
@@ -53,14 +53,14 @@ function canBind(port: number): boolean {
   }
 }
 
-/** Listens on the first port of a block that nobody else has. */
+/** Listens on the first port of an unclaimed block. */
 function reserve(): Deno.TcpListener {
   const blocks = Math.floor((PORTS.last - PORTS.first + 1) / BLOCK);
   for (let tries = 1;; tries++) {
     const port = PORTS.first + BLOCK * Math.floor(Math.random() * blocks);
     try {
       const listener = Deno.listen({ hostname: "127.0.0.1", port });
-      // It listens until this program ends, which does not wait for it.
+      // The listener stays open until the program exits, without keeping it alive.
       listener.unref();
       return listener;
     } catch (error) {

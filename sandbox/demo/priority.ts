@@ -1,6 +1,6 @@
 /**
- * Gives the demo the same priority over other processes as the agents have. It plays the cloud, the network and the
- * clients, and these are not slower in reality because this machine has other work.
+ * Gives the demo the same priority over other processes as the agents have. It simulates the cloud, the network and
+ * the clients, which in reality do not slow down when this machine is busy.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import os from "node:os";
 
 let ahead = false;
 
-/** Raises the priority of this process, if it may (that takes root). */
+/** Raises the priority of this process, if permitted, which requires root. */
 export function goAhead(): void {
   ahead = set(os.constants.priority.PRIORITY_HIGH);
 }

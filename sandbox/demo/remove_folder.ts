@@ -1,12 +1,12 @@
-/** The longest wait for programs to let go of their files, in milliseconds. */
+/** The longest wait for programs to close their files, in milliseconds. */
 const RELEASED_MS = 10_000;
-/** The pause between two tries, in milliseconds. */
+/** The delay between two attempts, in milliseconds. */
 const AGAIN_MS = 100;
 
 /**
- * Removes a folder in which agents have run. On Windows their dead man's switches run from it, and end a moment after
- * them. Anywhere, a thread that was told to end may still create a file. Throws if the folder stays in use. (The `rm`
- * of Deno ignores `maxRetries`.)
+ * Removes a directory in which agents have run. On Windows their dead man's switches run from it, and exit shortly
+ * after them. On any system, a terminating thread may still create a file. Throws if the directory stays in use.
+ * (Deno's `rm` ignores `maxRetries`.)
  */
 export async function removeFolder(folder: string): Promise<void> {
   for (const endMs = performance.now() + RELEASED_MS;;) {

@@ -1,6 +1,6 @@
 /**
- * The same partition with a witness. Only one side can get its vote, so there is one carrier as long as the partition
- * lasts. When that one dies meanwhile, the other side gets the vote.
+ * The steps for a partition with a witness. Only one side can get the witness's vote, so only one server is active. If
+ * that server dies during the partition, the other side gets the vote.
  */
 import { begin } from "./chapters.ts";
 import type { Story } from "./story.ts";
@@ -37,7 +37,7 @@ export async function tellWitness(story: Story): Promise<void> {
   await story.step(
     "witness: failover in the partition",
     `The agent on ${carrier.name} is killed (kill -9) while the network is still partitioned.`,
-    // The other server has to read the last record of the dead one.
+    // The other server must first read the dead server's last witness record.
     detectionMs + leaseMs + moveMs,
     () => carrier.kill(),
     () => story.carriedBy(other),

@@ -1,4 +1,4 @@
-/** Runs the steps of one cluster: each step does something, and then expects a result within a time limit. */
+/** Runs the steps of one cluster: each step performs an action, and then expects a result within a time limit. */
 import { toldOutage } from "./asked_why.ts";
 import type { DemoCluster } from "./cluster.ts";
 import type { Machine, SeenStatus } from "./machine.ts";
@@ -13,22 +13,22 @@ export interface Step {
   /** The time limit, in milliseconds. */
   limitMs: number;
   /**
-   * The time for which the processes of the demo waited for a processor meanwhile, which is tolerated. In milliseconds.
+   * The CPU wait of the demo's processes during the step, which is added to the limit. In milliseconds.
    */
   lateMs: number;
   /** The reason that the agents gave. */
   reason: string;
   epoch: number;
   carrier: string | null;
-  /** The longest time without an answer for clients, in milliseconds; 0 when there was none. */
+  /** The longest outage that clients saw, in milliseconds; 0 if there was none. */
   outageMs: number;
-  /** The latest outage as `baton why` tells it, in milliseconds; null if clients have had none, or if it goes on. */
+  /** The latest outage according to `baton why`, in milliseconds; null if there was none, or if it is not over. */
   toldMs: number | null;
   /** The output of `baton why --verbose` after the step; empty if it has nothing to report. */
   why: string;
 }
 
-/** Returns the reason once the expected result is there, and undefined before. */
+/** Returns the reason once the expected result has occurred, and undefined until then. */
 export type Expectation = () => Promise<string | undefined>;
 
 /** Reports the steps as they happen. */
@@ -103,13 +103,13 @@ export class Story {
     this.teller.came(step);
   }
 
-  /** Returns the carrier, or else any server whose agent runs: there `baton why` is typed. */
+  /** Returns the server on which to run `baton why`: the active one, or else any with a running agent. */
   #asked(carrier: string | null): Machine {
     const running = this.cluster.machines.filter(({ pid }) => pid !== undefined);
     return running.find(({ name }) => name === carrier) ?? running[0]!;
   }
 
-  /** Returns the group as an agent sees it, preferably the carrier. */
+  /** Returns the group as an agent sees it, preferably on the active server. */
   async group(): Promise<SeenStatus["view"]["groups"][number] | undefined> {
     let any: SeenStatus["view"]["groups"][number] | undefined;
     for (const machine of this.cluster.machines) {
@@ -121,7 +121,7 @@ export class Story {
   }
 
   /**
-   * Expects that the group is online on `machine`, that clients are answered by it, and that no other server has any
+   * Expects that the group is online on `machine`, that it serves the clients, and that no other server has any
    * part of the group.
    */
   async carriedBy(machine: Machine, code = "won"): Promise<string | undefined> {
@@ -134,7 +134,7 @@ export class Story {
   }
 
   /**
-   * The same at the start. On a busy machine the other server may be ready first; then it is asked to move the group.
+   * Expects the same after startup. On a busy machine the other server may start the group first, which is then moved.
    */
   async carriedFirstBy(machine: Machine): Promise<string | undefined> {
     for (const other of this.cluster.machines) {

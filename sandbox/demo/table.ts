@@ -1,6 +1,6 @@
 import type { Step } from "./story.ts";
 
-/** Shorter delays of the machine are not shown. In milliseconds. */
+/** Shorter CPU waits are not shown. In milliseconds. */
 const WORTH_TELLING_MS = 100;
 
 /** Returns the steps as a table. */

@@ -2,8 +2,8 @@
 import { parseArgs, type ParseArgsConfig } from "node:util";
 
 /**
- * Returns the values of the options. `--help` prints `usage` and ends the program with status 0. An option that does
- * not exist, or lacks its value, is named, and ends the program with status 2.
+ * Returns the values of the options. `--help` prints `usage` and exits with status 0. For an unknown option or a
+ * missing value, prints an error and exits with status 2.
  */
 export function taskOptions<const Options extends NonNullable<ParseArgsConfig["options"]>>(
   usage: string,

@@ -12,15 +12,15 @@ export interface Times {
   /** The time between two heartbeats. */
   intervalMs: number;
   leaseMs: number;
-  /** The dead man's switch may act by so much earlier than Baton computes. */
+  /** The dead man's switch may act this much earlier than Baton calculates. */
   switchMs: number;
   /** The time for the failover itself, after the detection time. */
   moveMs: number;
-  /** The time for both agents to start, hear each other and activate with cold caches. */
+  /** The time for both agents to start, connect and bring the group online with cold caches. */
   startMs: number;
-  /** The time for a command of an operator and its result. */
+  /** The time for an operator's command to take effect. */
   operateMs: number;
-  /** The largest difference between an outage as `baton why` tells it and as clients had it. */
+  /** The tolerance between the outage that `baton why` reports and the one that clients saw. */
   exactMs: number;
 }
 
@@ -30,13 +30,13 @@ const FAST: Times = {
 };
 
 /**
- * Windows needs tenths of a second for each program, with a virus scanner or under Wine. An emergency stop of `fast`
- * has too little time for that.
+ * With a virus scanner or under Wine, Windows needs tenths of a second to start a program. The `fast` timing leaves
+ * self-fencing too little time for that.
  */
 const ON_WINDOWS: Times = {
   ...{ timing: "{ detection: 6s }", detectionMs: 6_000, intervalMs: 500, leaseMs: 3_000, switchMs: 150 },
   ...{ moveMs: 2_000, startMs: 30_000, operateMs: 10_000, exactMs: 500 },
 };
 
-/** The shortest times that this system can keep. */
+/** The shortest times that this system can meet. */
 export const SHORTEST: Times = Deno.build.os === "windows" ? ON_WINDOWS : FAST;

@@ -1,11 +1,11 @@
 /**
- * The one partition in which a tie-breaker can't prevent two carriers: the servers don't hear each other, but both
- * reach the tie-breaker, which tells each that it is not cut off.
+ * The steps for the one partition in which a tie-breaker can't prevent a split brain: the servers can't reach each
+ * other, but both reach the tie-breaker, so each concludes that it is not isolated.
  */
 import type { Machine } from "./machine.ts";
 import type { Story } from "./story.ts";
 
-/** Runs the steps; in the end `carrier` carries the group again. */
+/** Runs the steps. Afterwards, the given server is active again. */
 export async function tellWeakVote(story: Story, carrier: Machine): Promise<void> {
   const { cluster } = story;
   const { observer, times: { detectionMs, leaseMs, intervalMs, moveMs, operateMs } } = cluster;
@@ -33,7 +33,7 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   await story.step(
     "weak vote: both stop",
     "The servers can reach each other again, and detect the split brain.",
-    // One heartbeat, a pause and the stop time.
+    // One heartbeat interval, the tolerated stall and the stop time.
     intervalMs + detectionMs - leaseMs,
     () => cluster.heal(),
     async () => {

@@ -9,7 +9,7 @@ import { freePort } from "./ports.ts";
 
 /** A relay from one server to another on one port, for heartbeats (UDP) and requests (TCP). */
 export class Wire {
-  /** While true, nothing passes, and nobody learns that a connection has ended. */
+  /** While true, nothing is forwarded, not even the closing of a connection. */
   cut = false;
   readonly #connections = new Set<Socket>();
   readonly #ends: (() => Promise<void>)[] = [];
@@ -59,7 +59,7 @@ export class Wire {
       this.#connections.add(from);
       from.on("data", (part) => {
         if (this.cut) return;
-        // A connection whose other end was lost meanwhile is reset, as soon as somebody uses it.
+        // A connection whose other end was lost during the cut is reset on its next use.
         if (to.destroyed) from.destroy();
         else to.write(part);
       });
