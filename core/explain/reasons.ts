@@ -83,7 +83,7 @@ export const REASONS: Readonly<Record<ReasonCode, ReasonEntry>> = {
   "witness-reached": { meaning: "The witness is reachable." },
   "witness-lost": {
     meaning: "The witness (a record in S3, DynamoDB or etcd that counts as one quorum vote) is unreachable, so its " +
-"vote will be missing if a server fails.",
+      "vote will be missing if a server fails.",
     todo: "Restore the connection to the witness store now, before a server fails.",
   },
   "disk-slow": {

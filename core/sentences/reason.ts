@@ -94,9 +94,7 @@ const COPY_SENTENCES: Wording<
       : `The replicas on ${list(current)} have the current data of ${group}.`,
   "goes-on-without": ({ group, without, votes }) =>
     `Writes to the mirrored data of ${group} continue without the replica on ${list(without)}. ` +
-    `A majority has agreed to mark that replica as outdated. The votes came from ${
-      list(voters(votes))
-    }.`,
+    `A majority has agreed to mark that replica as outdated. The votes came from ${list(voters(votes))}.`,
 };
 
 const TOKENS: Readonly<Record<Credentials, string>> = {
@@ -188,8 +186,7 @@ const SENTENCES: Wording<Happenings> = {
   "tie-breaker-lost": ({ name, failure }) =>
     sentence(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
-  "witness-lost": ({ failure }) =>
-    sentence(`Baton can't use the witness: ${failureText(failure)}`),
+  "witness-lost": ({ failure }) => sentence(`Baton can't use the witness: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
     `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
@@ -349,12 +346,10 @@ const SENTENCES: Wording<Happenings> = {
     sentence(`The agent on ${me} is exiting without a graceful shutdown: ${clause(why)}`),
 
   // Freezes.
-  "freeze-refused": ({ group, why }) =>
-    `The group ${group} can't be frozen: ${clause(why)}.`,
+  "freeze-refused": ({ group, why }) => `The group ${group} can't be frozen: ${clause(why)}.`,
   "frozen": ({ group, me }) =>
     `${group} is frozen on ${me}: recovery and failover are disabled, and you can safely stop the agent.`,
-  "adopted": ({ group }) =>
-    `The agent has started and found ${group} running and frozen, so it leaves the group up.`,
+  "adopted": ({ group }) => `The agent has started and found ${group} running and frozen, so it leaves the group up.`,
   "adoption-waits": ({ group, resource, failure }) =>
     `${group} is frozen and is left untouched, but the agent can't determine whether ` +
     `the resource "${resource}" is running. ` +
@@ -429,8 +424,7 @@ const SENTENCES: Wording<Happenings> = {
     `Monitor "${monitor}" is normal again, so Baton skipped the recovery step that was due (${STEPS[skipped]}).`,
   "recovery-suspended": ({ monitor, skipped }) =>
     `Monitor "${monitor}" is suspended, so Baton skipped the recovery step that was due (${STEPS[skipped]}).`,
-  "recovery-frozen": ({ monitor, group }) =>
-    `Skipped recovery for monitor ${monitor}: ${group} is frozen.`,
+  "recovery-frozen": ({ monitor, group }) => `Skipped recovery for monitor ${monitor}: ${group} is frozen.`,
   "failover-skipped": ({ group, why }) => `Skipped the failover of ${group}: ${clause(why)}.`,
 
   // Final actions.

@@ -64,8 +64,7 @@ const CLAUSES: Wording<Whys> = {
       : step.step === "finalAction"
       ? `, and no recovery attempts are left (final action: "${step.action}")`
       : `, ${stepText(step)}`),
-  "lease-ended": ({ group, why }) =>
-    `the lease of ${group} has expired, because ${clause(why)}`,
+  "lease-ended": ({ group, why }) => `the lease of ${group} has expired, because ${clause(why)}`,
   ...PAUSE_CLAUSES,
   ...RESTART_CLAUSES,
   ...FAILED_STOP_CLAUSES,
@@ -530,7 +529,13 @@ export function voters(votes: readonly string[]): string[] {
 
 /** Like {@linkcode voters}, but also says what a witness or a tie-breaker is. */
 export function explainedVoters(votes: readonly string[]): string[] {
-  return votes.map((vote) => vote === WITNESS_VOTE ? "the witness (a vote stored in S3, DynamoDB or etcd)" : vote === TIE_BREAKER_VOTE ? "the tie-breaker (a ping, TCP or HTTP check)" : vote);
+  return votes.map((vote) =>
+    vote === WITNESS_VOTE
+      ? "the witness (a vote stored in S3, DynamoDB or etcd)"
+      : vote === TIE_BREAKER_VOTE
+      ? "the tie-breaker (a ping, TCP or HTTP check)"
+      : vote
+  );
 }
 
 function passedText(passed: Extract<Why, { kind: "next" }>["before"]): string {

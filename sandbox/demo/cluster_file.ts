@@ -60,8 +60,8 @@ ${zoneMonitor(parts)}
 }
 
 /**
- * Returns the configuration for chapter 5: an Elastic IP, with port 443 of the regional endpoint as the tie-breaker and the
- * target of the drop-in.
+ * Returns the configuration for chapter 5: an Elastic IP, with port 443 of the regional endpoint as the tie-breaker
+ * and the target of the drop-in.
  */
 export function eipFile(parts: FileParts): string {
   return `${head("demo-eip", parts)}

@@ -28,7 +28,7 @@ export function freePort(): number {
   throw new Error(`all ports from ${block} to ${block + BLOCK - 1} are in use`);
 }
 
-/** Reads the kernel's tables, because a socket that probes a port may linger after closing. 06 is TIME_WAIT, 0A LISTEN. */
+/** Reads the kernel's tables, because a probing socket may linger after closing. 06 is TIME_WAIT, 0A LISTEN. */
 export function portsInUse(states = /^(?!06)/): Set<number> {
   const tables = ["tcp", "udp", "tcp6", "udp6"].map((name) => {
     try {

@@ -13,7 +13,16 @@ import type { ToldView } from "../../sentences/view.ts";
 import { list } from "../../sentences/words.ts";
 import { AgentClient } from "../agent_client.ts";
 import { type Command, printMessage, UsageError, WorkError } from "../command.ts";
-import { CONFIG_HELP, durationOf, JSON_HELP, type Options, readOptions, type RunFlag, URL_HELP, VERBOSE_PROGRESS } from "../options.ts";
+import {
+  CONFIG_HELP,
+  durationOf,
+  JSON_HELP,
+  type Options,
+  readOptions,
+  type RunFlag,
+  URL_HELP,
+  VERBOSE_PROGRESS,
+} from "../options.ts";
 import { withLastWords } from "../last_words.ts";
 import { printDone, type Result } from "../result.ts";
 import { type Goal, groupGoal, reach, waitOf } from "./goals.ts";

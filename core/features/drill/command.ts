@@ -110,7 +110,11 @@ refused; 2 usage error.`,
     await keepResult(client, wish, rehearsed, verdict);
     const { told, ...rest } = rehearsed;
     const data = { group, how, promisedMs, ...verdict, ...rest, story: told?.story ?? null };
-    printResult(options, data, () => drillText(wish, rehearsed, styleFor(Deno.stdout.isTerminal()), options.boolean("verbose")));
+    printResult(
+      options,
+      data,
+      () => drillText(wish, rehearsed, styleFor(Deno.stdout.isTerminal()), options.boolean("verbose")),
+    );
     return verdict.passed ? 0 : 1;
   },
 };

@@ -95,9 +95,7 @@ export async function rehearse(
     const { carrier, to, isolationMs, shortened } = begun;
     printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${carrier}.`);
     const begunMs = performance.now();
-    const what = `${group} to serve clients again (at most ${
-      noLess(wish.promisedMs)
-    })`;
+    const what = `${group} to serve clients again (at most ${noLess(wish.promisedMs)})`;
     await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
     await probe?.stop();
     // An isolated server can send its records only after the isolation.

@@ -57,7 +57,9 @@ export function earlierLines(earlier: WhyAnswer["earlier"], verbose = false): st
   return [
     "",
     "Earlier changes (for details, run baton why --at TIME):",
-    ...earlier.flatMap(({ ms, title, brief = title }) => wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${verbose ? title : brief}`, "    ", "  ")),
+    ...earlier.flatMap(({ ms, title, brief = title }) =>
+      wrapped(`${ms === null ? "" : `${localTime(ms)}: `}${verbose ? title : brief}`, "    ", "  ")
+    ),
   ];
 }
 

@@ -57,7 +57,11 @@ export function toldStory(story: Story, certain = false): ToldStory {
     ...story,
     drill: story.drill && { ...story.drill, result: result && { ...result, text: sentenceOf(result) } },
     without: [...story.without],
-    phases: story.phases.map((phase) => ({ ...phase, text: phaseText(phase, story), brief: briefPhaseText(phase, story) })),
+    phases: story.phases.map((phase) => ({
+      ...phase,
+      text: phaseText(phase, story),
+      brief: briefPhaseText(phase, story),
+    })),
     because: story.because.map((reason) => ({ ...reason, text: sentenceOf(reason) })),
   };
 }
