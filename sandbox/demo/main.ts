@@ -4,7 +4,6 @@
  */
 import type { Kind } from "./kind.ts";
 import { join } from "node:path";
-import { measured } from "../../core/base/durations.ts";
 import { serveButtons } from "./buttons.ts";
 import { logOf, tell } from "./chapters.ts";
 import { tellWitness } from "./sound_vote.ts";
@@ -140,8 +139,8 @@ function firstSentence(text: string): string {
 /** Returns the result of a step that has passed, in one line. */
 function briefResult({ milliseconds, outageMs }: Step, { observer }: DemoCluster): string {
   const active = observer.carriers().join(" and ") || "no server";
-  const outage = outageMs > 0 ? `, outage ${measured(outageMs)}` : "";
-  return `    ${paint(32, "ok")} after ${measured(milliseconds)}: active on ${active}${outage}`;
+  const outage = outageMs > 0 ? `, outage ${outageMs} ms` : "";
+  return `    ${paint(32, "ok")} after ${milliseconds} ms: active on ${active}${outage}`;
 }
 
 /** Returns the result of a step with its limit and reason, and the output of `baton why` after an outage. */

@@ -85,7 +85,7 @@ const SCREENS: Readonly<Record<string, Screen>> = {
     hash: "#why?group=reports",
     shows: "The service became available again",
   },
-  "what-if": { commands: [], hash: "#what-if?faults=isolate:server1", shows: "declared it down" },
+  "what-if": { commands: [], hash: "#what-if?faults=isolate:server1", shows: "declared server1 down" },
 };
 
 /** Returns the fraction of pixels in which two pictures differ; 1 if their sizes do. The browser decodes them. */

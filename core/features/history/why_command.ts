@@ -8,7 +8,8 @@ import { CONFIG_HELP, JSON_HELP, readOptions, URL_HELP } from "../../cli/options
 
 /** `baton why`. */
 export const why: Command = {
-  help: `baton why [GROUP] [--last | --at TIME] [--verbose] [-c FILE [--url URL]] [--json]
+  help: `baton why [GROUP] [--last | --at TIME] [-c FILE [--url URL]] [--verbose]
+          [--json]
 
 Explains a group's latest failover, switchover or outage from the history of all
 servers: what caused it, how long each phase took, and how long clients were

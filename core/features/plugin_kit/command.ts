@@ -43,7 +43,7 @@ list   lists the types that cluster.yaml can use: the built-in types, and the
 types  writes only the type declarations of the plugin API.
 
   --kind KIND        kind of the new plugin; default: monitor
-  --dir DIRECTORY    directory for the new files; default: plugins/ next to
+  --dir DIR          directory for the new files; default: plugins/ next to
                      cluster.yaml
   --option N=V       set a plugin option, as in cluster.yaml; separate the
                      entries of lists and maps with commas

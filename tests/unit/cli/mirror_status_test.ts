@@ -4,11 +4,11 @@ import { WorkError } from "../../../core/cli/command.ts";
 import { showProgress, sidesOf, sideText } from "../../../core/features/mirror/status.ts";
 import { Played } from "../plugins/drbd/played.ts";
 
-Deno.test("mirror --follow: it ends with the resynchronization or verification, and does not wait for a suspended one", async () => {
+Deno.test("mirror --follow: it ends with the resynchronization or verification, and does not wait for a paused one", async () => {
   const cases = [
     ["SyncSource", [/^Synchronizing: 50 %.* 65516 KiB/], /both replicas/],
     ["VerifyS", [/^Verifying: 65516 KiB/], /both replicas/],
-    ["PausedSyncS", [], /is suspended/],
+    ["PausedSyncS", [], /is paused/],
   ] as const;
   await Promise.all(cases.map(async ([replication, expected, end]) => {
     const server = new Played();

@@ -37,7 +37,7 @@ Deno.test("baton why: by default the steps are short, and a failure keeps its co
   const won = { kind: "won", me: "server2", group: "web", epoch: 2, votes: ["server2", "(witness)"], total: 3 };
   const phases: Phase[] = [
     { ...at, kind: "detection", reason: info({ kind: "peer-silent", peer: "server1", forMs: 3_000 }) },
-    { ...at, kind: "detection", reason: info({ kind: "peer-died", peer: "server1", group: "web" }) },
+    { ...at, kind: "detection", reason: info({ kind: "peer-died", peer: "server1", group: "web", epoch: 1 }) },
     { ...at, kind: "votes", reason: won as unknown as Reason },
     { ...at, kind: "start", resource: "app", failure: { code: 5, message: "no such unit" } },
     { ...at, kind: "start", resource: "app" },

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../../../cluster/votes/vote_names.ts";
+import { TIE_BREAKER_VOTE } from "../../../cluster/votes/vote_names.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import { list } from "../../../sentences/words.ts";
 import { clause, voters } from "../../../sentences/why.ts";
