@@ -58,3 +58,21 @@ Deno.test("goals: a transient failure counts after a few polls, and waiting has 
   assert.equal(await reach(client, [unasked], 0, PEOPLE), 0, "nobody wants to wait");
   assert.equal(unasked.looks, 0);
 });
+
+Deno.test("goals: progress lines are short without --verbose, and an error has the full text", async () => {
+  const starting: Progress = { is: "in progress", text: "full", brief: "short" };
+  const { error } = console;
+  try {
+    for (const [flag, expected] of [["", "a: short"], ["verbose", "a: full"]] as const) {
+      const lines: string[] = [];
+      console.error = (text: string) => void lines.push(text);
+      const options = { boolean: (name: string) => name === flag };
+      const ending = { ...goal("a", []), fate: (): Progress => lines.length === 0 ? starting : done("a is online") };
+      assert.equal(await reach(client, [ending], 30_000, options), 0);
+      assert.deepEqual(lines.map((line) => line.split("  ").at(-1)), [expected]);
+      await assert.rejects(reach(client, [goal("a", [starting])], 150, options), /: full$/);
+    }
+  } finally {
+    console.error = error;
+  }
+});

@@ -86,3 +86,11 @@ Deno.test("preflight of the machine lists what is present, and leaves the watchd
     ) assert.ok(said.some((line) => wanted.test(line)), said.join("\n"));
     assert.equal(await Deno.readTextFile(join(folder, "machine/dev/watchdog")), "");
   }));
+
+Deno.test("preflight of the machine advises setting watchdog.required to false, because its default is true", () =>
+  onBench("vip", { file: [watched("")] }, async (bench) => {
+    const { findings } = await bench.run();
+    const finding = findings.find(({ subject }) => subject === "watchdog /dev/watchdog");
+    assert.equal(finding?.status, "error");
+    assert.match(finding.remedy!, /set `watchdog\.required` to false/);
+  }));
