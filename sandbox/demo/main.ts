@@ -75,7 +75,7 @@ export async function demo(values: DemoOptions): Promise<number> {
       }
       const story = new Story(cluster, {
         happens: (text) => console.log(values.verbose ? `\n  ${text}` : `  ${firstSentence(text)}`),
-        came: (step) => console.log(values.verbose || !step.ok ? fullResult(step) : briefResult(step, cluster)),
+        came: (step, active) => console.log(values.verbose || !step.ok ? fullResult(step) : briefResult(step, active)),
       });
       const told = kind === "witness" ? tellWitness(story) : tell(story);
       await Promise.race([told, interrupted.then(() => Promise.reject(new Error("interrupted")))]);
@@ -137,10 +137,10 @@ function firstSentence(text: string): string {
 }
 
 /** Returns the result of a step that has passed, in one line. */
-function briefResult({ milliseconds, outageMs }: Step, { observer }: DemoCluster): string {
-  const active = observer.carriers().join(" and ") || "no server";
+function briefResult({ milliseconds, outageMs }: Step, active: readonly string[]): string {
+  const where = active.join(" and ") || "no server";
   const outage = outageMs > 0 ? `, outage ${outageMs} ms` : "";
-  return `    ${paint(32, "ok")} after ${milliseconds} ms: active on ${active}${outage}`;
+  return `    ${paint(32, "ok")} after ${milliseconds} ms: active on ${where}${outage}`;
 }
 
 /** Returns the result of a step with its limit and reason, and the output of `baton why` after an outage. */

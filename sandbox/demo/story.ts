@@ -35,7 +35,8 @@ export type Expectation = () => Promise<string | undefined>;
 export interface Teller {
   /** Announces a step. The first sentence of `text` must be enough by itself, and fit on one line. */
   happens(text: string): void;
-  came(step: Step): void;
+  /** Reports a result. `active`: the servers that ran the group at that moment. */
+  came(step: Step, active: readonly string[]): void;
 }
 
 /** The time between two checks, in milliseconds. */
@@ -73,6 +74,7 @@ export class Story {
     }
     const milliseconds = Math.round(performance.now() - startedMs);
     const lateMs = late();
+    const active = observer.carriers();
     const overlaps = observer.overlaps - overlapsBefore;
     const where = await this.group();
     const outageMs = Math.round(observer.takeLongest()?.mostMs ?? 0);
@@ -100,7 +102,7 @@ export class Story {
       why: status === 0 ? text : "",
     };
     this.steps.push(step);
-    this.teller.came(step);
+    this.teller.came(step, active);
   }
 
   /** Returns the server on which to run `baton why`: the active one, or else any with a running agent. */
