@@ -98,6 +98,6 @@ function handsOf(agents: Agents, detectionMs: number): Omit<Contender, "name" | 
     servers: agents.servers,
     start: (server) => agents.start(server),
     isReady: () => agents.isReady(),
-    move: (carrier, to) => agents.type(carrier, "move", "web", to),
+    move: (activeServer, to) => agents.type(activeServer, "move", "web", to),
   };
 }

@@ -13,5 +13,5 @@ export interface Contender {
   /** Returns whether the address is up, and every other server could take it over. */
   isReady(): Promise<boolean>;
   /** Moves the address away from its active server, as an operator would. */
-  move(carrier: string, to: string): Promise<void>;
+  move(activeServer: string, to: string): Promise<void>;
 }

@@ -56,7 +56,7 @@ vrrp_instance bench {
     return Promise.resolve(performance.now() - latestMs > 1.5 * this.detectionMs);
   }
 
-  move(carrier: string): Promise<void> {
-    return Promise.resolve(signalTo(this.#started.get(carrier)!.pid, "SIGTERM"));
+  move(activeServer: string): Promise<void> {
+    return Promise.resolve(signalTo(this.#started.get(activeServer)!.pid, "SIGTERM"));
   }
 }

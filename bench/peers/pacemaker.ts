@@ -75,8 +75,8 @@ export class Pacemaker implements Contender {
     return (await this.#on(first, "crmadmin", `--status=${leader}`).catch(() => "")).includes("S_IDLE");
   }
 
-  async move(carrier: string, to: string): Promise<void> {
-    await this.#on(carrier, "crm_resource", "--move", "--resource=vip", `--node=${to}`);
+  async move(activeServer: string, to: string): Promise<void> {
+    await this.#on(activeServer, "crm_resource", "--move", "--resource=vip", `--node=${to}`);
   }
 
   async #configure(): Promise<void> {

@@ -49,19 +49,19 @@ export class Trials implements AsyncDisposable {
     client.start(contender.vip, []);
     try {
       await this.#await("answers", () => client.latest(nowMs(), 100) !== undefined);
-      const carrier = client.latest(nowMs(), WAIT_MS)!;
+      const activeServer = client.latest(nowMs(), WAIT_MS)!;
       const { intervalMs } = contender;
-      const sentMs = await this.#nextHeartbeatMs(carrier);
+      const sentMs = await this.#nextHeartbeatMs(activeServer);
       await sleep((2 + phase) * intervalMs - (Date.now() - sentMs) % intervalMs);
       const startMs = nowMs();
-      if (fault === "power loss") await network.powerOff(carrier);
-      else if (fault === "kill -9") signalTo(this.#pids.get(carrier)!, "SIGKILL");
-      else await contender.move(carrier, contender.servers.find((server) => server !== carrier)!);
-      await this.#await("has taken over", () => client.firstOtherMs(carrier, startMs) !== null);
-      const outageMs = client.outageMs(startMs, startMs + client.firstOtherMs(carrier, startMs)!);
-      await network.powerOff(carrier);
-      await network.powerOn(carrier);
-      await this.#boot(carrier);
+      if (fault === "power loss") await network.powerOff(activeServer);
+      else if (fault === "kill -9") signalTo(this.#pids.get(activeServer)!, "SIGKILL");
+      else await contender.move(activeServer, contender.servers.find((server) => server !== activeServer)!);
+      await this.#await("has taken over", () => client.firstOtherMs(activeServer, startMs) !== null);
+      const outageMs = client.outageMs(startMs, startMs + client.firstOtherMs(activeServer, startMs)!);
+      await network.powerOff(activeServer);
+      await network.powerOn(activeServer);
+      await this.#boot(activeServer);
       return outageMs;
     } finally {
       await client.stop();

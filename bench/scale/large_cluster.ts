@@ -17,7 +17,7 @@ export interface Size {
   /** The monitors are distributed among the groups. Each connects to a port every 10 s while its group is active. */
   monitors: number;
   /** How many of the groups the agent runs. */
-  carried: number;
+  activeGroups: number;
 }
 
 /** The cost of the agent. */
@@ -53,19 +53,20 @@ export async function costOf(
     servers.push({ name: `server${n}`, at: { host: HOST, port: freePort() } });
   }
   const [own, ...others] = servers;
-  const carrierOf = (group: string) => {
+  const activeServerOf = (group: string) => {
     const index = Number(group.slice("group".length));
-    return index < size.carried ? own!.name : others[index % others.length]!.name;
+    return index < size.activeGroups ? own!.name : others[index % others.length]!.name;
   };
-  const common = { cluster: "bench", key: new TextEncoder().encode(KEY), agent: own!, carrierOf };
+  const common = { cluster: "bench", key: new TextEncoder().encode(KEY), agent: own!, activeServerOf };
   for (const other of others) stack.use(await StandIn.start({ ...common, ...other, ...TIMING_PRESETS.standard }));
   const agent = stack.use(await LocalAgent.start(executable, own!.name, fileOf(size, servers, service.addr.port)));
-  await agent.logged("online", size.carried);
+  await agent.logged("online", size.activeGroups);
   await sleep(WARM_MS);
   const before = (await agent.status()).lateness!;
   const { cpuPercent, residentMb } = await usageDuring([agent.pid], forMs);
   const { lateness, lateBy = [], view } = await agent.status();
-  const carried = view.groups.filter(({ carrier, name }) => carrier === carrierOf(name)).length;
+  const activeGroups =
+    view.groups.filter(({ carrier: activeServer, name }) => activeServer === activeServerOf(name)).length;
   const lost = agent.journal().find(({ kind }) => kind === "lease-lost");
   if (lost) {
     const late = lateBy.map(({ source, worstMs }) => `${source}: ${worstMs} ms`).join(", ");
@@ -73,8 +74,8 @@ export async function costOf(
       `the agent has lost a lease ${lost.atMs - agent.journal()[0]!.atMs} ms after its start (${late}): ${lost.text}`,
     );
   }
-  if (carried !== size.groups) {
-    throw new Error(`the agent sees only ${carried} of ${size.groups} groups on their servers`);
+  if (activeGroups !== size.groups) {
+    throw new Error(`the agent sees only ${activeGroups} of ${size.groups} groups on their servers`);
   }
   const steps = lateness!.count - before.count;
   const bound = lateness!.within.find(({ count }, index) => count - before.within[index]!.count === steps);

@@ -57,13 +57,13 @@ export async function manyGroups(
     // The first preflight and the first scan of the history are over by then.
     await sleep(25_000);
     await until(WAIT_MS, () => agents.isReady(), 1_000);
-    const carrier = lines("online").at(-1)!.server;
-    const carried = lines("online").filter(({ server }) => server === carrier).length;
-    if (carried < count / 2) throw new Error(`${carrier} carries only ${carried} of ${count} groups`);
+    const activeServer = lines("online").at(-1)!.server;
+    const onlineCount = lines("online").filter(({ server }) => server === activeServer).length;
+    if (onlineCount < count / 2) throw new Error(`${activeServer} carries only ${onlineCount} of ${count} groups`);
     const lostMs = Date.now();
-    await ground.network.powerOff(carrier);
+    await ground.network.powerOff(activeServer);
     await sleep(TIMING_PRESETS.fast.detectionMs + 1_500);
-    return { onlineMs, failoverMs: await online(count + carried) - lostMs - TIMING_PRESETS.fast.detectionMs };
+    return { onlineMs, failoverMs: await online(count + onlineCount) - lostMs - TIMING_PRESETS.fast.detectionMs };
   } finally {
     for (const server of agents.servers) await ground.network.powerOff(server);
   }

@@ -17,16 +17,16 @@ import { manyGroups, RESOURCES } from "./many_groups.ts";
 /** Long enough for all that an agent does once a minute. In milliseconds. */
 const WATCH_MS = 60_000;
 
-const SMALL: Size = { servers: 2, groups: 1, monitors: 0, carried: 1 };
-const LARGE: Size = { servers: 32, groups: 100, monitors: 500, carried: 4 };
+const SMALL: Size = { servers: 2, groups: 1, monitors: 0, activeGroups: 1 };
+const LARGE: Size = { servers: 32, groups: 100, monitors: 500, activeGroups: 4 };
 /** Each curve begins at the small cluster and changes one number. */
 const STEPS = { servers: [8, 32], groups: [25, 100], monitors: [100, 500] } as const;
 
 /** Measures one agent among fake servers. */
 export async function scale({ executable, report }: Bench): Promise<void> {
   const measure = (size: Size) => costOf(executable, size, WATCH_MS);
-  const add = ({ servers, groups, monitors, carried }: Size, { cpuPercent, residentMb, latenessMs }: Cost) => {
-    const who = `${servers} servers, ${carried} of ${groups} groups here, ${monitors} monitors`;
+  const add = ({ servers, groups, monitors, activeGroups }: Size, { cpuPercent, residentMb, latenessMs }: Cost) => {
+    const who = `${servers} servers, ${activeGroups} of ${groups} groups here, ${monitors} monitors`;
     report.add({ what: "one core", who, unit: "%", values: [cpuPercent] });
     report.add({ what: "memory", who, unit: "MB", values: [residentMb] });
     report.add({ what: "lateness, at most", who, unit: "ms", values: [latenessMs] });
@@ -34,7 +34,7 @@ export async function scale({ executable, report }: Bench): Promise<void> {
   const [small, large] = [await measure(SMALL), await measure(LARGE)];
   add(SMALL, small);
   add(LARGE, large);
-  const all = { ...LARGE, carried: LARGE.groups };
+  const all = { ...LARGE, activeGroups: LARGE.groups };
   add(all, await measure(all));
   const panels: Panel[] = [];
   for (const along of ["servers", "groups", "monitors"] as const) {

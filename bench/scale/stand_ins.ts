@@ -25,7 +25,7 @@ export interface StandInParts {
   agent: { name: string; at: Endpoint };
   intervalMs: number;
   /** Returns the server that runs a group. */
-  carrierOf(group: string): string;
+  activeServerOf(group: string): string;
 }
 
 /** One server. */
@@ -92,8 +92,8 @@ export class StandIn implements AsyncDisposable {
   }
 
   #newsOf(group: string, { voteRecord: theirs, intent, served }: GroupNews): GroupNews {
-    const { name, agent, carrierOf } = this.parts;
-    const holder = carrierOf(group);
+    const { name, agent, activeServerOf } = this.parts;
+    const holder = activeServerOf(group);
     const voteRecord = holder === agent.name ? theirs : { epoch: 1, holder, won: true, released: false };
     const open = voteRecord.holder === null || voteRecord.released;
     const status = holder === name ? "online" : "offline";

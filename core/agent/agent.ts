@@ -306,16 +306,16 @@ export class Agent {
     const machineEnd = new MachineEnd(this.parts, powerLog, powerWithinMs, powerReasons);
     return new Commands({
       orders: this.#groups.orders,
-      mirrors: { carryOut: (order) => this.#groups.orderCopy(order) },
+      mirrors: { execute: (order) => this.#groups.orderCopy(order) },
       monitors: this.#monitors,
       scripts: this.#scripts,
       witness: this.#arbiters.witness,
       fencing: this.#arbiters.fencing,
       machineEnd: {
-        carryOut: async (command) => {
+        execute: async (command) => {
           this.#groups.orders.forEach((orders) => this.#background.spawn(orders.machineEnds(command.action)));
           await this.#sayFarewell();
-          await machineEnd.carryOut(command);
+          await machineEnd.execute(command);
         },
       },
       background: this.#background,

@@ -22,13 +22,13 @@ export type ExitCommand = Extract<Command, { do: "exit" }>;
 
 /** The receivers of commands. */
 export interface CommandReceivers {
-  orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "carryOut" | "guard" | "retime">>;
+  orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "execute" | "guard" | "retime">>;
   monitors: Pick<Monitors, "run" | "repair">;
-  mirrors: Pick<Copies, "carryOut">;
+  mirrors: Pick<Copies, "execute">;
   scripts: Pick<RecoveryScripts, "order" | "emergencyStop">;
   witness: Pick<WitnessRunner, "ask"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;
-  machineEnd: Pick<MachineEnd, "carryOut">;
+  machineEnd: Pick<MachineEnd, "execute">;
   background: Pick<Background, "spawn">;
   sweep(group: string): void;
   /** Accepts the command to exit. */
@@ -57,7 +57,7 @@ export class Commands {
         const group = orders.get(command.group)!;
         const ticket = group.ticket();
         if (command.do === "emergency-stop") scripts.emergencyStop(command.group);
-        return () => background.spawn(group.carryOut(command, ticket));
+        return () => background.spawn(group.execute(command, ticket));
       }
       case "guard":
         return () => background.spawn(orders.get(command.group)!.guard(command.armed));
@@ -67,7 +67,7 @@ export class Commands {
         return () => background.spawn(orders.get(command.group)!.retime(command.request));
       case "resume-writes":
       case "outdate":
-        return () => background.spawn(mirrors.carryOut(command));
+        return () => background.spawn(mirrors.execute(command));
       case "monitor":
         return () => monitors.run(command.monitor, command.run, command.grace);
       case "repair":
@@ -82,7 +82,7 @@ export class Commands {
       case "fence":
         return () => background.spawn(fencing.fenceServer(command.server, command.request));
       case "power":
-        return () => this.#power = background.spawn(machineEnd.carryOut(command));
+        return () => this.#power = background.spawn(machineEnd.execute(command));
       case "exit":
         return this.to.exit(command);
     }

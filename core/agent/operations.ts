@@ -128,7 +128,7 @@ export class Operations {
    * Executes a request on the server `on`, by default on the one that must handle it. Rejects if that server does not
    * respond.
    */
-  async carryOut(request: PassedRequest, on?: string): Promise<Operated> {
+  async execute(request: PassedRequest, on?: string): Promise<Operated> {
     const { servers } = this.engine.view();
     const { server: me } = this;
     if (on !== undefined && !servers.some(({ name }) => name === on)) {
@@ -149,7 +149,7 @@ export class Operations {
     if (refused === undefined) return { on: me };
     if (refused.kind === "is-blocked" && on === undefined) return await this.#pass(refused.server, request);
     if (refused.kind === "not-online-here" && refused.server !== null && on === undefined) {
-      return await this.carryOut(request, refused.server);
+      return await this.execute(request, refused.server);
     }
     const elsewhere = refused.kind === "monitor-not-running" || refused.kind === "monitor-not-forced";
     if (on === me || !elsewhere) return { on: me, refused };
@@ -164,10 +164,10 @@ export class Operations {
     const request = await this.#rechecked(asked);
     const { refused } = this.engine.fork().step({ type: "operator", request }, this.clock.nowMs());
     if (!("group" in request)) return refused === undefined ? {} : { refused };
-    const carrier = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
-    const took = carrier === this.server
+    const activeServer = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
+    const took = activeServer === this.server
       ? this.#took(request.group)
-      : await this.ask(carrier, tookQuestion, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
+      : await this.ask(activeServer, tookQuestion, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
         .catch(() => this.#took(request.group));
     return refused === undefined ? { took } : { refused, took };
   }

@@ -192,8 +192,8 @@ export function onlineSinceView(
   { groups }: View,
   told: (server: string) => Readonly<Record<string, number>> | undefined,
 ): Record<string, string> {
-  return Object.fromEntries(groups.flatMap(({ name, carrier }) => {
-    const ms = carrier === null ? undefined : told(carrier)?.[name];
+  return Object.fromEntries(groups.flatMap(({ name, carrier: activeServer }) => {
+    const ms = activeServer === null ? undefined : told(activeServer)?.[name];
     return typeof ms === "number" ? [[name, new Date(ms).toISOString()]] : [];
   }));
 }

@@ -513,17 +513,17 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
   }));
   // Prefer the server that serves the group: another one may not have finished stopping yet.
   const serves = local.spec.servers.find((server) => states.get(server) === "online");
-  const carrier = serves ?? local.spec.servers.find((server) => {
+  const activeServer = serves ?? local.spec.servers.find((server) => {
     const state = states.get(server) ?? "unknown";
     return state !== "unknown" && mayBeActive(state);
   }) ?? null;
-  const absent = carrier === null ? absentServers(parts, run) : [];
+  const absent = activeServer === null ? absentServers(parts, run) : [];
   // A frozen group keeps running although its server is unreachable.
-  const restarting = carrier === null ? parts.restarts.of(run.name) : undefined;
+  const restarting = activeServer === null ? parts.restarts.of(run.name) : undefined;
   const pinned = local.pins.holder(run.name) ?? restarting?.server;
-  const away = carrier === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
+  const away = activeServer === null ? [pinned ?? local.me].filter((one) => absentOf(parts, one)) : [];
   const waiting = decisions.waitingOf(run.name) ?? parts.freeze.waitsFor(run) ?? null;
-  const seesAll = parts.votes.visible().length >= local.majority && witnessedCarrier(waiting) === null;
+  const seesAll = parts.votes.visible().length >= local.majority && witnessedActiveServer(waiting) === null;
   const known = away.length === 0 && (absent.length === 0 || (seesAll && !mayIgnoreStop(parts, run, absent)));
   const frozen = frozenView(parts, run);
   const blockedOn = local.pins.blockedOn(run.name);
@@ -534,9 +534,9 @@ function groupView(parts: Parts, run: GroupRun): GroupView {
     name: run.name,
     status: run.status,
     epoch: voter.voteRecord(run.name).epoch,
-    carrier,
+    carrier: activeServer,
     known,
-    lastKnown: known ? null : lastCarrier(parts, run, away.length > 0 ? away : absent),
+    lastKnown: known ? null : lastActiveServer(parts, run, away.length > 0 ? away : absent),
     forMs: Math.max(0, Math.round(local.nowMs - run.sinceMs)),
     leaseLeftMs: run.leased && !run.fenced && untilMs > local.nowMs ? Math.round(untilMs - local.nowMs) : null,
     took: run.took,
@@ -586,7 +586,7 @@ function mayIgnoreStop(
 }
 
 /** Returns the server whose lease at the witness keeps this one waiting; null if there is none. */
-export function witnessedCarrier(waiting: Why | null): string | null {
+export function witnessedActiveServer(waiting: Why | null): string | null {
   const third = waiting?.kind === "too-few-agree" ? waiting.third : [];
   return third.find((why) => why.kind === "witness-waits")?.holder ?? null;
 }
@@ -647,7 +647,7 @@ function absentServers({ local, peers, fencing }: Parts, { spec: { servers } }: 
 }
 
 /** Returns the absent server that most recently reported running the group. */
-function lastCarrier({ peers }: Parts, { name }: GroupRun, absent: readonly string[]): GroupView["lastKnown"] {
+function lastActiveServer({ peers }: Parts, { name }: GroupRun, absent: readonly string[]): GroupView["lastKnown"] {
   const [last] = absent
     .filter((server) => mayBeActive(peers.news(server, name)?.status ?? "offline"))
     .map((server) => ({ server, agoMs: Math.round(peers.quietMs(server)) }))

@@ -129,8 +129,8 @@ async function readMonitor(
   const { recovery, ...scripts } = readRecovery(written.get("recovery"), { kind: "local-server" }, groups, context);
   const servers = readServerNames(written.get("servers"), context);
   const times = monitorTimes(values, plugin);
-  const carriers = serversOfTarget(recovery.target, groups);
-  if (times.timing === "active" && carriers === undefined && plugin !== undefined) {
+  const activeServers = serversOfTarget(recovery.target, groups);
+  if (times.timing === "active" && activeServers === undefined && plugin !== undefined) {
     context.problems.add(
       (written.get("timing") ?? at).place,
       "`timing: active` requires a recovery target; set recovery.target to a group or resource",
@@ -138,7 +138,7 @@ async function readMonitor(
     );
   }
   if (plugin === undefined) return undefined;
-  const runsOn = servers ?? (times.timing === "active" ? carriers : undefined) ?? context.servers;
+  const runsOn = servers ?? (times.timing === "active" ? activeServers : undefined) ?? context.servers;
   const options = await readPerServer({
     at,
     written,

@@ -40,8 +40,8 @@ const { defineProperty, getOwnPropertyDescriptor } = Object;
  * of `port`, and forge the results of other plugins.
  */
 function lockMessages(port: MessagePort): void {
-  const carriers = [Event, EventTarget, MessageEvent, Map].map((each) => each.prototype);
-  for (const object of [...carriers, Atomics, Reflect]) {
+  const transports = [Event, EventTarget, MessageEvent, Map].map((each) => each.prototype);
+  for (const object of [...transports, Atomics, Reflect]) {
     for (const key of Reflect.ownKeys(object)) {
       const member = getOwnPropertyDescriptor(object, key)!;
       // Node's modules set constructors there when they are first loaded.

@@ -48,7 +48,9 @@ function explainVote(view: AgentView, module: ModuleView): Explanation {
 function explainServer(view: AgentView, server: ServerView): Explanation {
   const { name, status, silentMs, unclear, votes, noPower, drained } = server;
   const me = name === view.view.me;
-  const carries = view.view.groups.filter(({ carrier }) => carrier === name).map((group) => group.name);
+  const activeGroups = view.view.groups.filter(({ carrier: activeServer }) => activeServer === name).map((group) =>
+    group.name
+  );
   const fenced = view.view.fence?.targets.find((target) => target.server === name);
   const { visible, majority, total, quorum } = view.view.votes;
   const failures: Failed[] = unclear
@@ -92,7 +94,7 @@ function explainServer(view: AgentView, server: ServerView): Explanation {
           }.`,
         ]
         : []),
-      ...(carries.length > 0 ? [`${name} is the active server for ${carries.join(", ")}.`] : []),
+      ...(activeGroups.length > 0 ? [`${name} is the active server for ${activeGroups.join(", ")}.`] : []),
       ...(fenced
         ? [`Fencing: ${name} is ${fenced.stopped ? "confirmed" : "not confirmed"} to be off. ${fenced.message}`]
         : []),

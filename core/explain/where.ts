@@ -6,8 +6,8 @@ import type { GroupView } from "../cluster/view.ts";
  * reports its latest information. `nowMs` is the wall-clock time of the view.
  */
 export function whereIs(group: GroupView, nowMs: number): string {
-  const { carrier, known, lastKnown, voteRecord } = group;
-  if (carrier !== null) return `on ${carrier}`;
+  const { carrier: activeServer, known, lastKnown, voteRecord } = group;
+  if (activeServer !== null) return `on ${activeServer}`;
   if (known) return "not active on any server";
   if (lastKnown !== null) {
     return `possibly running on another server (can't be verified); last seen on ${lastKnown.server} at ` +

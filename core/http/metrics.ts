@@ -144,8 +144,8 @@ export function metrics(agent: AgentView, version: string): string {
     family(
       "baton_group_carrier",
       "1 for the group's active server, as far as this server knows.",
-      view.groups.flatMap(({ name, carrier }) =>
-        carrier === null ? [] : [[{ group: name, server: carrier }, 1] as const]
+      view.groups.flatMap(({ name, carrier: activeServer }) =>
+        activeServer === null ? [] : [[{ group: name, server: activeServer }, 1] as const]
       ),
     ),
     family(

@@ -10,7 +10,7 @@ export interface StatusSource extends AgentApi {
   view(): AgentView;
   layout(): Layout;
   /** Executes operators' requests, here or on other servers. `rehearse` is a dry run. */
-  readonly operations: Pick<Operations, "carryOut" | "rehearse"> & { readonly statuses: Pick<Statuses, "read"> };
+  readonly operations: Pick<Operations, "execute" | "rehearse"> & { readonly statuses: Pick<Statuses, "read"> };
   /** Returns the complete state of the agent's engine, as plain data. */
   engineState(): unknown;
 }

@@ -2,7 +2,7 @@
  * Detects problems of groups, such as an outage, split brain, a failed stop, or no eligible standby. `problem.ts`
  * describes each kind.
  */
-import { type GroupView, witnessedCarrier } from "../cluster/view.ts";
+import { type GroupView, witnessedActiveServer } from "../cluster/view.ts";
 import { awayServer } from "./away.ts";
 import { outageOf } from "./outage.ts";
 import { authorOf } from "./place.ts";
@@ -16,9 +16,11 @@ export function groupProblems(seen: Seen): Problem[] {
   return seen.view.groups.flatMap((group) => {
     const subject: Subject = { kind: "group", name: group.name };
     const online = group.servers.filter(({ status }) => status === "online").map(({ name }) => name);
-    const [carrier] = online;
+    const [activeServer] = online;
     if (group.restarting) return [problem("agent-restarting", subject, group.restarting)];
-    if (group.blocked && carrier === undefined) return [blockedProblem(seen, group, subject, group.blocked.server)];
+    if (group.blocked && activeServer === undefined) {
+      return [blockedProblem(seen, group, subject, group.blocked.server)];
+    }
     return [
       ...(online.length > 1 ? [problem("dual-active", subject, { servers: online })] : []),
       ...group.servers.filter(({ status }) => status === "offline-failure").map(({ name }) =>
@@ -27,10 +29,10 @@ export function groupProblems(seen: Seen): Problem[] {
       ...frozenProblems(seen, group),
       ...(group.failback ? [problem("failback-waits", subject, group.failback)] : []),
       ...(group.preexisting ? [problem("service-unmanaged", subject, { servers: group.preexisting })] : []),
-      ...(carrier === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
-        ...reserveProblems(seen, group, subject, carrier),
+      ...(activeServer === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
+        ...reserveProblems(seen, group, subject, activeServer),
         ...resourceProblems(seen, group),
-        ...exclusionProblems(seen, group, subject, carrier),
+        ...exclusionProblems(seen, group, subject, activeServer),
       ]),
     ];
   });
@@ -46,16 +48,16 @@ function blockedProblem(seen: Seen, { servers }: GroupView, subject: Subject, se
 }
 
 function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
-  const { intent: { run, version }, carrier, known, lastKnown, voteRecord } = group;
+  const { intent: { run, version }, carrier: activeServer, known, lastKnown, voteRecord } = group;
   const by = authorOf(group);
   if (!run && typeof by === "string") return problem("group-stopped", subject, { by: version === 0 ? null : by });
-  if (carrier === null && !known && run) {
+  if (activeServer === null && !known && run) {
     const { holder, won, released } = voteRecord;
     return problem("group-unknown", subject, {
       lastKnown: lastKnown?.server ?? (won && !released ? holder : null),
       agoMs: lastKnown?.agoMs ?? null,
       votes: missingVotes(seen),
-      witnessed: witnessedCarrier(group.waiting),
+      witnessed: witnessedActiveServer(group.waiting),
     });
   }
   return problem("group-down", subject, { cause: outageOf(seen, group) });
@@ -64,15 +66,15 @@ function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
 /**
  * Warns if the group has no eligible standby. If it has one, warns about each other server that could not take over.
  */
-function reserveProblems(seen: Seen, group: GroupView, subject: Subject, carrier: string): Problem[] {
-  const reserve = reserveOf(seen, group, carrier);
-  const others = group.servers.filter(({ name }) => name !== carrier && !reserve.includes(name));
+function reserveProblems(seen: Seen, group: GroupView, subject: Subject, activeServer: string): Problem[] {
+  const reserve = reserveOf(seen, group, activeServer);
+  const others = group.servers.filter(({ name }) => name !== activeServer && !reserve.includes(name));
   // A server that an exclusion rule keeps the group off is configured that way, and is no problem.
   const unready = unreadyServers(seen, group, others.map(({ name }) => name)).filter(({ is }) =>
     is?.kind !== "excluded"
   );
   if (unready.length === 0) return [];
-  if (reserve.length === 0) return [problem("no-reserve", subject, { carrier, servers: unready })];
+  if (reserve.length === 0) return [problem("no-reserve", subject, { carrier: activeServer, servers: unready })];
   // An offline or drained server is reported once, not for each group.
   return unready.filter(({ is, away }) => away === null && is?.kind !== "drained").map((one) =>
     problem("server-not-ready", { kind: "server", name: one.server, group: group.name }, { unready: one })
@@ -91,7 +93,11 @@ function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, serve
       servers.some(({ name, status }) => name === server && status === "online")
     );
     if (here.length === 0 || groups.indexOf(here.at(-1)!) > groups.indexOf(group)) continue;
-    const free = reserveOf(seen, group, server).find((name) => apart.every(({ carrier }) => carrier !== name)) ?? null;
+    const free = reserveOf(seen, group, server).find((name) =>
+      apart.every(({ carrier: activeServer }) =>
+        activeServer !== name
+      )
+    ) ?? null;
     return [problem("groups-together", subject, { server, rule, others: here.map(({ name }) => name), free })];
   }
   return [];

@@ -16,7 +16,7 @@ import type { FileWait } from "../cluster/reasons/file.ts";
 import type { HistoryTrouble } from "../cluster/reasons/happening.ts";
 import type { Kept } from "../cluster/reasons/recovery.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
-import type { Asker, Carrier, Condition, Obscurity, Why } from "../cluster/reasons/why.ts";
+import type { ActiveServer, Asker, Condition, Obscurity, Why } from "../cluster/reasons/why.ts";
 import type { GroupStatus } from "../cluster/groups/status.ts";
 import type { DrainView, FailbackView, FrozenView, SuspensionView } from "../cluster/view.ts";
 
@@ -132,7 +132,7 @@ export type Outage =
   | { kind: "paused"; server: string; leftMs: number | null; votes: MissingVotes | null }
   /** A server without saved state votes only after it has contacted the servers in `votes.unheard`. */
   | { kind: "first-start"; votes: MissingVotes }
-  | { kind: "dual-active"; carriers: readonly Carrier[]; servers: string[] }
+  | { kind: "dual-active"; carriers: readonly ActiveServer[]; servers: string[] }
   /** The cluster itself has stopped the group, and will not restart it. */
   | { kind: "given-up"; by: Exclude<Asker, string> }
   /** `alone`: no other server of the group is reachable. */

@@ -16,9 +16,9 @@ export interface MoveTarget {
 }
 
 /** Returns the servers besides `activeServer` that could take over the group. */
-export function reserveOf(seen: Seen, group: GroupView, carrier: string): string[] {
+export function reserveOf(seen: Seen, group: GroupView, activeServer: string): string[] {
   return group.servers.filter(({ name, ready, status }) =>
-    name !== carrier && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
+    name !== activeServer && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
     legacyFinding(seen, group, name) === null
   ).map(({ name }) => name);
 }
@@ -75,8 +75,8 @@ function isAboutVotes({ kind }: Obstacle): boolean {
 }
 
 /** Returns whether the standbys have no quorum by themselves. A fence makes up for a missing vote. */
-function needsFurtherVote({ servers, votes, fence }: View, { carrier }: GroupView): boolean {
-  const left = servers.filter(({ name, status }) => name !== carrier && status === "online");
+function needsFurtherVote({ servers, votes, fence }: View, { carrier: activeServer }: GroupView): boolean {
+  const left = servers.filter(({ name, status }) => name !== activeServer && status === "online");
   return fence === null && left.flatMap((server) => server.votes).length < votes.majority;
 }
 

@@ -19,7 +19,7 @@ import { REPAIR_SENTENCES } from "./repair.ts";
 import { RECOVERY_SENTENCES } from "./recovery.ts";
 import { SERVICE_SENTENCES } from "./service.ts";
 import { SWITCH_SENTENCES } from "./switch.ts";
-import { carriersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
+import { activeServersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
 import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
 import { RESTART_SENTENCES } from "./restart.ts";
 
@@ -55,17 +55,17 @@ function few(names: readonly string[]): string {
 }
 
 /** What each kind of drill does to the active server, as the end of a sentence. */
-const DEEDS: Readonly<Record<DrillHow, (carrier: string, forMs: number | null) => string>> = {
-  move: (carrier) => `the group is moved away from ${carrier}`,
-  agent: (carrier) => `the agent on ${carrier} is killed`,
-  isolation: (carrier, forMs) => `${carrier} is isolated for ${measured(forMs ?? 0)}`,
-  power: (carrier) => `${carrier} is powered off by fencing`,
+const DEEDS: Readonly<Record<DrillHow, (activeServer: string, forMs: number | null) => string>> = {
+  move: (activeServer) => `the group is moved away from ${activeServer}`,
+  agent: (activeServer) => `the agent on ${activeServer} is killed`,
+  isolation: (activeServer, forMs) => `${activeServer} is isolated for ${measured(forMs ?? 0)}`,
+  power: (activeServer) => `${activeServer} is powered off by fencing`,
 };
 
 /** The messages about drills. */
 const DRILL_SENTENCES: Wording<DrillHappenings> = {
-  "drill": ({ group, by, how, carrier, forMs }) =>
-    `${by} started a failover drill of ${group}: ${DEEDS[how](carrier, forMs)}.`,
+  "drill": ({ group, by, how, carrier: activeServer, forMs }) =>
+    `${by} started a failover drill of ${group}: ${DEEDS[how](activeServer, forMs)}.`,
   "drill-ended": (result) => {
     const { group, by, outageMs, promisedMs, limitMs } = result;
     const passed = outageMs !== null && outageMs <= limitMs;
@@ -282,8 +282,8 @@ const SENTENCES: Wording<Happenings> = {
     ]) + ".",
   "emergency-stop-withheld": ({ group, why, again }) =>
     inSentences([`The emergency stop of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
-  "dual-active": ({ group, carriers, stops }) =>
-    `Split brain: ${group} is active on two servers, ${carriersText(carriers)}. ` +
+  "dual-active": ({ group, carriers: activeServers, stops }) =>
+    `Split brain: ${group} is active on two servers, ${activeServersText(activeServers)}. ` +
     `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
   "start-wait": ({ group, wait, withinMs, starts }) => {
     const missing = wait.kind === "starts-after"

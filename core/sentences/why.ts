@@ -6,9 +6,9 @@
  * @module
  */
 import type {
+  ActiveServer,
   Asker,
   Askers,
-  Carrier,
   Condition,
   Conditions,
   FenceWait,
@@ -71,7 +71,8 @@ const CLAUSES: Wording<Whys> = {
   "switch-fired": () => "the agent appeared to hang, so the dead man's switch forced the group to stop",
   "stood-still": ({ forMs }) => `this server stalled for ${measured(forMs)}`,
   "suspended": ({ forMs }) => `the machine slept for ${measured(forMs)}`,
-  "dual-active": ({ carriers }) => `the group was active on two servers (split brain), ${carriersText(carriers)}`,
+  "dual-active": ({ carriers: activeServers }) =>
+    `the group was active on two servers (split brain), ${activeServersText(activeServers)}`,
 
   // Reasons related to a freeze.
   "frozen": ({ group, server }) => `${group} is frozen on ${server}, so no other server may run it`,
@@ -443,9 +444,9 @@ const ASKERS: Wording<Askers> = {
   "start-wait": ({ group, withinMs }) =>
     `a timeout (the group ${group} must start first, but was not online within ${measured(withinMs)})`,
   "freeze-refused": ({ server, why }) => `Baton (${server} refused maintenance mode, because ${clause(why)})`,
-  "dual-active": ({ carriers }) =>
-    `Baton (after a split brain between ${list(carriers.map(({ server }) => server))}, ` +
-    `which both ran the group, in election terms ${list(carriers.map(({ epoch }) => String(epoch)))})`,
+  "dual-active": ({ carriers: activeServers }) =>
+    `Baton (after a split brain between ${list(activeServers.map(({ server }) => server))}, ` +
+    `which both ran the group, in election terms ${list(activeServers.map(({ epoch }) => String(epoch)))})`,
 };
 
 /** Describes who requested that a group run, stop or move: an operator or a part of the cluster. */
@@ -454,8 +455,8 @@ export function asker(by: Asker): string {
 }
 
 /** Lists the active servers with their epochs. */
-export function carriersText(carriers: readonly Carrier[]): string {
-  return carriers.map(({ server, epoch }) => `${server} (epoch ${epoch})`).join(" and ");
+export function activeServersText(activeServers: readonly ActiveServer[]): string {
+  return activeServers.map(({ server, epoch }) => `${server} (epoch ${epoch})`).join(" and ");
 }
 
 /** The names of the steps of a recovery. */

@@ -127,7 +127,7 @@ export class Invariants {
     for (const { name: group, resources } of machine.spec.groups) {
       if (!heartbeat?.groups[group]?.handsOver) continue;
       const left = resources.find(({ name, preactivatedFrom }) =>
-        preactivatedFrom === 0 && machine.carries(group, name)
+        preactivatedFrom === 0 && machine.isResourceUp(group, name)
       );
       if (left) this.#break(`${machine.name} hands ${group} over, but still has ${left.name}`);
     }
@@ -298,14 +298,14 @@ export class Invariants {
   check(): void {
     this.#broken = false;
     for (const { name } of this.world.spec.groups) {
-      let carrier: Server | null = null;
+      let activeServer: Server | null = null;
       for (const machine of this.world.machines) {
         if (!machine.acts(name)) continue;
-        if (carrier) {
+        if (activeServer) {
           this.#broken = true;
-          return this.#break(`${name} is active on ${carrier.name} and ${machine.name} at once`, "two-carriers");
+          return this.#break(`${name} is active on ${activeServer.name} and ${machine.name} at once`, "two-carriers");
         }
-        carrier = machine;
+        activeServer = machine;
       }
     }
     if (!this.byResource) return;

@@ -212,7 +212,7 @@ export class Machine implements Server {
     this.deliver({ type: "operator", request: { op: "leave", by: "systemd", keep } });
   }
 
-  carries(group: string, resource: string): boolean {
+  isResourceUp(group: string, resource: string): boolean {
     return this.on.get(group)?.has(resource) ?? false;
   }
 
@@ -408,7 +408,7 @@ export class Machine implements Server {
       );
     }
     for (const command of output.commands) {
-      this.#carryOut(command);
+      this.#execute(command);
       if (life !== this.#life) return output; // The machine is off now.
     }
     this.#wakeAt(output.wakeMs);
@@ -493,7 +493,7 @@ export class Machine implements Server {
     });
   }
 
-  #carryOut(command: Command): void {
+  #execute(command: Command): void {
     this.world.services?.ordered(this, command);
     switch (command.do) {
       case "activate":

@@ -251,7 +251,7 @@ export class Mirror {
   /** Demotes each server whose resource has stopped, in whatever way. Its pending writes are never acknowledged. */
   #demote(): void {
     for (const server of [this.#primary, this.#deposed, this.#promotion?.server]) {
-      if (server === undefined || server === null || this.#machine(server)?.carries(this.group, this.resource)) {
+      if (server === undefined || server === null || this.#machine(server)?.isResourceUp(this.group, this.resource)) {
         continue;
       }
       const disk = this.#disk(server)!;

@@ -72,7 +72,7 @@ export interface Server {
   /** Returns whether an event of this type is queued for the agent. */
   holdsEvent(type: Event["type"]): boolean;
   /** Returns whether the resource is up here. */
-  carries(group: string, resource: string): boolean;
+  isResourceUp(group: string, resource: string): boolean;
   /** Returns whether the group has a dead man's switch, if it is up. */
   guarded(group: string): boolean;
   /** The state of its agent on the disk; null if there is nothing, or if it was lost. */

@@ -133,10 +133,10 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
   const since = (forMs: number | null | undefined) =>
     forMs === null || forMs === undefined ? null : new Date(nowMs - forMs).toISOString();
   const forMsOf = (group: GroupView): number | undefined => {
-    const { state, servers: [carrier] } = placeOf(group);
+    const { state, servers: [activeServer] } = placeOf(group);
     const told = state === "online" ? status.onlineSince?.[group.name] : undefined;
     if (told !== undefined) return Math.max(0, nowMs - Date.parse(told));
-    const observedMs = carrier === view.me ? group.forMs : lasting?.groups[group.name]?.forMs;
+    const observedMs = activeServer === view.me ? group.forMs : lasting?.groups[group.name]?.forMs;
     const latest = status.changes?.[group.name]?.latest;
     // The history reaches back before the start of this agent.
     const isOlder = state === "stopped" && latest?.to === null && latest.agoMs > nowMs - Date.parse(status.startedAt);
@@ -176,7 +176,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
     since: since(lasting?.verdict.forMs),
     groups: view.groups.map((group): GroupReport => {
       const { state, servers } = placeOf(group);
-      const [carrier = ""] = servers;
+      const [activeServer = ""] = servers;
       return {
         name: group.name,
         state,
@@ -185,7 +185,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         servers,
         lastKnown: state === "unknown" ? group.lastKnown?.server ?? null : null,
         since: since(forMsOf(group)),
-        reserve: reserveOf(status, group, carrier),
+        reserve: reserveOf(status, group, activeServer),
         leaseMs: group.leaseLeftMs,
         epoch: group.epoch,
         ...slowStopOf(group),

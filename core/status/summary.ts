@@ -92,7 +92,7 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         waiting: waiting?.text ?? null,
       };
     }),
-    resources: view.groups.flatMap(({ name: group, carrier, resources }) =>
+    resources: view.groups.flatMap(({ name: group, carrier: activeServer, resources }) =>
       resources.map(({ name, status: state }) => ({
         name,
         group,
@@ -100,7 +100,7 @@ export function summaryOf(status: AgentView, version: string, layout: Layout, no
         status: state === "online" && checksOf.get(name)?.some(({ monitor }) => isAwaited(monitor))
           ? "online-pending"
           : state,
-        elsewhere: carrier === view.me ? null : carrier,
+        elsewhere: activeServer === view.me ? null : activeServer,
         checks: checksOf.get(name)?.map(({ monitor }) => monitor) ?? [],
         ...status.took?.[name] ?? { startMs: null, stopMs: null },
       }))

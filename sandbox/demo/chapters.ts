@@ -93,13 +93,13 @@ export async function tell(story: Story): Promise<void> {
 
   if (cluster.kind === "vip") await tellWeakVote(story, server2);
 
-  const carrier = cluster.kind === "eip" ? server1 : server2;
-  const survivor = cluster.other(carrier);
+  const activeServer = cluster.kind === "eip" ? server1 : server2;
+  const survivor = cluster.other(activeServer);
   await story.step(
     "loss of an availability zone",
-    `${cluster.zoneOf(carrier)} fails: ${carrier.name} loses power.`,
+    `${cluster.zoneOf(activeServer)} fails: ${activeServer.name} loses power.`,
     detectionMs + moveMs,
-    () => cluster.loseZone(carrier),
+    () => cluster.loseZone(activeServer),
     () => story.carriedBy(survivor),
   );
 }

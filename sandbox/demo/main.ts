@@ -144,11 +144,11 @@ function briefResult({ milliseconds, outageMs }: Step, active: readonly string[]
 }
 
 /** Returns the result of a step with its limit and reason, and the output of `baton why` after an outage. */
-function fullResult({ ok, milliseconds, limitMs, lateMs, outageMs, reason, carrier, why }: Step): string {
+function fullResult({ ok, milliseconds, limitMs, lateMs, outageMs, reason, carrier: activeServer, why }: Step): string {
   const mark = ok ? paint(32, "ok") : paint(31, "FAILED");
   const outage = outageMs > 0 ? `, clients waited ${outageMs} ms` : "";
   const late = lateMs > 0 ? `, plus ${lateMs} ms for CPU load` : "";
-  const timeline = outageMs > 0 || carrier === null ? `\n\n${why.replaceAll(/^(?=.)/gm, "    ")}` : "";
+  const timeline = outageMs > 0 || activeServer === null ? `\n\n${why.replaceAll(/^(?=.)/gm, "    ")}` : "";
   return `  ${mark} after ${milliseconds} ms (limit ${limitMs} ms${late})${outage}: ${reason}${timeline}`;
 }
 

@@ -70,7 +70,7 @@ export class Observer {
   }
 
   /** Returns the servers that have any part of the group. */
-  carriers(): string[] {
+  activeServers(): string[] {
     return this.cluster.machines.filter((machine) => machine.appRuns() || machine.addresses().length > 0)
       .map(({ name }) => name);
   }
@@ -115,7 +115,7 @@ export class Observer {
   #look(): void {
     this.looks += 1;
     if (this.looks % LOOKS_PER_MEASUREMENT === 0) this.#measure();
-    if (this.carriers().length > 1) {
+    if (this.activeServers().length > 1) {
       if (this.tolerates) this.toleratedOverlaps += 1;
       else this.overlaps += 1;
     }

@@ -12,7 +12,7 @@ export async function tellWitness(story: Story): Promise<void> {
   // The time for which nothing may change during the partition.
   const quietMs = 2 * detectionMs;
   // The final holder of the vote; on a busy machine it may change hands first.
-  let carrier = cluster.machines[0]!;
+  let activeServer = cluster.machines[0]!;
   await begin(story);
 
   let cutMs = 0;
@@ -26,35 +26,37 @@ export async function tellWitness(story: Story): Promise<void> {
     },
     async () => {
       if (performance.now() - cutMs < quietMs) return undefined;
-      carrier = cluster.machine(cluster.observer.answering() ?? carrier.name);
-      const waiting = (await cluster.other(carrier).status())?.view.groups[0]?.waiting;
-      if (await story.carriedBy(carrier) === undefined || !waiting) return undefined;
-      return `${carrier.name} is the only active server; ${cluster.other(carrier).name} is waiting: ${waiting.text}`;
+      activeServer = cluster.machine(cluster.observer.answering() ?? activeServer.name);
+      const waiting = (await cluster.other(activeServer).status())?.view.groups[0]?.waiting;
+      if (await story.carriedBy(activeServer) === undefined || !waiting) return undefined;
+      return `${activeServer.name} is the only active server; ${
+        cluster.other(activeServer).name
+      } is waiting: ${waiting.text}`;
     },
   );
 
-  const other = cluster.other(carrier);
+  const other = cluster.other(activeServer);
   await story.step(
     "witness: failover in the partition",
-    `The agent on ${carrier.name} is killed (kill -9) while the network is still partitioned.`,
+    `The agent on ${activeServer.name} is killed (kill -9) while the network is still partitioned.`,
     // The other server must first read the dead server's last witness record.
     detectionMs + leaseMs + moveMs,
-    () => carrier.kill(),
+    () => activeServer.kill(),
     () => story.carriedBy(other),
   );
 
   await story.step(
     "witness: network repaired",
-    `The network is repaired, and ${carrier.name} starts. No group stops, and no operator has to decide anything.`,
+    `The network is repaired, and ${activeServer.name} starts. No group stops, and no operator has to decide anything.`,
     startMs,
     () => {
       cluster.heal();
-      carrier.start();
+      activeServer.start();
     },
     async () => {
-      const back = (await other.status())?.view.groups[0]?.servers.find(({ name }) => name === carrier.name);
+      const back = (await other.status())?.view.groups[0]?.servers.find(({ name }) => name === activeServer.name);
       if (!back?.ready || await story.carriedBy(other) === undefined) return undefined;
-      return `${carrier.name} is ready to take over; the group stays on ${other.name}`;
+      return `${activeServer.name} is ready to take over; the group stays on ${other.name}`;
     },
   );
 }

@@ -74,7 +74,7 @@ export class Story {
     }
     const milliseconds = Math.round(performance.now() - startedMs);
     const lateMs = late();
-    const active = observer.carriers();
+    const active = observer.activeServers();
     const overlaps = observer.overlaps - overlapsBefore;
     const where = await this.group();
     const outageMs = Math.round(observer.takeLongest()?.mostMs ?? 0);
@@ -106,9 +106,9 @@ export class Story {
   }
 
   /** Returns the server on which to run `baton why`: the active one, or else any with a running agent. */
-  #asked(carrier: string | null): Machine {
+  #asked(activeServer: string | null): Machine {
     const running = this.cluster.machines.filter(({ pid }) => pid !== undefined);
-    return running.find(({ name }) => name === carrier) ?? running[0]!;
+    return running.find(({ name }) => name === activeServer) ?? running[0]!;
   }
 
   /** Returns the group as an agent sees it, preferably on the active server. */
@@ -131,7 +131,7 @@ export class Story {
     if (observer.answering() !== machine.name) return undefined;
     const status = await machine.status();
     const group = status?.view.groups[0];
-    if (group?.status !== "online" || observer.carriers().length !== 1) return undefined;
+    if (group?.status !== "online" || observer.activeServers().length !== 1) return undefined;
     return this.latest(status!, code) ?? group.why.text;
   }
 

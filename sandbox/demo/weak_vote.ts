@@ -6,10 +6,10 @@ import type { Machine } from "./machine.ts";
 import type { Story } from "./story.ts";
 
 /** Runs the steps. Afterwards, the given server is active again. */
-export async function tellWeakVote(story: Story, carrier: Machine): Promise<void> {
+export async function tellWeakVote(story: Story, activeServer: Machine): Promise<void> {
   const { cluster } = story;
   const { observer, times: { detectionMs, leaseMs, intervalMs, moveMs, operateMs } } = cluster;
-  const other = cluster.other(carrier);
+  const other = cluster.other(activeServer);
   const online = async (machine: Machine) => {
     const status = await machine.status();
     return status?.view.groups[0]?.status === "online" && machine.appRuns() ? status : undefined;
@@ -25,7 +25,7 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
     () => cluster.cut(),
     async () => {
       const won = await online(other);
-      return won && await online(carrier)
+      return won && await online(activeServer)
         ? `both servers are active; ${story.latest(won, "won") ?? "no reason"}`
         : undefined;
     },
@@ -37,7 +37,7 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
     intervalMs + detectionMs - leaseMs,
     () => cluster.heal(),
     async () => {
-      if (observer.carriers().length > 0) return undefined;
+      if (observer.activeServers().length > 0) return undefined;
       const told = await Promise.all(cluster.machines.map((machine) => machine.status()));
       return told.flatMap((status) => status ? story.latest(status, "dual-active") ?? [] : [])[0];
     },
@@ -45,15 +45,16 @@ export async function tellWeakVote(story: Story, carrier: Machine): Promise<void
   observer.tolerates = false;
   await story.step(
     "weak vote: an operator decides",
-    `An operator runs: baton move failover1 ${carrier.name}. The group does not start by itself.`,
+    `An operator runs: baton move failover1 ${activeServer.name}. The group does not start by itself.`,
     operateMs,
     async () => {
-      const { status, text } = await carrier.baton("move", "failover1", carrier.name);
+      const { status, text } = await activeServer.baton("move", "failover1", activeServer.name);
       if (status !== 0) throw new Error(`baton move failed: ${text}`);
     },
     async () => {
-      const said = await story.carriedBy(carrier);
-      const ready = (await carrier.status())?.view.groups[0]?.servers.find(({ name }) => name === other.name)?.ready;
+      const said = await story.carriedBy(activeServer);
+      const ready = (await activeServer.status())?.view.groups[0]?.servers.find(({ name }) => name === other.name)
+        ?.ready;
       return ready ? said : undefined;
     },
   );

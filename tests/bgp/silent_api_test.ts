@@ -24,15 +24,15 @@ Deno.test(
     }
     const logs = (servers: readonly string[]) =>
       servers.map((name) => Deno.readTextFileSync(`${lab.folder}/${name}.log`));
-    const [carrier, ...others] = SERVERS;
+    const [activeServer, ...others] = SERVERS;
     await lab.until("all sessions are up", () => lab.hasBfd(SERVERS));
     for (const group of ["web", "byApi"]) {
       const isOnline = (servers: readonly string[]) => logs(servers).join().includes(`${group} is online`);
       await lab.until(`${group} is online`, () => isOnline(SERVERS));
       // On a busy machine the first server may start too late to get the group.
-      await lab.until(`${group} is on ${carrier}`, async () => {
-        if (!isOnline([carrier])) await lab.baton(carrier, "move", group, carrier);
-        return isOnline([carrier]);
+      await lab.until(`${group} is on ${activeServer}`, async () => {
+        if (!isOnline([activeServer])) await lab.baton(activeServer, "move", group, activeServer);
+        return isOnline([activeServer]);
       });
     }
     const before = logs(others);
@@ -41,8 +41,8 @@ Deno.test(
 
     await toggleEc2();
     let fromMs = performance.now();
-    await lab.network.powerOff(carrier);
-    await lab.until("the route has moved", async () => (await lab.routedTo()).some((name) => name !== carrier));
+    await lab.network.powerOff(activeServer);
+    await lab.until("the route has moved", async () => (await lab.routedTo()).some((name) => name !== activeServer));
     console.log(`figure: EC2 is silent: bgp is routed after ${Math.round(performance.now() - fromMs)} ms`);
     await lab.network.run("router", ["ping", "-c", "1", "-w", "30", VIP]);
     await says(/awsvip1.*Describe/);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { STANDARD } from "../e2e/times.ts";
-import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 import { type Memory, memoryOf } from "./memory.ts";
 
 /** The sampling interval of the measurements. */
@@ -32,7 +32,7 @@ export async function failOver(kind: "vip" | "eip", executable: string, folder: 
   const cluster = await DemoCluster.make(kind, folder, executable, STANDARD);
   const [server1, server2] = cluster.machines as [Machine, Machine];
   const took = new Map<string, number>();
-  const carriedBy = (machine: Machine) =>
+  const waitUntilActiveOn = (machine: Machine) =>
     until(
       `${machine.name} carries`,
       async () => await online(machine) && cluster.observer.answering() === machine.name,
@@ -43,13 +43,13 @@ export async function failOver(kind: "vip" | "eip", executable: string, folder: 
     server1.start();
     server2.start();
     const firstMs = performance.now();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     took.set("start", performance.now() - firstMs);
     await until("server2 is ready", () => ready(server2, server1));
 
     await server1.kill();
-    took.set("kill -9 of the carrier", await carriedBy(server2));
-    assert.deepEqual(cluster.observer.carriers(), ["server2"], "the dead man's switch left something behind");
+    took.set("kill -9 of the carrier", await waitUntilActiveOn(server2));
+    assert.deepEqual(cluster.observer.activeServers(), ["server2"], "the dead man's switch left something behind");
     // The history has a thread of its own, which the executable has to contain.
     const why = await server2.baton("why");
     assert.match(why.text, /failover1 moved from server1 to server2\./);
@@ -59,39 +59,39 @@ export async function failOver(kind: "vip" | "eip", executable: string, folder: 
     const startedMs = performance.now();
     const moved = await server2.baton("move", "failover1", "server1");
     assert.equal(moved.status, 0, moved.text);
-    await carriedBy(server1);
+    await waitUntilActiveOn(server1);
     took.set("planned move", performance.now() - startedMs);
 
     await until("server2 is ready again", () => ready(server2, server1));
     cluster.isolate(server1);
-    took.set("isolation of the carrier", await carriedBy(server2));
+    took.set("isolation of the carrier", await waitUntilActiveOn(server2));
     await answerOf(server1);
     assert.notEqual(server1.pid, undefined, "an agent that reaches nobody has ended");
-    assert.deepEqual(cluster.observer.carriers(), ["server2"]);
+    assert.deepEqual(cluster.observer.activeServers(), ["server2"]);
     cluster.heal();
     await until("server1 is ready again", () => ready(server1, server2));
 
     await new Promise((resolve) => setTimeout(resolve, REGAIN_MS));
-    let [carrier, standby] = [server2, server1];
+    let [activeServer, standby] = [server2, server1];
     if (kind === "eip") {
       // The guide's check: the drop-in port443 beside the executable finds that the endpoint no longer listens for it.
       cluster.endpoints.get(server2.name)!.listen(false);
-      took.set("the endpoint is silent for the carrier", await carriedBy(server1));
+      took.set("the endpoint is silent for the carrier", await waitUntilActiveOn(server1));
       cluster.endpoints.get(server2.name)!.listen(true);
       await until("server2 is ready again", () => ready(server2, server1));
       await new Promise((resolve) => setTimeout(resolve, REGAIN_MS));
-      [carrier, standby] = [server1, server2];
+      [activeServer, standby] = [server1, server2];
     }
-    const memory: [Memory, Memory] = [await memoryOf(carrier.pid!), await memoryOf(standby.pid!)];
+    const memory: [Memory, Memory] = [await memoryOf(activeServer.pid!), await memoryOf(standby.pid!)];
 
     const stoppedMs = performance.now();
-    assert.equal(await carrier.stop(), 0);
-    await carriedBy(standby);
+    assert.equal(await activeServer.stop(), 0);
+    await waitUntilActiveOn(standby);
     took.set("orderly stop of the carrier", performance.now() - stoppedMs);
-    assert.deepEqual(cluster.observer.carriers(), [standby.name]);
+    assert.deepEqual(cluster.observer.activeServers(), [standby.name]);
 
     assert.equal(await standby.stop(), 0);
-    assert.deepEqual(cluster.observer.carriers(), [], "the last server left something behind");
+    assert.deepEqual(cluster.observer.activeServers(), [], "the last server left something behind");
     assert.equal(cluster.observer.overlaps, 0);
     assert.ok(cluster.observer.looks > 100);
     return { took, memory };

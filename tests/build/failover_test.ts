@@ -21,13 +21,13 @@ Deno.test.afterAll(async () => {
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: the group fails over between two copies of the executable`, () =>
     inFolder(async (folder) => {
-      const { took, memory: [carrier, standby] } = await failOver(kind, built.path, folder);
+      const { took, memory: [activeServer, standby] } = await failOver(kind, built.path, folder);
       for (const [what, ms] of took) console.log(`${kind}: ${what}: ${Math.round(ms)} ms`);
       console.log(
-        `${kind}: with AWS resources: carrier ${describeMemory(carrier)}; standby ${describeMemory(standby)}`,
+        `${kind}: with AWS resources: carrier ${describeMemory(activeServer)}; standby ${describeMemory(standby)}`,
       );
       assert.equal(took.size, kind === "eip" ? 6 : 5);
-      assert.ok(carrier.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
+      assert.ok(activeServer.rssMb < MAX_AWS_MB && standby.rssMb < MAX_AWS_MB);
       assert.ok((await Deno.readTextFile(join(folder, "server1", "cluster.yaml"))).includes("key: baton.key"));
     }));
 }

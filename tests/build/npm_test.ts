@@ -8,7 +8,7 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { STANDARD } from "../e2e/times.ts";
-import { carriesFirst, online, until } from "../e2e/waiting.ts";
+import { ensureActiveOn, online, until } from "../e2e/waiting.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
@@ -75,7 +75,7 @@ for (const from of ["a tarball", "a git URL"]) {
         assert.equal(checked.status, 0, checked.text);
         cluster.observer.start();
         for (const machine of cluster.machines) machine.start();
-        await carriesFirst(one, [two], cluster.observer);
+        await ensureActiveOn(one, [two], cluster.observer);
 
         await Deno.rename(scripts, `${scripts}.old`);
         const host = async () => (await (await fetch(`${two.statusUrl}/api/v1/status`)).json()).dropIns[0].pid;
@@ -97,7 +97,7 @@ for (const from of ["a tarball", "a git URL"]) {
           "the other server serves",
           async () => await online(two) && cluster.observer.answering() === two.name,
         );
-        assert.deepEqual([cluster.observer.carriers(), cluster.observer.overlaps], [[two.name], 0]);
+        assert.deepEqual([cluster.observer.activeServers(), cluster.observer.overlaps], [[two.name], 0]);
         assert.match((await two.baton("why")).text, /failover1 moved from server1 to server2\./);
       } finally {
         await cluster.close();

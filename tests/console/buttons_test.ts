@@ -16,17 +16,17 @@ browserTest(
       const page = await open(buttons.url);
       await assertAccessible(page, "the buttons");
       for (const fault of ["Fail its zone", "Hang the agent"]) {
-        let carrier: string | null = null;
+        let activeServer: string | null = null;
         await until(
           "all is well",
-          async () => await allReady(cluster.machines[0]!) && (carrier = cluster.observer.answering()) !== null,
+          async () => await allReady(cluster.machines[0]!) && (activeServer = cluster.observer.answering()) !== null,
         );
-        const other = cluster.other(cluster.machine(carrier!));
+        const other = cluster.other(cluster.machine(activeServer!));
         const watched = await open(`${other.statusUrl}/console`);
-        await page.getByRole("form", { name: `witness ${carrier}` }).getByRole("button", { name: fault }).click();
+        await page.getByRole("form", { name: `witness ${activeServer}` }).getByRole("button", { name: fault }).click();
         await watched.locator('[data-head="Server"]', { hasText: other.name }).waitFor();
         await page.getByRole("button", { name: "Repair everything" }).click();
-        await watched.locator('[data-head="Standby"]', { hasText: carrier! }).waitFor();
+        await watched.locator('[data-head="Standby"]', { hasText: activeServer! }).waitFor();
         await watched.close();
       }
     } finally {

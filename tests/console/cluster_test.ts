@@ -22,8 +22,8 @@ browserTest(
         : ["server2", "server1"] as const;
       const page = await open(`http://${pair.at(first)}/`);
       const row = page.getByRole("row", { name: /^orders/ });
-      const carried = (server: string) => row.locator('[data-head="Server"]', { hasText: server }).waitFor();
-      await carried(first);
+      const waitForActiveOn = (server: string) => row.locator('[data-head="Server"]', { hasText: server }).waitFor();
+      await waitForActiveOn(first);
       const app = (head: string) => page.getByRole("row", { name: /^app / }).locator(`[data-head="${head}"]`);
       assert.match((await app("Check").textContent())!, /answers.*normal/);
       assert.match((await app("Last start took").textContent())!, /\d m?s$/);
@@ -48,7 +48,7 @@ browserTest(
       await page.getByRole("button", { name: `Move to ${other}` }).click();
       await page.getByRole("dialog").getByText("done").waitFor();
       await page.keyboard.press("Escape");
-      await carried(other);
+      await waitForActiveOn(other);
       await app("State").getByText(`on ${other}`).waitFor();
       assert.match((await app("Last stop took").textContent())!, /\d m?s$/);
       assert.equal(await page.evaluate("document.cookie"), "", "no script can read the session");
@@ -61,11 +61,11 @@ browserTest(
       await page.getByRole("img", { name: /declared it down/ }).first().waitFor();
       await assertAccessible(page, "what if");
       await page.getByRole("link", { name: "Overview" }).click();
-      await carried(other);
+      await waitForActiveOn(other);
 
       await pair.end(other, "SIGKILL");
       await page.getByRole("heading", { name: new RegExp(`${other} is unreachable`) }).waitFor();
-      await carried(first);
+      await waitForActiveOn(first);
       await row.getByRole("link").click();
       await page.getByRole("img", { name: /declared it down/ }).first().focus();
       await page.locator(".steps .chosen").waitFor();

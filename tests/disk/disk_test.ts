@@ -37,9 +37,9 @@ async function withCluster(
 for (const [timing, ms] of [["standard", 1_500], ["fast", 400], ["fast", 30_000]] as const) {
   Deno.test(`two servers and a tie-breaker at ${timing}: the active server's sync takes ${ms} ms, and its group has to move`, () =>
     withCluster(2, timing, async (cluster) => {
-      const [carrier] = cluster.carriers();
-      await cluster.disk(carrier!, ms);
-      await cluster.failService(carrier!, true);
+      const [activeServer] = cluster.activeServers();
+      await cluster.disk(activeServer!, ms);
+      await cluster.failService(activeServer!, true);
       const seen = await cluster.watch(25_000, true);
       console.log(`figure slow carrier, ${timing}, ${ms} ms: moved after ${seen.movedAfterMs} ms`);
       assert.ok(seen.movedAfterMs !== null, "nobody carries");
@@ -50,40 +50,40 @@ for (const [timing, ms] of [["standard", 1_500], ["fast", 400], ["fast", 30_000]
 
 Deno.test("two servers and a tie-breaker at fast: the standby's sync takes 4 s, and the active server stalls: it keeps the group", () =>
   withCluster(2, "fast", async (cluster) => {
-    const [carrier] = cluster.carriers();
-    await cluster.disk(cluster.servers.find((server) => server !== carrier)!, 4_000);
-    await cluster.pause(carrier!, 1_300);
+    const [activeServer] = cluster.activeServers();
+    await cluster.disk(cluster.servers.find((server) => server !== activeServer)!, 4_000);
+    await cluster.pause(activeServer!, 1_300);
     const seen = await cluster.watch(WATCH_MS);
     console.log(`figure slow standby, fast, 4000 ms: down in ${(100 * seen.downShare).toFixed(1)} % of all looks`);
     // A stall longer than a lease ends in self-fencing; afterwards the server runs the group again.
     const share = 0.1 + seen.lateMs / WATCH_MS;
     assert.ok(seen.downShare < share, `down in ${seen.downShare} of all looks; late by ${seen.lateMs} ms`);
-    assert.ok(seen.carrier !== null);
+    assert.ok(seen.activeServer !== null);
   }));
 
 Deno.test("three servers at standard: the preferred standby's sync takes 3 s, and a monitor asks for a failover", () =>
   withCluster(3, "standard", async (cluster) => {
-    const [carrier] = cluster.carriers();
-    const [preferred, third] = cluster.servers.filter((server) => server !== carrier);
+    const [activeServer] = cluster.activeServers();
+    const [preferred, third] = cluster.servers.filter((server) => server !== activeServer);
     await cluster.disk(preferred!, 3_000);
-    await cluster.failService(carrier!, true);
+    await cluster.failService(activeServer!, true);
     const seen = await cluster.watch(40_000, true);
     console.log(
-      `figure slow standby of three, standard, 3000 ms: moved after ${seen.movedAfterMs} ms to ${seen.carrier}`,
+      `figure slow standby of three, standard, 3000 ms: moved after ${seen.movedAfterMs} ms to ${seen.activeServer}`,
     );
-    assert.equal(seen.carrier, third);
+    assert.equal(seen.activeServer, third);
     assert.ok(seen.movedAfterMs! < 12_000 + seen.lateMs, `${seen.movedAfterMs} ms; late by ${seen.lateMs} ms`);
   }));
 
 Deno.test("a disk that takes 2 s for each sync, also of the history, does not delay the loop that renews the leases", () =>
   withCluster(2, "standard", async (cluster) => {
-    const [carrier] = cluster.carriers();
-    const before = await cluster.lateTurns(carrier!, LATE_MS);
-    await cluster.disk(carrier!, 2_000);
+    const [activeServer] = cluster.activeServers();
+    const before = await cluster.lateTurns(activeServer!, LATE_MS);
+    await cluster.disk(activeServer!, 2_000);
     // What happens now is written to the history.
-    await cluster.failService(carrier!, true);
+    await cluster.failService(activeServer!, true);
     const { lateMs } = await cluster.watch(15_000);
-    const after = await cluster.lateTurns(carrier!, LATE_MS);
+    const after = await cluster.lateTurns(activeServer!, LATE_MS);
     const [late, all] = [after.late - before.late, after.all - before.all];
     console.log(
       `figure history on a disk with syncs of 2 s: ${late} of ${all} turns of the loop late by over ${LATE_MS} ms`,

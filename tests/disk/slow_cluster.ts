@@ -22,7 +22,7 @@ export interface Seen {
   /** Milliseconds until it was up on another server than at the start; null if it never moved. */
   movedAfterMs: number | null;
   /** Where it was up at the end. */
-  carrier: string | null;
+  activeServer: string | null;
   /** The fraction of samples in which it ran nowhere. */
   downShare: number;
   /** How long the agents and the sampler waited for a processor. This much delay is due to the machine. */
@@ -51,7 +51,7 @@ export class SlowCluster {
     try {
       await cluster.#compile();
       await cluster.#spawnAll(timing, tieBreaker);
-      await cluster.#until("one carries", () => cluster.carriers().length === 1, START_MS);
+      await cluster.#until("one carries", () => cluster.activeServers().length === 1, START_MS);
     } catch (thrown) {
       await cluster.close();
       throw thrown;
@@ -80,7 +80,7 @@ export class SlowCluster {
   }
 
   /** Where the group is up. */
-  carriers(): string[] {
+  activeServers(): string[] {
     return this.servers.filter((server) => {
       try {
         Deno.lstatSync(join(this.folder, server, "up"));
@@ -94,8 +94,8 @@ export class SlowCluster {
   /** Observes the group for `ms`, or, with `move`, until it has moved. */
   async watch(ms: number, move = false): Promise<Seen> {
     const startedMs = performance.now();
-    const [from] = this.carriers();
-    const seen = { movedAfterMs: null as number | null, carrier: null as string | null };
+    const [from] = this.activeServers();
+    const seen = { movedAfterMs: null as number | null, activeServer: null as string | null };
     const lateness = new Lateness();
     const pids = this.kit.hosts.flatMap(({ pids }) => pids);
     // Earlier waits for a processor do not count.
@@ -104,12 +104,12 @@ export class SlowCluster {
     let looks = 0;
     let down = 0;
     while (performance.now() - startedMs < ms && !(move && seen.movedAfterMs !== null)) {
-      const carriers = this.carriers();
+      const activeServers = this.activeServers();
       looks += 1;
-      if (carriers.length === 0) down += 1;
-      if (carriers.length > 1) this.overlaps += 1;
-      seen.carrier = carriers[0] ?? null;
-      if (seen.carrier !== null && seen.carrier !== from) {
+      if (activeServers.length === 0) down += 1;
+      if (activeServers.length > 1) this.overlaps += 1;
+      seen.activeServer = activeServers[0] ?? null;
+      if (seen.activeServer !== null && seen.activeServer !== from) {
         seen.movedAfterMs ??= Math.round(performance.now() - startedMs);
       }
       lateness.look(pids);

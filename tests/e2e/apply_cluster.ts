@@ -32,7 +32,7 @@ export interface Seen {
   startedAt: string;
   file: SeenFile;
   view: {
-    groups: { name: string; status: string; carrier: string | null; epoch: number }[];
+    groups: { name: string; status: string; activeServer: string | null; epoch: number }[];
     servers: { name: string; status: string }[];
     votes: { total: number };
   };
@@ -94,8 +94,8 @@ export class ApplyCluster {
     const [first, ...others] = this.topology.servers;
     const app = (name: string, action: "start" | "stop") =>
       JSON.stringify(this.machines.find((one) => one.name === name)!.appCommand(action));
-    const carriers = NAMES.slice(0, this.machines.length);
-    const own = carriers.slice(1).map((name) =>
+    const activeServers = NAMES.slice(0, this.machines.length);
+    const own = activeServers.slice(1).map((name) =>
       `          ${name}: { start: ${app(name, "start")}, stop: ${app(name, "stop")} }`
     );
     return `cluster: apply
@@ -106,7 +106,7 @@ servers:
 ${names.map((name, at) => `  ${name}: { interconnect: 127.0.0.1:${this.ports[at]} }`).join("\n")}
 ${quorum}${top}groups:
   failover1:
-    servers: [${carriers.join(", ")}]
+    servers: [${activeServers.join(", ")}]
     resources:
       app1:
         type: script
@@ -174,15 +174,15 @@ ${groups}monitors:
       const online = seen.some((one) => one?.view.groups[0]?.status === "online");
       return online && seen.every((one) => one?.view.servers.every(({ status }) => status === "online"));
     });
-    await this.carry("failover1", server1!);
+    await this.moveGroupTo("failover1", server1!);
   }
 
   /** Moves a group to a server if it is elsewhere, and waits until it is online there. */
-  async carry(group: string, machine: Machine): Promise<void> {
+  async moveGroupTo(group: string, machine: Machine): Promise<void> {
     await until(`${machine.name} carries ${group}`, async () => {
       const groups = (await this.seen(machine))?.view.groups ?? [];
-      const { carrier, status } = groups.find(({ name }) => name === group) ?? {};
-      if (carrier === machine.name && status === "online") return true;
+      const { activeServer, status } = groups.find(({ name }) => name === group) ?? {};
+      if (activeServer === machine.name && status === "online") return true;
       await machine.baton("move", group, machine.name, "--url", machine.statusUrl);
       return false;
     });

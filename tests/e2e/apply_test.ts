@@ -28,7 +28,7 @@ Deno.test("apply: a changed monitor interval takes effect at once, without an ag
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const seen = await cluster.answer(server2);
-    assert.deepEqual([seen.view.groups[0]!.carrier, seen.view.groups[0]!.epoch], ["server1", epoch]);
+    assert.deepEqual([seen.view.groups[0]!.activeServer, seen.view.groups[0]!.epoch], ["server1", epoch]);
     assert.equal(seen.file.generation, 1);
     for (const { folder } of cluster.machines) {
       assert.equal(await Deno.readTextFile(join(folder, "cluster.yaml")), text);
@@ -58,7 +58,7 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), before);
     const [first] = (await cluster.answer(server3)).view.groups;
-    assert.deepEqual([first!.carrier, first!.epoch], ["server1", epoch]);
+    assert.deepEqual([first!.activeServer, first!.epoch], ["server1", epoch]);
 
     const four = cluster.file({ groups: ADDED, servers: 4, top: "emergencyStop: reboot\n" });
     const refused = await cluster.apply(server3, four, "--json");
@@ -68,16 +68,16 @@ Deno.test("apply: a new group needs no agent restart; a changed emergencyStop ne
     assertContains(why, { group: "failover1", server: "server1" });
     assertContains(why, { group: "failover2", server: /^server\d$/ });
     assert.match(error, /--allow-restart/);
-    const carriers = (await cluster.answer(server3)).view.groups.map(({ carrier }) => carrier);
+    const activeServers = (await cluster.answer(server3)).view.groups.map(({ activeServer }) => activeServer);
     const grown = await cluster.apply(server3, four, "--allow-restart", "--json");
     assert.equal(grown.status, 0, grown.text);
     const order = JSON.parse(grown.answer).results.map(({ about }) => about).filter((name) => NAMES.includes(name));
-    const wanted = [...NAMES].sort((a, b) => Number(carriers.includes(a)) - Number(carriers.includes(b)));
-    assert.deepEqual(order, wanted, `carriers: ${carriers.join(", ")}`);
+    const wanted = [...NAMES].sort((a, b) => Number(activeServers.includes(a)) - Number(activeServers.includes(b)));
+    assert.deepEqual(order, wanted, `carriers: ${activeServers.join(", ")}`);
     await cluster.allRun(four);
     await until("a majority of four carries both groups", async () => {
       const seen = await cluster.seen(server3);
-      return seen?.view.votes.total === 4 && seen.view.groups.every(({ carrier }) => carrier !== null);
+      return seen?.view.votes.total === 4 && seen.view.groups.every(({ activeServer }) => activeServer !== null);
     });
   }));
 
@@ -190,7 +190,7 @@ export default { kind: "monitor", description: "Well.", options: {},
       "server1 waits for server3",
       async () => (await cluster.seen(server1!))?.file.waits?.kind === "comes-before",
     );
-    assert.equal((await cluster.answer(server1!)).view.groups[0]?.carrier, "server1");
+    assert.equal((await cluster.answer(server1!)).view.groups[0]?.activeServer, "server1");
     const shown = await server1!.baton("status", "--url", server1!.statusUrl, "--json");
     assertContains(JSON.parse(shown.answer).problems, {
       kind: "file-differs",
@@ -204,7 +204,7 @@ export default { kind: "monitor", description: "Well.", options: {},
     await cluster.allRun(text);
     await until(
       "the group is carried again",
-      async () => typeof (await cluster.seen(server2!))?.view.groups[0]?.carrier === "string",
+      async () => typeof (await cluster.seen(server2!))?.view.groups[0]?.activeServer === "string",
     );
   }));
 
@@ -223,7 +223,7 @@ Deno.test("apply: changed options of one group move that group once; no agent re
       const seen = await cluster.answer(server1);
       return Object.fromEntries(seen.view.groups.map((one) => [one.name, one]));
     };
-    await cluster.carry("failover2", cluster.machine("server2"));
+    await cluster.moveGroupTo("failover2", cluster.machine("server2"));
     const [started, before] = [await startedAt(cluster), await groups()];
     const seenStarts = async () =>
       (await Deno.readTextFile(join(cluster.folder, "started")).catch(() => "")).replaceAll("\r", "");
@@ -244,10 +244,10 @@ Deno.test("apply: changed options of one group move that group once; no agent re
     await cluster.allRun(text);
     assert.deepEqual(await startedAt(cluster), started);
     const after = await groups();
-    assert.deepEqual([after.failover1!.carrier, after.failover1!.epoch], ["server1", before.failover1!.epoch]);
+    assert.deepEqual([after.failover1!.activeServer, after.failover1!.epoch], ["server1", before.failover1!.epoch]);
     await until("failover2 is online on server1", async () => {
-      const { carrier, status } = (await groups()).failover2!;
-      return carrier === "server1" && status === "online";
+      const { activeServer, status } = (await groups()).failover2!;
+      return activeServer === "server1" && status === "online";
     });
     // It was started with the new options.
     assert.equal(await seenStarts(), `${starts}new\n`);
@@ -274,7 +274,7 @@ Deno.test("apply: a change with which a group starts nowhere is undone, also if 
     await cluster.start();
     const [server2, server3] = [cluster.machine("server2"), cluster.machine("server3")];
     const group = async () => (await cluster.answer(server2)).view.groups.find(({ name }) => name === "failover2")!;
-    await cluster.carry("failover2", server2);
+    await cluster.moveGroupTo("failover2", server2);
     const { epoch } = await group();
     const applied = await cluster.apply(
       server3,
@@ -287,8 +287,8 @@ Deno.test("apply: a change with which a group starts nowhere is undone, also if 
     await until("it is undone", async () => (await cluster.answer(server3)).file.generation === 2);
     await cluster.allRun(cluster.file({ groups: own("true") }));
     await until("it is online again", async () => {
-      const { carrier, epoch: now } = await group();
-      const seen = carrier && await cluster.answer(cluster.machine(carrier));
+      const { activeServer, epoch: now } = await group();
+      const seen = activeServer && await cluster.answer(cluster.machine(activeServer));
       return now > epoch && seen && seen.view.groups[1].status === "online";
     });
     const good = cluster.file({ groups: own("exit 0") });

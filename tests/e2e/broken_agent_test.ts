@@ -6,7 +6,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { startAgent } from "./start_agent.ts";
-import { carriesFirst, online, until } from "./waiting.ts";
+import { ensureActiveOn, online, until } from "./waiting.ts";
 
 const FAULTY = fileURLToPath(new URL("./faulty_agent.ts", import.meta.url));
 
@@ -20,7 +20,7 @@ for (const how of ["error", "rejection"]) {
     try {
       cluster.observer.start();
       two.start();
-      await carriesFirst(one, [two]);
+      await ensureActiveOn(one, [two]);
       await Deno.writeTextFile(trigger, "");
       assert.equal((await agent.status).code, 1);
       await until("server2 carries", () => online(two));

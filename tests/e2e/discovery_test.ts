@@ -6,7 +6,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { batonCommand } from "../baton.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
 import { STANDARD } from "./times.ts";
-import { carriesFirst, online, until } from "./waiting.ts";
+import { ensureActiveOn, online, until } from "./waiting.ts";
 
 Deno.test("discovery: each server finds its interface, shows it, and points the routes at it", () =>
   inFolder(async (folder) => {
@@ -24,7 +24,7 @@ Deno.test("discovery: each server finds its interface, shows it, and points the 
         machine.start();
       }
       cluster.observer.start();
-      await carriesFirst(one, [two], cluster.observer);
+      await ensureActiveOn(one, [two], cluster.observer);
       assert.match(
         (await two.baton("check", "--here", "--server", two.name)).text,
         new RegExp(`found: this server has ${eniId} in vpc-`),

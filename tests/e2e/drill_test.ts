@@ -9,13 +9,13 @@ import { Lateness } from "../../sandbox/demo/lateness.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains, contains, jsonLines } from "./facts.ts";
-import { allReady, answerOf, carriesFirst, online, until } from "./waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 /** The tolerance: the probe runs every 100 ms, and the histories are exact to 100 ms. */
 const EXACT_MS = 200;
 
 interface Result {
-  carrier: string;
+  activeServer: string;
   passed: boolean;
   outageMs: number;
   promisedMs: number;
@@ -63,7 +63,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
   try {
     observer.start();
     cluster.machines.forEach((machine) => machine.start());
-    await carriesFirst(server1, [server2], observer);
+    await ensureActiveOn(server1, [server2], observer);
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
 
     // A refused drill and a dry run leave the group where it is.
@@ -83,11 +83,15 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
     assert.equal((await answerOf(server1)).view.groups[0]!.epoch, epoch);
 
     const moved = await measured(server2);
-    assert.deepEqual([moved.carrier, moved.story!.drill.how, moved.story!.to.server], ["server1", "move", "server2"]);
+    assert.deepEqual([moved.activeServer, moved.story!.drill.how, moved.story!.to.server], [
+      "server1",
+      "move",
+      "server2",
+    ]);
 
     // The standby requests that the active server's agent be killed, and reports the outage afterwards.
     const killed = await measured(server1, "--how", "agent");
-    assert.deepEqual([killed.carrier, killed.story!.to.server], ["server2", "server1"]);
+    assert.deepEqual([killed.activeServer, killed.story!.to.server], ["server2", "server1"]);
     const { story } = JSON.parse((await server1.baton("why", "--json")).answer);
     assertContains(story, {
       group: "failover1",
@@ -103,7 +107,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
 
     // The isolated server self-fences, and rejoins by itself.
     const isolated = await measured(server2, "--how", "isolation");
-    assert.deepEqual([isolated.carrier, isolated.story!.to.server], ["server1", "server2"]);
+    assert.deepEqual([isolated.activeServer, isolated.story!.to.server], ["server1", "server2"]);
     await until("server1 is heard again", () => allReady(server2));
     assert.ok(await online(server2));
     const journal = jsonLines((await server1.baton("journal", "--since", "10min", "--json")).answer);
@@ -132,7 +136,7 @@ Deno.test("baton drill: with consent, the fence powers off the active server", a
       machine.start();
     }
     cluster.observer.start();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
     const refused = await drill(server2, "--how", "agent");
     assert.equal(refused.status, 1);

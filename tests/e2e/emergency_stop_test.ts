@@ -7,10 +7,10 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { contains, journalIn } from "./facts.ts";
-import { carriesFirst, statusOf, until } from "./waiting.ts";
+import { ensureActiveOn, statusOf, until } from "./waiting.ts";
 
 /** Returns whether any part of the group is up on a machine. A zombie process does not count. */
-function carries(machine: Machine): boolean {
+function hasGroupUp(machine: Machine): boolean {
   if (machine.addresses().length > 0) return true;
   try {
     const pid = Deno.readTextFileSync(join(machine.folder, "app", "pid")).trim();
@@ -26,7 +26,7 @@ for (const action of ["stop-service", "shutdown"] as const) {
     const cluster = await DemoCluster.make("vip", folder);
     const [one, two] = cluster.machines as [Machine, Machine];
     let overlaps = 0;
-    const watching = setInterval(() => overlaps += carries(one) && carries(two) ? 1 : 0, 10);
+    const watching = setInterval(() => overlaps += hasGroupUp(one) && hasGroupUp(two) ? 1 : 0, 10);
     try {
       // From now on stopping the service on server1 takes for ever, whatever signal comes.
       const path = join(one.folder, "cluster.yaml");
@@ -41,12 +41,12 @@ for (const action of ["stop-service", "shutdown"] as const) {
       cluster.observer.start();
       one.start();
       two.start();
-      await carriesFirst(one, [two]);
+      await ensureActiveOn(one, [two]);
       await Deno.writeTextFile(join(one.folder, "up"), "");
       cluster.isolate(one);
       await until("server2 carries", async () => await statusOf(two) === "online");
       assert.equal(cluster.observer.answering(), "server2");
-      assert.deepEqual([carries(one), carries(two)], [false, true]);
+      assert.deepEqual([hasGroupUp(one), hasGroupUp(two)], [false, true]);
       assert.equal(overlaps, 0, "something of the group was still up on server1");
       const failure = {
         code: "emergency-stop-failed",

@@ -3,7 +3,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { STANDARD } from "./times.ts";
-import { answerOf, carriesFirst, online, until } from "./waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 for (const kind of ["vip", "eip"] as const) {
   Deno.test(`${kind}: the group fails over between two agent processes after kill -9 and a graceful stop, and never runs on both`, async () => {
@@ -14,7 +14,7 @@ for (const kind of ["vip", "eip"] as const) {
       cluster.observer.start();
       server1.start();
       server2.start();
-      await carriesFirst(server1, [server2], cluster.observer);
+      await ensureActiveOn(server1, [server2], cluster.observer);
 
       await server1.kill();
       await until(
@@ -41,10 +41,10 @@ for (const kind of ["vip", "eip"] as const) {
       // A graceful stop of the active server moves the group, and the agent exits with 0.
       assert.equal(await server2.stop(), 0);
       await until("server1 carries", async () => await online(server1) && cluster.observer.answering() === "server1");
-      assert.deepEqual(cluster.observer.carriers(), ["server1"]);
+      assert.deepEqual(cluster.observer.activeServers(), ["server1"]);
 
       assert.equal(await server1.stop(), 0);
-      assert.deepEqual(cluster.observer.carriers(), [], "the last server left something behind");
+      assert.deepEqual(cluster.observer.activeServers(), [], "the last server left something behind");
       assert.equal(cluster.observer.overlaps, 0);
       assert.ok(cluster.observer.looks > 100);
     } finally {

@@ -6,7 +6,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { answerOf, carriesFirst, online, until } from "./waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 /** Starts the instance again, as an operator would in the AWS console. */
 async function startInstance(cluster: DemoCluster, instanceId: string): Promise<void> {
@@ -54,7 +54,7 @@ async function failover(edit: (yaml: string) => string): Promise<void> {
     cluster.observer.start();
     server1.start();
     server2.start();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     await until(
       "the fence is known to work",
       async () =>

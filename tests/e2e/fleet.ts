@@ -13,7 +13,7 @@ import { Cluster } from "../kit/cluster.ts";
 import { loopback } from "../kit/loopback.ts";
 import type { Seen } from "./apply_cluster.ts";
 import { request } from "./counted_requests.ts";
-import { allReady, carriesFirst, until } from "./waiting.ts";
+import { allReady, ensureActiveOn, until } from "./waiting.ts";
 
 const SERVICE = fileURLToPath(new URL("./http_service.ts", import.meta.url));
 const SERVE = 'cd "$BATON_SANDBOX"; "$0" run -A -q "$1" port </dev/null >/dev/null 2>&1 & echo $! >pid';
@@ -64,7 +64,7 @@ export class Fleet {
       machines.push(await this.add(name, text, { key, ip: address.split(":")[0] }));
     }
     for (const machine of machines) machine.start();
-    await carriesFirst(machines[0]!, machines.slice(1));
+    await ensureActiveOn(machines[0]!, machines.slice(1));
     await until("all are ready", async () => (await Promise.all(machines.map(allReady))).every(Boolean));
     await until("the service answers", () => answers(machines[0]!));
     return machines;
@@ -74,12 +74,12 @@ export class Fleet {
    * Sends requests to the service on `activeServer` until the returned function is called, which asserts that none was
    * lost.
    */
-  watch(carrier: Machine): () => Promise<void> {
+  watch(activeServer: Machine): () => Promise<void> {
     const counts = { sent: 0, lost: 0 };
     let asks = true;
     const asking = (async () => {
       for (; asks; counts.sent += 1) {
-        if (!await answers(carrier)) counts.lost += 1;
+        if (!await answers(activeServer)) counts.lost += 1;
         await new Promise((resolve) => setTimeout(resolve, 20));
       }
     })();
@@ -133,10 +133,10 @@ export async function allRun(machines: readonly Machine[], text: string): Promis
 }
 
 /** Kills the active server's agent, and waits until `successor` responds in its place. Fails if both respond. */
-export async function failsOver(carrier: Machine, heir: Machine): Promise<void> {
-  await carrier.kill();
+export async function failsOver(activeServer: Machine, heir: Machine): Promise<void> {
+  await activeServer.kill();
   await until(`${heir.name} answers`, () => answers(heir));
-  assert.equal(await answers(carrier), false);
+  assert.equal(await answers(activeServer), false);
 }
 
 export async function withFleet(work: (fleet: Fleet) => Promise<void>): Promise<void> {

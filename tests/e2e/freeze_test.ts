@@ -11,7 +11,7 @@ import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { countRequests, serveHttp } from "./counted_requests.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, carriesFirst, online, until } from "./waiting.ts";
+import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
 
 /** Longer than the detection time, by which another server would take a group over, in milliseconds. */
 const AWAY_MS = 8_000;
@@ -28,7 +28,7 @@ async function onCluster(
     cluster.observer.start();
     one.start();
     two.start();
-    await carriesFirst(one, [two], cluster.observer);
+    await ensureActiveOn(one, [two], cluster.observer);
     await until("server2 could take over", () => allReady(two));
     await work(cluster, one, two);
     assert.equal(cluster.observer.overlaps, 0);

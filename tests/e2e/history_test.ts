@@ -14,7 +14,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, carriesFirst, online, until } from "./waiting.ts";
+import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
 
 /**
  * The tolerance between two computations of one outage, which differ because the clock offsets are measured repeatedly.
@@ -79,7 +79,7 @@ Deno.test("baton why: kill -9 of the active server, as reported by the survivor,
     server2.start();
     await until("server1 carries, server2 could take over, and both have written what the test needs", async () => {
       // On a busy machine the group may go back at any time.
-      await carriesFirst(server1, [server2], observer);
+      await ensureActiveOn(server1, [server2], observer);
       const online = (await written(server1)).some((event) =>
         event.type === "reason" && event.reason.kind === "online"
       );

@@ -5,7 +5,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains, contains, type Facts } from "./facts.ts";
-import { answerOf, carriesFirst, online, until } from "./waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 /** A fence that never works, so that only the instance state in EC2 can end the wait. */
 const MORE = `
@@ -37,7 +37,7 @@ Deno.test("instances: EC2's checks and events are problems; a stopped instance i
       machine.start();
     }
     cluster.observer.start();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     await shows(
       /the attached EBS status of i-\w+ as impaired.* Scheduled for i-\w+: instance-retirement \(2030-01-1[^)]*\)\./,
     );

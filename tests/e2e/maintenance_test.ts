@@ -5,7 +5,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { contains, type Facts } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, answerOf, carriesFirst, online, until } from "./waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online, until } from "./waiting.ts";
 
 /**
  * Retries a command until its output matches. On a busy machine, a group may just have lost its lease when the command
@@ -35,7 +35,7 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
   const [one, two] = cluster.machines as [Machine, Machine];
   try {
     cluster.machines.forEach((machine) => machine.start());
-    await carriesFirst(one, [two]);
+    await ensureActiveOn(one, [two]);
     await until("both are ready", async () => await allReady(one) && await allReady(two));
     const [group] = (await answerOf(one)).view.groups;
     const name = group!.name;
@@ -57,7 +57,7 @@ Deno.test("maintenance: a service and both of its servers are patched, from any 
     await says(one, /ipw1 runs again/, "resume", "ipw1");
 
     // The first server is patched.
-    await carriesFirst(one, [two]);
+    await ensureActiveOn(one, [two]);
     await returns(two, { about: one.name, state: "done" }, "drain", one.name, "--reason", "kernel");
     await until("server2 carries", () => online(two));
     assert.equal(await one.stop(), 0);

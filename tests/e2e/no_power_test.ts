@@ -5,7 +5,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { assertContains } from "./facts.ts";
-import { answerOf, carriesFirst, online, statusOf, until, withheldBy } from "./waiting.ts";
+import { answerOf, ensureActiveOn, online, statusOf, until, withheldBy } from "./waiting.ts";
 
 /** How long to watch for a failover that must not happen. */
 const WATCHED_MS = 4_000;
@@ -41,7 +41,7 @@ Deno.test("--no-power: a server that can't stop its group stays on, reports the 
     await edit(one, (yaml) => yaml.replace(JSON.stringify(stop), JSON.stringify([...hang, ...stop])));
     one.start("--no-power");
     two.start();
-    await carriesFirst(one, [two]);
+    await ensureActiveOn(one, [two]);
     assert.deepEqual(await withheldBy(one), []);
     assert.equal(await withheldBy(two), undefined);
     assert.match((await two.baton("status")).text, /^NOTICE: server1 runs with --no-power/m);
@@ -84,7 +84,7 @@ Deno.test("--no-power: skipped fencing stops no server and confirms nothing, unt
     }
     one.start();
     two.start("--no-power");
-    await carriesFirst(one, [two]);
+    await ensureActiveOn(one, [two]);
     cluster.isolate(one);
     await until("server2 says it", async () => ((await withheldBy(two))?.length ?? 0) > 0);
     assertContains((await withheldBy(two))![0], { kind: "fencing-withheld", me: "server2", peer: "server1" });

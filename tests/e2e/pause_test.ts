@@ -7,7 +7,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains, jsonLines } from "./facts.ts";
-import { answerOf, carriesFirst, statusOf, until } from "./waiting.ts";
+import { answerOf, ensureActiveOn, statusOf, until } from "./waiting.ts";
 
 const MUTATING = ["ReplaceRoute", "CreateRoute", "AssociateAddress", "DisassociateAddress"];
 
@@ -74,7 +74,7 @@ Deno.test("after a SIGSTOP that lasts until the failover, the old active server 
   withCluster(async (cluster, one, two) => {
     one.start();
     two.start();
-    await carriesFirst(one, [two]);
+    await ensureActiveOn(one, [two]);
     const stoppedMs = await stop(one);
     await until(
       "its dead man's switch has taken everything down",
@@ -111,7 +111,7 @@ Deno.test("a dead man's switch that was stalled fires although its agent is aliv
   try {
     cluster.observer.start();
     cluster.machines.forEach((machine) => machine.start());
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     const epoch = await epochOf();
     const pid = Number(await Deno.readTextFile(join(server1.folder, "state", "switch.failover1.pid")));
     Deno.kill(pid, "SIGSTOP");

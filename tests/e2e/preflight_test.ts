@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { eventually } from "../unit/agent/helpers.ts";
-import { carriesFirst } from "./waiting.ts";
+import { ensureActiveOn } from "./waiting.ts";
 
 interface Found {
   reports: { server: string; findings: { status: string; code: number | null; subject: string; message: string }[] }[];
@@ -43,7 +43,7 @@ for (const kind of ["vip", "eip"] as const) {
 
       server1.start();
       server2.start();
-      await carriesFirst(server1, [server2]);
+      await ensureActiveOn(server1, [server2]);
       const all = await server1.baton("check", "--all", "--json");
       const reports = json(all.text).reports;
       assert.deepEqual(reports.map(({ server }) => server).sort(), ["server1", "server2"], all.text);

@@ -20,16 +20,16 @@ Deno.test("restart: no group stops; a group that can't be frozen, or an agent th
     };
     const group = async () => (await (await clientOf("server1")).client.status()).view.groups[0]!;
     const before = await group();
-    const carrier = before.carrier as "server1" | "server2";
-    const parts = await clientOf(carrier);
+    const activeServer = before.carrier as "server1" | "server2";
+    const parts = await clientOf(activeServer);
     const restartAgent = async () => {
-      await pair.end(carrier, "SIGTERM");
-      pair.start(carrier);
+      await pair.end(activeServer, "SIGTERM");
+      pair.start(activeServer);
     };
     assert.deepEqual(await restartFrozen({ ...parts, restartAgent }), ["orders"]);
     await until("all is well again", async () => (await pair.ask("server1", "health")).status === 0, { everyMs: 500 });
     const after = await group();
-    assert.deepEqual([after.carrier, after.epoch, after.frozen], [carrier, before.epoch, undefined]);
+    assert.deepEqual([after.carrier, after.epoch, after.frozen], [activeServer, before.epoch, undefined]);
 
     const never = () => assert.fail("it has restarted the agent");
     const refuses = { status: () => parts.client.status(), operate: () => Promise.reject(new Error("No.")) };
@@ -38,14 +38,14 @@ Deno.test("restart: no group stops; a group that can't be frozen, or an agent th
       /No\.\nNothing was restarted/,
     );
 
-    await Deno.rename(join(pair.folder, carrier, "baton.key"), join(pair.folder, "away"));
+    await Deno.rename(join(pair.folder, activeServer, "baton.key"), join(pair.folder, "away"));
     await Deno.writeTextFile(
-      join(pair.folder, carrier, "other.yaml"),
-      (await Deno.readTextFile(join(pair.folder, carrier, "cluster.yaml"))) + `status: ${pair.at(carrier)}\n`,
+      join(pair.folder, activeServer, "other.yaml"),
+      (await Deno.readTextFile(join(pair.folder, activeServer, "cluster.yaml"))) + `status: ${pair.at(activeServer)}\n`,
     );
-    const typed = await batonCommand(["restart", "-c", join(pair.folder, carrier, "other.yaml")], {}).output();
+    const typed = await batonCommand(["restart", "-c", join(pair.folder, activeServer, "other.yaml")], {}).output();
     assert.match(new TextDecoder().decode(typed.stderr), /baton\.key/, "an agent without its key could not start");
-    await Deno.rename(join(pair.folder, "away"), join(pair.folder, carrier, "baton.key"));
+    await Deno.rename(join(pair.folder, "away"), join(pair.folder, activeServer, "baton.key"));
 
     const fails = () => Promise.reject(new Error("It does not start."));
     await assert.rejects(

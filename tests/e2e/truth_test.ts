@@ -51,16 +51,16 @@ Deno.test("truth: both servers report a broken service, its outage, and a unit t
   const pair = await opened(`script: { command: ["true"], count: 99 }`);
   try {
     await ready(pair, "ready");
-    const { carrier } = await (await get(pair, "server1", "/groups/orders/active")).json();
-    const standby = SERVERS.find((server) => server !== carrier)!;
-    const active = async () => (await (await get(pair, carrier, "/groups/orders/active")).json()).active;
+    const { carrier: activeServer } = await (await get(pair, "server1", "/groups/orders/active")).json();
+    const standby = SERVERS.find((server) => server !== activeServer)!;
+    const active = async () => (await (await get(pair, activeServer, "/groups/orders/active")).json()).active;
     const metrics = async () => await (await get(pair, standby, "/metrics")).text();
-    await until("its check has passed", async () => /up +normal/.test((await pair.ask(carrier, "status")).text));
+    await until("its check has passed", async () => /up +normal/.test((await pair.ask(activeServer, "status")).text));
 
     await Deno.writeTextFile(`${pair.folder}/broken`, "");
     await ready(pair, "monitor-error");
     assert.equal(await active(), false);
-    assert.match((await pair.ask(standby, "status")).text, new RegExp(`orders +failing +${carrier}`));
+    assert.match((await pair.ask(standby, "status")).text, new RegExp(`orders +failing +${activeServer}`));
     assert.match(await metrics(), /^baton_group_serving{group="orders"} 0$/m);
 
     await Deno.remove(`${pair.folder}/broken`);
@@ -71,15 +71,15 @@ Deno.test("truth: both servers report a broken service, its outage, and a unit t
     assertContains(story, {
       group: "orders",
       began: { how: "failed" },
-      from: { server: carrier },
-      to: { server: carrier },
+      from: { server: activeServer },
+      to: { server: activeServer },
     });
 
     await Deno.writeTextFile(`${pair.folder}/${standby}/machine/services/db`, "running");
     await ready(pair, "resource-stray");
     assert.equal(await active(), true);
     assert.match(
-      (await pair.ask(carrier, "status")).text,
+      (await pair.ask(activeServer, "status")).text,
       new RegExp(`CRITICAL: the resource "db" of orders is running on ${standby}`),
     );
   } finally {
@@ -101,9 +101,9 @@ Deno.test("truth: a stopped agent is reported as a move, and the last server sen
   const told = () => Promise.resolve(JSON.stringify(alerts, null, 2));
   try {
     await ready(pair, "ready");
-    const { carrier } = await (await get(pair, "server1", "/groups/orders/active")).json();
-    const last = SERVERS.find((server) => server !== carrier)!;
-    await pair.end(carrier, "SIGTERM");
+    const { carrier: activeServer } = await (await get(pair, "server1", "/groups/orders/active")).json();
+    const last = SERVERS.find((server) => server !== activeServer)!;
+    await pair.end(activeServer, "SIGTERM");
     await until("it is told", () => alerts.length > 0, { told });
     assert.deepEqual(alerts.map(({ what }) => what), [`orders has moved to ${last}`]);
     await until("its check has passed", async () => /up +normal/.test((await pair.ask(last, "status")).text));

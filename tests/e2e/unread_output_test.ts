@@ -4,7 +4,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { startAgent } from "./start_agent.ts";
-import { carriesFirst, online, until } from "./waiting.ts";
+import { ensureActiveOn, online, until } from "./waiting.ts";
 
 const WAYS: readonly (readonly [name: string, shell: string])[] = [
   // The pipe is full before the agent writes anything.
@@ -24,7 +24,7 @@ for (const [name, shell] of WAYS) {
       const agent = startAgent(cluster, one, { shell });
       try {
         two.start();
-        await carriesFirst(one, [two]);
+        await ensureActiveOn(one, [two]);
         agent.stop();
         const { code } = await agent.status;
         assert.equal(code, 0);

@@ -4,7 +4,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { ON_WINDOWS } from "./system.ts";
-import { carriesFirst, online, until } from "./waiting.ts";
+import { ensureActiveOn, online, until } from "./waiting.ts";
 
 const PATH = ON_WINDOWS ? "C:\\data" : "/srv/data";
 const VOLUME = "vol-0000000000000da7a";
@@ -57,7 +57,7 @@ Deno.test("an EBS volume and its file system follow the group after kill -9 and 
     cluster.observer.start();
     server1.start();
     server2.start();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     assert.deepEqual([await hasMounted(server1), holder()], [true, 1]);
 
     await server1.kill();

@@ -48,8 +48,8 @@ export async function until(
 async function describe(machine: Machine): Promise<string> {
   const status = await machine.status();
   const log = await Deno.readTextFile(join(machine.folder, "agent.log")).catch(() => "");
-  const groups = status?.view.groups.map(({ name, status, carrier, waiting }) =>
-    `${name} ${status}, carrier ${carrier}, waits for: ${waiting?.text ?? "nothing"}`
+  const groups = status?.view.groups.map(({ name, status, carrier: activeServer, waiting }) =>
+    `${name} ${status}, carrier ${activeServer}, waits for: ${waiting?.text ?? "nothing"}`
   );
   return [
     `${machine.name} (${machine.statusUrl}): ${groups?.join("; ") ?? "no answer"}`,
@@ -95,7 +95,7 @@ export async function allReady(machine: Machine): Promise<boolean> {
  * Waits until `one` runs the first group, and until the `observer`, if any, sees it serve. On a busy machine another
  * server may acquire the group first; then the group is moved.
  */
-export async function carriesFirst(
+export async function ensureActiveOn(
   one: Machine,
   others: readonly Machine[],
   observer?: Pick<Observer, "answering">,

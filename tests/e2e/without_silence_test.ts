@@ -6,7 +6,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { SHORTEST } from "../../sandbox/demo/times.ts";
 import { assertContains } from "./facts.ts";
-import { allReady, carriesFirst, online, until } from "./waiting.ts";
+import { allReady, ensureActiveOn, online, until } from "./waiting.ts";
 
 /** As in docs/types.md. */
 const HEALTHY = "    healthy: { monitors: [events], otherwise: any }\n";
@@ -42,7 +42,7 @@ Deno.test("a group moves at a Spot notice, and comes back at once when the agent
       machine.start();
     }
     observer.start();
-    await carriesFirst(server1, [server2], observer);
+    await ensureActiveOn(server1, [server2], observer);
     await until("both are ready", async () => await allReady(server1) && await allReady(server2));
 
     const imds = cluster.sandbox.imds("server1");

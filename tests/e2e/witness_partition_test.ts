@@ -4,7 +4,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { contains } from "./facts.ts";
 import { STANDARD } from "./times.ts";
-import { allReady, answerOf, carriesFirst, until } from "./waiting.ts";
+import { allReady, answerOf, ensureActiveOn, until } from "./waiting.ts";
 
 Deno.test("witness: in a partition one server runs the group, none while the bucket is unreachable, and there is no split brain afterwards", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
@@ -16,10 +16,10 @@ Deno.test("witness: in a partition one server runs the group, none while the buc
    * server1.
    */
   const decided = async () => {
-    const carrier = observer.answering();
-    if (carrier === null || observer.carriers().length !== 1) return false;
-    const group = (await cluster.other(cluster.machine(carrier)).status())?.view.groups[0];
-    return contains(group?.waiting, { kind: /^witness-(waits|knows)$/, holder: carrier });
+    const activeServer = observer.answering();
+    if (activeServer === null || observer.activeServers().length !== 1) return false;
+    const group = (await cluster.other(cluster.machine(activeServer)).status())?.view.groups[0];
+    return contains(group?.waiting, { kind: /^witness-(waits|knows)$/, holder: activeServer });
   };
   // Preflight leaves small records of its own there.
   const records = () =>
@@ -28,7 +28,7 @@ Deno.test("witness: in a partition one server runs the group, none while the buc
     observer.start();
     server1.start();
     server2.start();
-    await carriesFirst(server1, [server2], observer);
+    await ensureActiveOn(server1, [server2], observer);
     await until("server2 is ready", () => allReady(server1));
     cluster.cut();
     await until("one carries by the vote of the witness", decided);
@@ -36,13 +36,13 @@ Deno.test("witness: in a partition one server runs the group, none while the buc
 
     // A server with neither a reachable peer nor the witness's vote stops the group, and no server starts it.
     for (const action of ["GetObject", "PutObject"]) sandbox.faults.add({ kind: "hang", action });
-    await until("nobody carries without the bucket", () => observer.carriers().length === 0);
+    await until("nobody carries without the bucket", () => observer.activeServers().length === 0);
     sandbox.faults.clear();
     await until("one carries when the bucket is back", decided);
 
     cluster.heal();
     await until("each hears the other", async () => await allReady(server1) && await allReady(server2));
-    assert.equal(observer.carriers().length, 1);
+    assert.equal(observer.activeServers().length, 1);
     assert.equal(observer.overlaps, 0);
     for (const machine of cluster.machines) {
       const said = (await answerOf(machine)).reasons.filter(({ code }) => code === "dual-active");

@@ -226,7 +226,7 @@ export class SmallWorld implements MirrorWorld {
     if (hangs) server.hanging = write;
     else if (write) server.disk = write.state;
     if (output.heartbeat) this.#send(server, output.heartbeat);
-    for (const command of output.commands) this.#carryOut(server, command);
+    for (const command of output.commands) this.#execute(server, command);
     if (write && !hangs && server.engine === engine) this.deliver(server, { type: "written", number: write.number });
   }
 
@@ -295,7 +295,7 @@ export class SmallWorld implements MirrorWorld {
     }
   }
 
-  #carryOut(server: Server, command: Command): void {
+  #execute(server: Server, command: Command): void {
     switch (command.do) {
       case "activate":
         return this.#activate(server, command);

@@ -10,7 +10,7 @@ import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { goAhead, startOrdinary } from "../../sandbox/demo/priority.ts";
 import { succeeds } from "../needs.ts";
-import { allReady, carriesFirst, until } from "../e2e/waiting.ts";
+import { allReady, ensureActiveOn, until } from "../e2e/waiting.ts";
 import { clientsOf } from "./api_clients.ts";
 import { connections, forged, garbage } from "./strangers.ts";
 import { Tap } from "./tap.ts";
@@ -112,7 +112,7 @@ async function run(folder: string, cluster: DemoCluster, taps: Tap[]): Promise<b
   // Start them one after the other, so that the first one runs the group.
   one.start();
   two.start();
-  await carriesFirst(one, [two]);
+  await ensureActiveOn(one, [two]);
   await until("server2 is ready", () => allReady(one));
   const recorded = () => until("something was recorded", () => tap.count > 20);
   await recorded();

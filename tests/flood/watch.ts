@@ -25,7 +25,7 @@ export class Watch {
   private constructor(
     private readonly machines: readonly Machine[],
     private readonly lines: readonly number[],
-    private readonly carrier: string,
+    private readonly activeServer: string,
     private readonly epoch: number,
   ) {}
 
@@ -48,9 +48,9 @@ export class Watch {
       }
     }
     const group = (await this.machines[0]!.status())?.view.groups[0];
-    if (group?.status !== "online" || group.epoch !== this.epoch || group.carrier !== this.carrier) {
+    if (group?.status !== "online" || group.epoch !== this.epoch || group.carrier !== this.activeServer) {
       wrong.push(
-        `${this.carrier} had it under ${this.epoch}; now ${group?.carrier} has it under ${group?.epoch} (${group?.status})`,
+        `${this.activeServer} had it under ${this.epoch}; now ${group?.carrier} has it under ${group?.epoch} (${group?.status})`,
       );
     }
     return { wrong, lines };

@@ -4,7 +4,7 @@ import type { Machine } from "../../sandbox/demo/machine.ts";
 import { eipTopology, startSandbox, vipTopology } from "../../sandbox/mod.ts";
 import { AwsCli } from "./aws_cli.ts";
 import { clientEnv } from "./moto.ts";
-import { allReady, answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { allReady, answerOf, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 
 const VIP_BLOCK = "10.1.0.20/32";
 const [ENI1, ENI2] = ["eni-4bc00502", "eni-5a3a7902"];
@@ -108,7 +108,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
     server1.start();
     server2.start();
     const told = () => logs(cluster);
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     await until("both are ready", () => allReady(server1), { told });
     const monitorIsNormal = async () =>
       (await server1.status())?.view.monitors.find(({ name }) => name === monitor)?.status === "normal";
@@ -128,7 +128,7 @@ async function stolen(kind: "vip" | "eip", steal: string[], monitor: string, not
     const texts = await said();
     assert.match(texts.findLast((text) => noticed.test(text))!, /was repaired in place/);
     assert.doesNotMatch(texts.join("\n"), /reactivation/);
-    assert.deepEqual(cluster.observer.carriers(), ["server1"], "the group did not move");
+    assert.deepEqual(cluster.observer.activeServers(), ["server1"], "the group did not move");
     assert.equal(cluster.observer.overlaps, 0);
     if (kind === "vip") {
       const seen = await cli.ec2(

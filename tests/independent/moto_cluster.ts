@@ -33,7 +33,7 @@ export class MotoCluster implements AsyncDisposable {
   ) {
     this.#timer = setInterval(() => {
       this.looks += 1;
-      if (this.carriers().length > 1) this.overlaps += 1;
+      if (this.activeServers().length > 1) this.overlaps += 1;
     }, LOOK_MS);
   }
 
@@ -58,7 +58,7 @@ export class MotoCluster implements AsyncDisposable {
   }
 
   /** Returns the servers on which any part of the group is up. */
-  carriers(): string[] {
+  activeServers(): string[] {
     return this.machines.filter((machine) => machine.appRuns() || machine.addresses().length > 0)
       .map(({ name }) => name);
   }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { AwsCli } from "./aws_cli.ts";
 import { startMoto } from "./moto.ts";
 import { MotoCluster, VIP } from "./moto_cluster.ts";
-import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { allReady, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 
 /** Where clients are sent, according to the AWS CLI: the interfaces of all routes of the VIP, or of the Elastic IP. */
 async function targets(kind: "vip" | "eip", cli: AwsCli, { net }: MotoCluster): Promise<(string | null)[]> {
@@ -39,14 +39,14 @@ for (const kind of ["vip", "eip"] as const) {
     );
     server1.start();
     server2.start();
-    await carriesFirst(server1, [server2]);
+    await ensureActiveOn(server1, [server2]);
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni1), "after the start");
     await until("both are ready", () => allReady(server1), { told: logs });
 
     await server1.kill();
     await until("server2 carries", () => online(server2), { told: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "after kill -9");
-    assert.deepEqual(cluster.carriers(), ["server2"]);
+    assert.deepEqual(cluster.activeServers(), ["server2"]);
 
     server1.start();
     await until("both are ready again", () => allReady(server2), { told: logs });
@@ -55,7 +55,7 @@ for (const kind of ["vip", "eip"] as const) {
     assert.equal(moved.status, 0, moved.text);
     await until("server1 carries again", () => online(server1), { told: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni1), `after the planned move\n${logs()}`);
-    assert.deepEqual(cluster.carriers(), ["server1"]);
+    assert.deepEqual(cluster.activeServers(), ["server1"]);
 
     // On a busy machine one of the monitor's requests to moto may time out; the next one succeeds.
     await until("the monitor of the zone is normal", async () => {
@@ -67,7 +67,7 @@ for (const kind of ["vip", "eip"] as const) {
     await until("server2 carries after the orderly stop", () => online(server2), { told: logs });
     assert.deepEqual(await targets(kind, cli, cluster), everywhere(eni2), "after the orderly stop");
     assert.equal(await server2.stop(), 0);
-    assert.deepEqual(cluster.carriers(), [], "the last server left something behind");
+    assert.deepEqual(cluster.activeServers(), [], "the last server left something behind");
     // The routes keep their last target; the Elastic IP is disassociated.
     assert.deepEqual(await targets(kind, cli, cluster), kind === "vip" ? [eni2, eni2] : [null], "after the last stop");
     assert.equal(cluster.overlaps, 0);

@@ -23,7 +23,7 @@ const DRIVER = `modprobe softdog soft_margin=${TIMEOUT_S} nowayout=0 soft_panic=
   echo ${TIMEOUT_S} >timeout; echo 0 >nowayout; echo inactive >state; echo "Software Watchdog" >identity`;
 
 /** Starts the agent as a detached process, and waits until it runs the group. */
-async function carry(guest: Guest): Promise<void> {
+async function startAgentWithGroup(guest: Guest): Promise<void> {
   await guest.run("setsid baton run -c /etc/baton/cluster.yaml </dev/null >/run/baton.log 2>&1 &");
   try {
     await guest.up("[ -e /run/app ] && pidof baton");
@@ -39,7 +39,7 @@ Deno.test("softdog: is stopped with the last group, and resets a machine whose a
   await guest.run(DRIVER);
 
   await test.step("an agent that shuts down gracefully stops it", async () => {
-    await carry(guest);
+    await startAgentWithGroup(guest);
     const boot = await guest.bootId();
     await guest.run("kill $(pidof baton); while pidof baton; do sleep 0.2; done", 60_000);
     await guest.run(`sleep ${TIMEOUT_S * 1.5}`, TIMEOUT_S * 3_000);
@@ -48,7 +48,7 @@ Deno.test("softdog: is stopped with the last group, and resets a machine whose a
 
   for (const signal of ["STOP", "KILL"]) {
     await test.step(`an agent that got SIG${signal} does not feed it, and the machine is reset`, async () => {
-      await carry(guest);
+      await startAgentWithGroup(guest);
       await guest.run(`kill -${signal} $(pidof baton)`);
       await guest.off(120_000);
       assert.match(await guest.console(500), /Software Watchdog Timer expired/);

@@ -92,7 +92,7 @@ export class LabCluster {
   }
 
   /** Returns the server whose agent reports the group online on itself. */
-  async carrier(): Promise<LabServer | undefined> {
+  async activeServer(): Promise<LabServer | undefined> {
     for (const server of this.servers) {
       if ((await server.status())?.view.groups[0]?.status === "online") return server;
     }
@@ -101,14 +101,14 @@ export class LabCluster {
 
   /** Returns whether one server runs the group and serves the client, and every other could take over. */
   async settled(): Promise<boolean> {
-    const [carrier, ...more] = this.observer.carriers();
-    if (carrier === undefined || more.length > 0 || this.mirror.target() !== carrier) return false;
-    if (this.client.latest(nowMs(), 500) !== carrier) return false;
+    const [activeServer, ...more] = this.observer.activeServers();
+    if (activeServer === undefined || more.length > 0 || this.mirror.target() !== activeServer) return false;
+    if (this.client.latest(nowMs(), 500) !== activeServer) return false;
     for (const server of this.servers) {
       const view = (await server.status())?.view;
       if (!view?.groups[0]?.servers.every(({ ready }) => ready) || view.witness?.reached === false) return false;
     }
-    return (await this.server(carrier).status())?.view.groups[0]?.status === "online";
+    return (await this.server(activeServer).status())?.view.groups[0]?.status === "online";
   }
 
   /**
@@ -123,7 +123,7 @@ export class LabCluster {
       return calm >= looks;
     });
     if (!came) throw new Error(`the cluster did not settle within ${SETTLE_MS} ms\n${await this.logs(12)}`);
-    return (await this.carrier())!;
+    return (await this.activeServer())!;
   }
 
   /** Restarts the agents that have exited, as a service manager does. */

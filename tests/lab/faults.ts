@@ -27,7 +27,7 @@ export type Expected =
 /** The servers at the start of a fault. */
 export interface Scene {
   cluster: LabCluster;
-  carrier: LabServer;
+  activeServer: LabServer;
   peers: readonly LabServer[];
 }
 
@@ -61,7 +61,7 @@ export const FAULTS: readonly LabFault[] = [
     name: "crash of the agent (kill -9)",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ carrier }) => carrier.kill(),
+    strike: ({ activeServer }) => activeServer.kill(),
     mostMs: (kind) => kind === "tie-breaker" ? undefined : RELEASED_MS,
     holdMs: TAKEN_OVER_MS,
   },
@@ -69,73 +69,74 @@ export const FAULTS: readonly LabFault[] = [
     name: "power loss",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ cluster, carrier }) => cluster.network.powerOff(carrier.name),
+    strike: ({ cluster, activeServer }) => cluster.network.powerOff(activeServer.name),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "link cut (cable of the carrier)",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ cluster, carrier }) => cluster.network.cable(carrier.name, false),
+    strike: ({ cluster, activeServer }) => cluster.network.cable(activeServer.name, false),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "agent paused 1 s (SIGSTOP)",
     clusters: KINDS,
     expected: () => "either",
-    strike: ({ carrier }) => carrier.signal("SIGSTOP"),
+    strike: ({ activeServer }) => activeServer.signal("SIGSTOP"),
     holdMs: 1_000,
-    end: ({ carrier }) => carrier.signal("SIGCONT"),
+    end: ({ activeServer }) => activeServer.signal("SIGCONT"),
   },
   {
     name: "agent paused 10 s (SIGSTOP)",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ carrier }) => carrier.signal("SIGSTOP"),
+    strike: ({ activeServer }) => activeServer.signal("SIGSTOP"),
     holdMs: 10_000,
-    end: ({ carrier }) => carrier.signal("SIGCONT"),
+    end: ({ activeServer }) => activeServer.signal("SIGCONT"),
   },
   {
     name: "cut: carrier <-> everybody",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ cluster, carrier, peers }) =>
-      cluster.network.cut(both([carrier.name], [...names(peers), arbiterOf(cluster.kind), "client", "aws"])),
+    strike: ({ cluster, activeServer, peers }) =>
+      cluster.network.cut(both([activeServer.name], [...names(peers), arbiterOf(cluster.kind), "client", "aws"])),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut: carrier <-> all peers only",
     clusters: KINDS,
     expected: (kind) => ({ three: "moves", "tie-breaker": "splits", witness: "stays" } as const)[kind],
-    strike: ({ cluster, carrier, peers }) => cluster.network.cut(both([carrier.name], names(peers))),
+    strike: ({ cluster, activeServer, peers }) => cluster.network.cut(both([activeServer.name], names(peers))),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut: carrier <-> one of two peers",
     clusters: ["three"],
     expected: () => "stays",
-    strike: ({ cluster, carrier, peers }) => cluster.network.cut(both([carrier.name], names(peers.slice(0, 1)))),
+    strike: ({ cluster, activeServer, peers }) =>
+      cluster.network.cut(both([activeServer.name], names(peers.slice(0, 1)))),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut one way: carrier -> peers",
     clusters: KINDS,
     expected: (kind) => kind === "witness" ? "stays" : "moves",
-    strike: ({ cluster, carrier, peers }) => cluster.network.cut(one([carrier.name], names(peers))),
+    strike: ({ cluster, activeServer, peers }) => cluster.network.cut(one([activeServer.name], names(peers))),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut one way: peers -> carrier",
     clusters: KINDS,
     expected: (kind) => kind === "three" ? "moves" : "stays",
-    strike: ({ cluster, carrier, peers }) => cluster.network.cut(one(names(peers), [carrier.name])),
+    strike: ({ cluster, activeServer, peers }) => cluster.network.cut(one(names(peers), [activeServer.name])),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut: carrier <-> NAT only",
     clusters: NO_WITNESS,
     expected: () => "stays",
-    strike: ({ cluster, carrier }) => cluster.network.cut(both([carrier.name], ["nat"])),
+    strike: ({ cluster, activeServer }) => cluster.network.cut(both([activeServer.name], ["nat"])),
     holdMs: TAKEN_OVER_MS,
   },
   {
@@ -149,14 +150,15 @@ export const FAULTS: readonly LabFault[] = [
     name: "cut: carrier <-> peer and witness",
     clusters: ["witness"],
     expected: () => "moves",
-    strike: ({ cluster, carrier, peers }) => cluster.network.cut(both([carrier.name], [...names(peers), WITNESS.name])),
+    strike: ({ cluster, activeServer, peers }) =>
+      cluster.network.cut(both([activeServer.name], [...names(peers), WITNESS.name])),
     holdMs: TAKEN_OVER_MS,
   },
   {
     name: "cut: carrier <-> witness only",
     clusters: ["witness"],
     expected: () => "stays",
-    strike: ({ cluster, carrier }) => cluster.network.cut(both([carrier.name], [WITNESS.name])),
+    strike: ({ cluster, activeServer }) => cluster.network.cut(both([activeServer.name], [WITNESS.name])),
     holdMs: TAKEN_OVER_MS,
   },
   {
@@ -177,9 +179,9 @@ export const FAULTS: readonly LabFault[] = [
     name: "witness dead, then link cut",
     clusters: ["witness"],
     expected: () => "stops",
-    strike: async ({ cluster, carrier, peers }) => {
+    strike: async ({ cluster, activeServer, peers }) => {
       await cluster.network.powerOff(WITNESS.name);
-      await cluster.network.cut(both([carrier.name], names(peers)));
+      await cluster.network.cut(both([activeServer.name], names(peers)));
     },
     holdMs: TAKEN_OVER_MS,
   },
@@ -187,14 +189,14 @@ export const FAULTS: readonly LabFault[] = [
     name: "orderly stop (SIGTERM)",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ carrier }) => carrier.signal("SIGTERM"),
+    strike: ({ activeServer }) => activeServer.signal("SIGTERM"),
     holdMs: 2_500,
   },
   {
     name: "planned move",
     clusters: KINDS,
     expected: () => "moves",
-    strike: ({ carrier, peers }) => carrier.baton("move", GROUP, peers[0]!.name),
+    strike: ({ activeServer, peers }) => activeServer.baton("move", GROUP, peers[0]!.name),
     holdMs: 2_500,
   },
 ];

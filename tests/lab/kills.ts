@@ -33,17 +33,17 @@ const SWITCH_MS = 1_500;
  */
 const SWITCH_END_MS = 4 * SWITCH_MS;
 /** The limit from a kill until another server runs the group: detection, failover, and a restart in between. */
-const CARRIED_MS = 15_000;
+const TAKEOVER_TIMEOUT_MS = 15_000;
 
 /** Kills an agent at an instant that `random` chooses. The cluster is settled before. */
 export async function killOnce(cluster: LabCluster, random: () => number): Promise<Kill> {
-  const carrier = await cluster.settle(10);
-  const peers = cluster.servers.filter((server) => server !== carrier);
+  const activeServer = await cluster.settle(10);
+  const peers = cluster.servers.filter((server) => server !== activeServer);
   const peer = peers[Math.floor(random() * peers.length)]!;
   const phase = PHASES[Math.floor(random() * PHASES.length)]!;
   cluster.observer.forget();
   const startMs = nowMs();
-  const { victim, atMs } = await strike(cluster, phase, carrier, peer, random);
+  const { victim, atMs } = await strike(cluster, phase, activeServer, peer, random);
   const { address, service } = cluster.observer.sees(victim.name);
   await victim.kill();
   const endedMs = nowMs();
@@ -64,11 +64,11 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
   await sleep(300);
   if (!await clean()) problems.push(`something came back on ${victim.name}: ${(await victim.orphans()).join(", ")}`);
   // In a failover the dead man's switch of the previous active server may be running too.
-  await until(SWITCH_END_MS, async () => phase !== "failover" || (await carrier.orphans()).length === 0);
+  await until(SWITCH_END_MS, async () => phase !== "failover" || (await activeServer.orphans()).length === 0);
   await cluster.revive();
   const target = () =>
-    cluster.observer.carriers().length === 1 && cluster.observer.carriers()[0] === cluster.mirror.target();
-  if (!await until(CARRIED_MS, target)) problems.push(`nobody carries ${CARRIED_MS} ms later`);
+    cluster.observer.activeServers().length === 1 && cluster.observer.activeServers()[0] === cluster.mirror.target();
+  if (!await until(TAKEOVER_TIMEOUT_MS, target)) problems.push(`nobody carries ${TAKEOVER_TIMEOUT_MS} ms later`);
   await cluster.settle(10);
   problems.push(...await leftoversOf(cluster));
   const { any } = cluster.observer.twoMs(startMs, nowMs());
@@ -80,28 +80,28 @@ export async function killOnce(cluster: LabCluster, random: () => number): Promi
 async function strike(
   cluster: LabCluster,
   phase: Kill["phase"],
-  carrier: LabServer,
+  activeServer: LabServer,
   peer: LabServer,
   random: () => number,
 ): Promise<{ victim: LabServer; atMs: number }> {
   if (phase === "deactivation") {
     const atMs = random() * 60;
-    await carrier.move(GROUP, peer.name);
+    await activeServer.move(GROUP, peer.name);
     await sleep(atMs);
-    return { victim: carrier, atMs };
+    return { victim: activeServer, atMs };
   }
   if (phase === "activation") {
     const atMs = random() * 450;
-    await carrier.move(GROUP, peer.name);
-    await until(CARRIED_MS, () => !cluster.observer.carriers().includes(carrier.name));
+    await activeServer.move(GROUP, peer.name);
+    await until(TAKEOVER_TIMEOUT_MS, () => !cluster.observer.activeServers().includes(activeServer.name));
     await sleep(atMs);
     return { victim: peer, atMs };
   }
-  await carrier.kill();
+  await activeServer.kill();
   // Its dead man's switch notifies the others within a few hundred milliseconds, and the start takes as long.
-  const others = cluster.servers.filter((server) => server !== carrier);
+  const others = cluster.servers.filter((server) => server !== activeServer);
   const begun = () => others.find(({ name }) => cluster.observer.sees(name).service);
-  if (random() < 0.5) await until(CARRIED_MS, () => begun() !== undefined);
+  if (random() < 0.5) await until(TAKEOVER_TIMEOUT_MS, () => begun() !== undefined);
   const atMs = random() * 400;
   await sleep(atMs);
   return { victim: begun() ?? others[0]!, atMs };

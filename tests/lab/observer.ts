@@ -18,7 +18,7 @@ const LOOK_EVERY_MS = 5;
 const LATE_MS = 40;
 
 /** The parts of the group that a server has. */
-export interface Carries {
+export interface GroupParts {
   address: boolean;
   service: boolean;
 }
@@ -56,7 +56,7 @@ export class Observer {
   }
 
   /** Returns the parts that a server has now. */
-  sees(server: string): Carries {
+  sees(server: string): GroupParts {
     const sockets = Deno.readTextFileSync(`/proc/${this.network.holder(server)}/net/tcp`);
     return { address: this.#hasAddress(server), service: this.#listening.test(sockets) };
   }
@@ -89,7 +89,7 @@ export class Observer {
   }
 
   /** Servers with anything of the group on them now. */
-  carriers(): string[] {
+  activeServers(): string[] {
     return this.servers.filter((server) => this.#hasAddress(server) || this.#serves(server));
   }
 

@@ -45,13 +45,13 @@ const ANSWER_NOISE_MS = 30;
 
 /** Injects a fault, observes the cluster, heals it, and judges the result. */
 export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> {
-  const carrier = await cluster.settle();
-  const peers = cluster.servers.filter((server) => server !== carrier);
+  const activeServer = await cluster.settle();
+  const peers = cluster.servers.filter((server) => server !== activeServer);
   const expected = fault.expected(cluster.kind);
   const problems: string[] = [];
   cluster.client.forget(nowMs() - 1_000);
   cluster.observer.forget();
-  const scene = { cluster, carrier, peers };
+  const scene = { cluster, activeServer, peers };
   const startMs = nowMs();
   await fault.strike(scene);
   await sleep(fault.holdMs - (nowMs() - startMs));
@@ -61,7 +61,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   if (expected === "either") await until(FAILOVER_MS, async () => (await leftoversOf(cluster)).length === 0);
   const lastMs = nowMs();
   const leftovers = await leftoversOf(cluster, expected);
-  const holders = cluster.observer.carriers();
+  const holders = cluster.observer.activeServers();
   const outageMs = cluster.client.outageMs(startMs, lastMs);
   // The client may be served before the agent has read the routes back. Until then the reported outage has no end.
   if (expected === "either" || expected === "moves") await until(FAILOVER_MS, () => isOnline(cluster, holders));
@@ -70,10 +70,10 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   await cluster.heal();
   if (expected === "splits") {
     if (holders.length < 2) problems.push("it did not split, so the table is wrong");
-    const ended = await until(REJOIN_MS, () => cluster.observer.carriers().length < 2);
-    if (!ended) problems.push(`${cluster.observer.carriers().join(" and ")} went on after the network was whole`);
+    const ended = await until(REJOIN_MS, () => cluster.observer.activeServers().length < 2);
+    if (!ended) problems.push(`${cluster.observer.activeServers().join(" and ")} went on after the network was whole`);
     await sleep(CALM_MS);
-    rejoined = `; together again: ${cluster.observer.carriers().map(short).join(" and ") || "nobody"}`;
+    rejoined = `; together again: ${cluster.observer.activeServers().map(short).join(" and ") || "nobody"}`;
     // After a split brain the group stays down until an operator starts it.
     await cluster.startGroup();
   }
@@ -83,7 +83,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
   const answering = cluster.servers.map(({ name }) => cluster.client.answering(name));
   const twoAnsweredMs = Math.round(pairwiseMs(answering, startMs, endMs));
   const mostMs = fault.mostMs?.(cluster.kind) ?? (cluster.kind === "witness" ? WITNESS_FAILOVER_MS : FAILOVER_MS);
-  problems.push(...judge(expected, carrier.name, holders, outageMs, mostMs));
+  problems.push(...judge(expected, activeServer.name, holders, outageMs, mostMs));
   if (expected !== "splits") {
     if (two.any > 0) problems.push(`two carried for ${Math.round(two.any)} ms`);
     if (twoAnsweredMs > ANSWER_NOISE_MS) problems.push(`two answered for ${twoAnsweredMs} ms`);
@@ -100,7 +100,7 @@ export async function trial(cluster: LabCluster, fault: LabFault): Promise<Row> 
     expected,
     carried: `${story(cluster, startMs, lastMs)}${rejoined}`,
     outageMs: Math.round(outageMs),
-    otherMs: rounded(cluster.client.firstOtherMs(carrier.name, startMs)),
+    otherMs: rounded(cluster.client.firstOtherMs(activeServer.name, startMs)),
     twoAnsweredMs: twoAnsweredMs > ANSWER_NOISE_MS ? twoAnsweredMs : 0,
     twoCarriedMs: Math.round(two.any),
     leftovers,
@@ -119,20 +119,20 @@ const NO_OUTAGE_MS = 250;
 
 function judge(
   expected: Expected,
-  carrier: string,
+  activeServer: string,
   holders: readonly string[],
   outageMs: number,
   mostMs: number,
 ): string[] {
   const found: string[] = [];
-  if (expected === "stays" && holders.join() !== carrier) {
+  if (expected === "stays" && holders.join() !== activeServer) {
     found.push(`${holders.join(" and ") || "nobody"} carried at the end`);
   }
   if (expected === "stays" && outageMs > NO_OUTAGE_MS) found.push("the client was without an answer for no reason");
   if (expected === "either" && holders.length !== 1) {
     found.push(`${holders.join(" and ") || "nobody"} carried at the end`);
   }
-  if (expected === "moves" && (holders.length !== 1 || holders[0] === carrier)) {
+  if (expected === "moves" && (holders.length !== 1 || holders[0] === activeServer)) {
     found.push(`${holders.join(" and ") || "nobody"} carried at the end`);
   }
   if (expected === "stops" && holders.length > 0) found.push(`${holders.join(" and ")} carried without a majority`);

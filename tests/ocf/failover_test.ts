@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
-import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 
 /** OCF agents whose effect is one file on each server, with the option that names the file. */
 const AGENTS: Readonly<Record<string, (file: string) => string>> = {
@@ -34,7 +34,7 @@ for (const agent of Object.keys(AGENTS)) {
       for (const machine of [one, two]) await useAgent(agent, machine);
       one.start();
       two.start();
-      await carriesFirst(one, [two]);
+      await ensureActiveOn(one, [two]);
       assert.deepEqual([await runs(one), await runs(two)], [true, false]);
 
       // Its monitor sees OCF_NOT_RUNNING, and the recovery starts it again.

@@ -11,7 +11,7 @@ import { removeFolder } from "../../sandbox/demo/remove_folder.ts";
 import { buildExecutable } from "../build/executable.ts";
 import { countRequests, serveHttp } from "../e2e/counted_requests.ts";
 import { STANDARD } from "../e2e/times.ts";
-import { answerOf, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { answerOf, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 import { executableOf, FIRST, LATEST } from "./releases.ts";
 
 const GROUP = "failover1";
@@ -57,7 +57,7 @@ class MixedCluster {
     this.observer.start();
     for (const machine of this.machines) machine.start();
     await this.settled();
-    await carriesFirst(one, others, this.observer);
+    await ensureActiveOn(one, others, this.observer);
     await this.serves(one);
   }
 

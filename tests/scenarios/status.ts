@@ -34,16 +34,18 @@ function votes({ votes: { held, visible, majority, total, quorum } }: View): str
     }`;
 }
 
-function ofGroup({ name, status, epoch, resources, waiting, why, carrier }: GroupView): string {
+function ofGroup({ name, status, epoch, resources, waiting, why, carrier: activeServer }: GroupView): string {
   const parts = resources.map((resource) => `${resource.name} ${resource.status}`).join(", ");
-  const where = carrier === null ? "carried by nobody it knows of" : `carried by ${carrier}`;
+  const where = activeServer === null ? "carried by nobody it knows of" : `carried by ${activeServer}`;
   return `${name} ${status} (${parts}), epoch ${epoch}, ${where}; ` +
     (waiting === null ? `why: ${clause(why)}` : `waits: ${clause(waiting)}`);
 }
 
 /** Describes where a group really runs. */
 export function reallyOn(world: World, group: string): string {
-  const carriers = world.machines.filter((machine) => machine.active(group));
-  if (carriers.length === 0) return "nowhere";
-  return carriers.map((machine) => `on ${machine.name} (${[...machine.on.get(group) ?? []].join(", ")})`).join(" and ");
+  const activeServers = world.machines.filter((machine) => machine.active(group));
+  if (activeServers.length === 0) return "nowhere";
+  return activeServers.map((machine) => `on ${machine.name} (${[...machine.on.get(group) ?? []].join(", ")})`).join(
+    " and ",
+  );
 }

@@ -343,8 +343,8 @@ export class Applies {
   #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasEdition: boolean): boolean {
     const { groups } = engine!.view();
     const mustBeDown = (name: string) => times !== undefined || disjoint || [...givers, ...removed].includes(name);
-    return groups.every(({ name, frozen, carrier, intent, servers }) => {
-      const isDown = carrier === null && !intent.run && !servers.some(({ why }) => why?.kind === "sweeping");
+    return groups.every(({ name, frozen, carrier: activeServer, intent, servers }) => {
+      const isDown = activeServer === null && !intent.run && !servers.some(({ why }) => why?.kind === "sweeping");
       return frozen === undefined && (hasEdition || !mustBeDown(name) || isDown);
     });
   }

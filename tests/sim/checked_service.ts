@@ -56,7 +56,7 @@ export class CheckedService extends Services {
   /** Returns the server that serves clients and reports the group online; undefined if there is none. */
   servedBy(): Server | undefined {
     return this.scene.machines.find((machine) => {
-      if (machine.engine?.queries.status(GROUP) !== "online" || !machine.carries(GROUP, VIP)) return false;
+      if (machine.engine?.queries.status(GROUP) !== "online" || !machine.isResourceUp(GROUP, VIP)) return false;
       const { status, kept } = machine.engine.state().monitors[0]!;
       return !this.#faultOn(machine) && (status !== "error" || kept || machine.isPrevious);
     });

@@ -52,27 +52,27 @@ export function failover(kind: Kind, blow: Blow, seed: number): { tookMs: number
   }
   const group = world.spec.groups[0]!.name;
   world.run(4 * world.spec.timing.detectionMs + world.streams("when").between(0, 1_000));
-  const carrier = world.machine(world.online(group)[0] ?? "nobody");
-  strike(world, carrier, blow);
+  const activeServer = world.machine(world.online(group)[0] ?? "nobody");
+  strike(world, activeServer, blow);
   const sinceMs = world.nowMs;
-  while (!world.machines.some((machine) => machine !== carrier && isOnline(machine, group))) {
+  while (!world.machines.some((machine) => machine !== activeServer && isOnline(machine, group))) {
     if (world.nowMs - sinceMs > 2 * boundMs) return { tookMs: Infinity, boundMs };
     world.run(STEP_MS);
   }
   return { tookMs: world.nowMs - sinceMs - STEP_MS, boundMs };
 }
 
-function strike(world: World, carrier: Machine, blow: Blow): void {
-  if (blow === "crash") carrier.crash();
-  else if (blow === "hang") carrier.hang(HANG_MS);
+function strike(world: World, activeServer: Machine, blow: Blow): void {
+  if (blow === "crash") activeServer.crash();
+  else if (blow === "hang") activeServer.hang(HANG_MS);
   else {
     for (const { name } of world.machines) {
-      world.cut(carrier.name, name);
-      world.cut(name, carrier.name);
+      world.cut(activeServer.name, name);
+      world.cut(name, activeServer.name);
     }
-    world.tieBreakerReach(carrier.name, false);
-    world.witness.reach(carrier.name, false);
-    world.fence.reach(carrier.name, false);
+    world.tieBreakerReach(activeServer.name, false);
+    world.witness.reach(activeServer.name, false);
+    world.fence.reach(activeServer.name, false);
   }
 }
 

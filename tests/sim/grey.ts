@@ -31,7 +31,7 @@ const LOSSES = 2;
  * The longest step on a server that groups are moved to, as a share of the tolerated stall. A slower server can't keep
  * a group, which only shows after it has lost some. The healthy servers have to run the groups all the same.
  */
-const CARRYING_SHARE = 0.25;
+const MAX_STEP_SHARE = 0.25;
 /** How late links are at most if a round trip has to stay below a lease, in milliseconds. */
 const LATEST_IN_LEASE_MS = 300;
 const LOOK_MS = 50;
@@ -63,7 +63,7 @@ export function grey(world: World): void {
   for (let move = 0; move < MOVES; move++) {
     world.run(random.between(0, world.spec.timing.detectionMs));
     const what = poke(world, slow, spare, random);
-    carried(
+    expectGroupsRun(
       world,
       slow,
       `${what} while ${slow.map(({ name }) => name).join(" and ")} ${slow.length > 1 ? "are" : "is"} slow`,
@@ -111,28 +111,28 @@ function slowDown(world: World, machine: Machine, alone: boolean, random: Random
 function poke(world: World, slow: readonly Machine[], spare: number, random: Random): string {
   const group = random.pick(world.spec.groups).name;
   const [name] = world.online(group);
-  const carrier = world.machines.find((machine) => machine.name === name);
-  const moves = slow.every(({ stepMs }) => stepMs <= CARRYING_SHARE * world.spec.timing.pauseMs);
+  const activeServer = world.machines.find((machine) => machine.name === name);
+  const moves = slow.every(({ stepMs }) => stepMs <= MAX_STEP_SHARE * world.spec.timing.pauseMs);
   const kinds = [...(moves ? ["monitor", "monitor", "operator"] : []), "pause", ...(spare > 0 ? ["crash"] : [])];
   const what = random.pick(kinds);
   const to = random.pick(world.spec.servers);
   const pauseMs = random.between(1, world.spec.timing.pauseMs);
-  if (!carrier) return "nothing";
-  world.tell(`grey: ${what} (${group} on ${carrier.name})`);
+  if (!activeServer) return "nothing";
+  world.tell(`grey: ${what} (${group} on ${activeServer.name})`);
   if (what === "monitor") {
     const monitor = world.spec.monitors.find(({ recovery: { target } }) =>
       target.kind === "group" && target.group === group
     );
     // Reset the monitor's count from an earlier move.
     const normal = { status: "normal", message: "the service answers" } as const;
-    if (monitor) carrier.deliver({ type: "verdict", monitor: monitor.name, verdict: normal });
-    if (monitor) failService(world, carrier, { monitor: monitor.name, status: "error", times: VERDICTS });
+    if (monitor) activeServer.deliver({ type: "verdict", monitor: monitor.name, verdict: normal });
+    if (monitor) failService(world, activeServer, { monitor: monitor.name, status: "error", times: VERDICTS });
   } else if (what === "operator") {
-    carrier.deliver({ type: "operator", request: { op: "move", group, to, by: "operator" } });
-  } else if (what === "pause") carrier.pause(pauseMs);
-  else if (!slow.includes(carrier)) {
-    carrier.crash();
-    world.after(world.spec.timing.detectionMs * 2, () => carrier.start());
+    activeServer.deliver({ type: "operator", request: { op: "move", group, to, by: "operator" } });
+  } else if (what === "pause") activeServer.pause(pauseMs);
+  else if (!slow.includes(activeServer)) {
+    activeServer.crash();
+    world.after(world.spec.timing.detectionMs * 2, () => activeServer.start());
   }
   return what;
 }
@@ -148,7 +148,7 @@ function poke(world: World, slow: readonly Machine[], spare: number, random: Ran
  * responses of its peer become later than a lease, because the peer can't have announced yet that it waits longer; and
  * once more when such a peer has powered off its machine and starts again.
  */
-function carried(world: World, slow: readonly Machine[], why: string): void {
+function expectGroupsRun(world: World, slow: readonly Machine[], why: string): void {
   const boundMs = greyBoundMs(world.spec);
   const untilMs = world.nowMs + boundMs + world.spec.timing.detectionMs;
   const downSinceMs = new Map<string, number>();
@@ -158,10 +158,10 @@ function carried(world: World, slow: readonly Machine[], why: string): void {
     // Once a service has been moved, it is healthy on both servers.
     if (world.spec.groups.some(({ name }) => recovered(world, name))) world.serviceFaults.clear();
     for (const { name } of world.spec.groups) {
-      const [carrier, ...more] = world.online(name);
-      const carried = carrier !== undefined && more.length === 0;
-      if (carried) losses.carries(name, carrier);
-      if (ordered(world, name) || carried || beyond(world, slow)) {
+      const [activeServer, ...more] = world.online(name);
+      const expectGroupsRun = activeServer !== undefined && more.length === 0;
+      if (expectGroupsRun) losses.carries(name, activeServer);
+      if (ordered(world, name) || expectGroupsRun || beyond(world, slow)) {
         downSinceMs.delete(name);
         continue;
       }
@@ -179,7 +179,7 @@ function carried(world: World, slow: readonly Machine[], why: string): void {
 
 /** The servers that have lost a group after one move. */
 class Losses {
-  readonly #carriers = new Map<string, string>();
+  readonly #activeServers = new Map<string, string>();
   readonly #losses = new Map<string, number>();
   /** Group -> the server that ran it when the move was made, or that ran it first afterwards. */
   readonly #moved = new Map<string, string>();
@@ -187,16 +187,16 @@ class Losses {
   constructor(private readonly slow: readonly string[], private readonly tieBreaker: boolean) {}
 
   carries(group: string, server: string): void {
-    this.#carriers.set(group, server);
+    this.#activeServers.set(group, server);
     if (!this.#moved.has(group)) this.#moved.set(group, server);
   }
 
   /** Records that a group is down. Returns the violation, if any. */
   lost(group: string): string | undefined {
-    const server = this.#carriers.get(group);
+    const server = this.#activeServers.get(group);
     // It was down before the move, or still is: a group that has not run since can't be lost again.
     if (server === undefined) return undefined;
-    this.#carriers.delete(group);
+    this.#activeServers.delete(group);
     const key = `${group} on ${server}`;
     const times = (this.#losses.get(key) ?? 0) + 1;
     this.#losses.set(key, times);

@@ -59,8 +59,8 @@ export function maintain(world: World): void {
 /** Returns whether every group is online, and none of them on the drained server. */
 function isEmpty(world: World, drained: Machine): boolean {
   return world.spec.groups.every(({ name }) => {
-    const [carrier] = world.online(name);
-    return carrier !== undefined && carrier !== drained.name && !drained.active(name);
+    const [activeServer] = world.online(name);
+    return activeServer !== undefined && activeServer !== drained.name && !drained.active(name);
   });
 }
 

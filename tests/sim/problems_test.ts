@@ -62,9 +62,9 @@ class Observer {
           this.wrong.add(`${server}: ${group.name} is ${group.status}, and the problems are ${about.join()}`);
         }
       }
-      const carriers = world.machines.filter((machine) => machine.active(group.name)).length;
-      if (about.includes("dual-active") && carriers < 2) {
-        this.wrong.add(`${server}: ${group.name} is up on ${carriers} servers, not on two`);
+      const activeServers = world.machines.filter((machine) => machine.active(group.name)).length;
+      if (about.includes("dual-active") && activeServers < 2) {
+        this.wrong.add(`${server}: ${group.name} is up on ${activeServers} servers, not on two`);
       }
     }
   }

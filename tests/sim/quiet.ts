@@ -189,16 +189,16 @@ function unwell(world: World): string | undefined {
     if (freezes) return `${name} is to be frozen by an order that ${freezes.name} knows of`;
     const asked = world.machines.find(({ engine }) => engine?.queries.intent(name)?.run === false);
     if (asked) return `${name} is stopped by an order that ${asked.name} knows of`;
-    const [carrier, ...others] = world.online(name);
-    if (carrier === undefined || others.length > 0) {
-      return `${name} is online on ${carrier === undefined ? 0 : others.length + 1} servers`;
+    const [activeServer, ...others] = world.online(name);
+    if (activeServer === undefined || others.length > 0) {
+      return `${name} is online on ${activeServer === undefined ? 0 : others.length + 1} servers`;
     }
-    if (world.services?.crashed(world.machine(carrier), name)) return `the service of ${name} stays crashed`;
+    if (world.services?.crashed(world.machine(activeServer), name)) return `the service of ${name} stays crashed`;
     if (world.mirrors.get(name)?.waits) return `${name} can't write`;
     if (!world.cloud) continue;
     for (const resource of resources) {
       const route = world.cloud.route(resource.name) ?? "nobody";
-      if (resource.address && route !== carrier) return `the route of ${resource.name} points to ${route}`;
+      if (resource.address && route !== activeServer) return `the route of ${resource.name} points to ${route}`;
     }
   }
   return undefined;

@@ -435,7 +435,7 @@ const ACTS: Readonly<Record<string, Act>> = {
 
 /** An active server, two other servers, and a group that the active server runs. */
 interface Roles {
-  carrier: string;
+  activeServer: string;
   /** The server that stays in contact with the active server the longest. */
   friend: string;
   /** The server that wants the group. */
@@ -456,17 +456,17 @@ function rolesOf(world: World, pick: number): Roles | undefined {
     rest = scaled - Math.floor(scaled);
     return items[Math.floor(scaled)];
   };
-  const carried = (machine: Machine) => world.spec.groups.filter(({ name }) => machine.active(name));
-  const carrier = choose(world.machines.filter((machine) => carried(machine).length > 0));
-  if (!carrier) return undefined;
-  const others = world.machines.filter((machine) => machine !== carrier);
+  const active = (machine: Machine) => world.spec.groups.filter(({ name }) => machine.active(name));
+  const activeServer = choose(world.machines.filter((machine) => active(machine).length > 0));
+  if (!activeServer) return undefined;
+  const others = world.machines.filter((machine) => machine !== activeServer);
   const friend = choose(others);
   const challenger = choose(others.filter((machine) => machine !== friend));
-  const group = choose(carried(carrier));
+  const group = choose(active(activeServer));
   if (!friend || !challenger || !group) return undefined;
   const [fourth, fifth] = others.filter((machine) => machine !== friend && machine !== challenger);
   return {
-    carrier: carrier.name,
+    activeServer: activeServer.name,
     friend: friend.name,
     challenger: challenger.name,
     group: group.name,

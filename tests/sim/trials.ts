@@ -26,7 +26,7 @@ const MOMENT_MS = 1_500;
  */
 const FAILOVER_MS = 30_000;
 
-type Trial = (world: World, carrier: Machine, group: GroupSpec) => void;
+type Trial = (world: World, activeServer: Machine, group: GroupSpec) => void;
 
 /** Checks one randomly chosen guarantee. */
 export function tryPromise(world: World): void {
@@ -42,55 +42,55 @@ export function tryPromise(world: World): void {
 }
 
 /** The active server has no quorum for as long as its lease allows. The group stays untouched. */
-const blip: Trial = (world, carrier, group) => {
-  const { leaseMs, killsFirst } = carrier.engine!.timing(group.name);
+const blip: Trial = (world, activeServer, group) => {
+  const { leaseMs, killsFirst } = activeServer.engine!.timing(group.name);
   const forMs = killsFirst ? BLIP_SHARE * leaseMs : leaseMs - worstConfirmationMs(world.spec.timing);
   const untouched = () => {
-    if (isOnline(carrier, group)) return false;
-    throw new Violation(`${carrier.name} gives ${group.name} up in a blip of ${forMs} ms`);
+    if (isOnline(activeServer, group)) return false;
+    throw new Violation(`${activeServer.name} gives ${group.name} up in a blip of ${forMs} ms`);
   };
-  world.tell(`trial: a blip of ${forMs} ms at ${carrier.name}`);
-  isolate(world, carrier);
+  world.tell(`trial: a blip of ${forMs} ms at ${activeServer.name}`);
+  isolate(world, activeServer);
   runUntil(world, forMs, untouched);
   world.heal();
   runUntil(world, leaseMs, untouched);
 };
 
 /** The active server is back right after its lease has ended, and its service is slow to stop. The machine stays on. */
-const confirmedStop: Trial = (world, carrier, group) => {
-  const timing = carrier.engine!.timing(group.name);
+const confirmedStop: Trial = (world, activeServer, group) => {
+  const timing = activeServer.engine!.timing(group.name);
   if (emergencyBudgetMs(timing) < worstConfirmationMs(timing)) return;
-  world.tell(`trial: ${carrier.name} is cut off until its lease of ${group.name} has ended`);
-  expectPatience(world, carrier, group, () => {
-    isolate(world, carrier);
-    runUntil(world, timing.detectionMs, () => !isOnline(carrier, group));
+  world.tell(`trial: ${activeServer.name} is cut off until its lease of ${group.name} has ended`);
+  expectPatience(world, activeServer, group, () => {
+    isolate(world, activeServer);
+    runUntil(world, timing.detectionMs, () => !isOnline(activeServer, group));
     world.heal();
   });
 };
 
 /** The agent is killed and comes back at once, and its service is slow to stop. The machine stays on. */
-const restart: Trial = (world, carrier, group) => {
-  world.tell(`trial: the agent of ${carrier.name} is killed, and restarts`);
-  expectPatience(world, carrier, group, () => {
-    carrier.kill();
-    carrier.start();
+const restart: Trial = (world, activeServer, group) => {
+  world.tell(`trial: the agent of ${activeServer.name} is killed, and restarts`);
+  expectPatience(world, activeServer, group, () => {
+    activeServer.kill();
+    activeServer.start();
   });
 };
 
 /** The service fails while all other servers are drained. When that is over, the group fails over after all. */
-const failoverAtLast: Trial = (world, carrier, { name: group }) => {
-  const others = world.machines.filter((machine) => machine !== carrier).map(({ name }) => name);
-  const ask = (request: OperatorRequest) => carrier.deliver({ type: "operator", request });
-  world.tell(`trial: ${group} fails on ${carrier.name} while it has nowhere to go`);
+const failoverAtLast: Trial = (world, activeServer, { name: group }) => {
+  const others = world.machines.filter((machine) => machine !== activeServer).map(({ name }) => name);
+  const ask = (request: OperatorRequest) => activeServer.deliver({ type: "operator", request });
+  world.tell(`trial: ${group} fails on ${activeServer.name} while it has nowhere to go`);
   // A server that cools down takes no group.
   ask({ op: "reset", group, by: "operator" });
   for (const server of others) ask({ op: "drain", server, force: false, by: "operator" });
   world.run(MOMENT_MS);
-  failService(world, carrier, { monitor: LEADER_MONITOR, status: "error", times: 1_000 });
+  failService(world, activeServer, { monitor: LEADER_MONITOR, status: "error", times: 1_000 });
   world.run(MOMENT_MS);
   for (const server of others) ask({ op: "undrain", server, by: "operator" });
-  if (!runUntil(world, FAILOVER_MS, () => world.online(group).some((server) => server !== carrier.name))) {
-    throw new Violation(`${group} fails on ${carrier.name}, and stays there although another server is fit again`);
+  if (!runUntil(world, FAILOVER_MS, () => world.online(group).some((server) => server !== activeServer.name))) {
+    throw new Violation(`${group} fails on ${activeServer.name}, and stays there although another server is fit again`);
   }
   world.serviceFaults.clear();
 };
@@ -114,13 +114,15 @@ function failback(world: World, { name: group, servers: [first, to] }: GroupSpec
   }
 }
 
-function expectPatience(world: World, carrier: Machine, { name }: GroupSpec, fault: () => void): void {
-  carrier.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };
+function expectPatience(world: World, activeServer: Machine, { name }: GroupSpec, fault: () => void): void {
+  activeServer.manners = { ...CALM, stopsMs: STOPS_MS, slowGroup: name };
   fault();
-  const { life } = carrier;
-  runUntil(world, 2 * STOPS_MS, () => !carrier.active(name));
-  if (carrier.life !== life) throw new Violation(`${carrier.name} ends although no other server could have ${name}`);
-  carrier.manners = { ...CALM };
+  const { life } = activeServer;
+  runUntil(world, 2 * STOPS_MS, () => !activeServer.active(name));
+  if (activeServer.life !== life) {
+    throw new Violation(`${activeServer.name} ends although no other server could have ${name}`);
+  }
+  activeServer.manners = { ...CALM };
 }
 
 function isOnline({ engine }: Machine, { name }: GroupSpec): boolean {

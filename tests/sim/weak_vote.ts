@@ -26,23 +26,23 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteStory {
   const world = new World(clusterOf("two-and-tie-breaker", 1), seed);
   const { timing } = world.spec;
   const group = world.spec.groups[0]!.name;
-  const carriers = () => world.machines.filter((machine) => machine.active(group)).map(({ name }) => name);
+  const activeServers = () => world.machines.filter((machine) => machine.active(group)).map(({ name }) => name);
   world.keepTrace = true;
   world.startAll();
   world.run(2 * timing.detectionMs);
-  assert.deepEqual(carriers(), ["server1"], "one carrier while all is well");
+  assert.deepEqual(activeServers(), ["server1"], "one carrier while all is well");
 
   world.tolerated = [];
   world.cut("server1", "server2");
   world.cut("server2", "server1");
-  const bothSinceMs = until(world, () => carriers().length === 2, 2 * timing.detectionMs, "both carry");
+  const bothSinceMs = until(world, () => activeServers().length === 2, 2 * timing.detectionMs, "both carry");
   world.run(timing.detectionMs);
-  assert.deepEqual(carriers(), ["server1", "server2"], "and nothing tells them");
+  assert.deepEqual(activeServers(), ["server1", "server2"], "and nothing tells them");
   assert.ok(world.tolerated.length > 0, "the world has seen it");
 
   world.heal();
   const mendedMs = world.nowMs;
-  const downMs = until(world, () => carriers().length === 0, timing.detectionMs, "both are down");
+  const downMs = until(world, () => activeServers().length === 0, timing.detectionMs, "both are down");
   for (const server of world.spec.servers) {
     const told = world.trace.some(({ server: who, reason }) =>
       who === server &&
@@ -52,7 +52,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteStory {
   }
 
   world.run(20 * timing.detectionMs);
-  assert.deepEqual(carriers(), [], "nobody starts it again by itself");
+  assert.deepEqual(activeServers(), [], "nobody starts it again by itself");
   const views = world.machines.map((machine) => machine.engine?.view().groups[0]);
   for (const view of views) {
     assert.equal(view?.waiting?.kind, "stopped");
@@ -63,7 +63,7 @@ export function weakVote(seed = WEAK_VOTE_SEED): WeakVoteStory {
   const request = { op: "start", group, by: "operator" } as const;
   world.machine("server2").deliver({ type: "operator", request });
   world.run(timing.detectionMs);
-  assert.equal(carriers().length, 1, "an operator starts it, once");
+  assert.equal(activeServers().length, 1, "an operator starts it, once");
   return { bothActiveMs: downMs - bothSinceMs, detectedAfterMs: downMs - mendedMs, lines: world.trace };
 }
 

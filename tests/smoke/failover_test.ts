@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { DemoCluster } from "../../sandbox/demo/cluster.ts";
 import type { Machine } from "../../sandbox/demo/machine.ts";
 import { STANDARD } from "../e2e/times.ts";
-import { allReady, carriesFirst, online, until } from "../e2e/waiting.ts";
+import { allReady, ensureActiveOn, online, until } from "../e2e/waiting.ts";
 
 Deno.test("two agents: after kill -9 of the active server the other one takes over, and the group never runs on both", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-test-" });
@@ -15,13 +15,13 @@ Deno.test("two agents: after kill -9 of the active server the other one takes ov
     cluster.observer.start();
     server1.start();
     server2.start();
-    await carriesFirst(server1, [server2], cluster.observer);
+    await ensureActiveOn(server1, [server2], cluster.observer);
     await until("server2 could take over", () => allReady(server2));
 
     await server1.kill();
     await until("server2 carries", async () => await online(server2) && cluster.observer.answering() === "server2");
     assert.equal(await server2.stop(), 0);
-    assert.deepEqual(cluster.observer.carriers(), [], "the last server left something behind");
+    assert.deepEqual(cluster.observer.activeServers(), [], "the last server left something behind");
     assert.equal(cluster.observer.overlaps, 0);
   } finally {
     await cluster.close();

@@ -68,7 +68,7 @@ Deno.test("the agent on Windows ends", async (test) => {
       const [agent, back] = [pair.startAgent(), kill % 4 === 3];
       await (back ? pair.moveToWindows() : pair.ready());
       const moving = pair.onLinux("move", "shop", back ? "linux" : "windows");
-      if (!back) await pair.until("the move has begun", () => !pair.linuxCarries);
+      if (!back) await pair.until("the move has begun", () => !pair.isActiveOnLinux);
       await sleep(600 * random());
       if (pair.group.length > 0) hits++;
       signalTo(pair.agent!, "SIGKILL");

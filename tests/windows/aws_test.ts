@@ -41,7 +41,7 @@ for (const kind of ["vip", "eip"] as const) {
       }
       await windows.kill();
       await answers(linux.name);
-      assert.deepEqual([cluster.observer.carriers(), cluster.observer.overlaps], [[linux.name], 0], log());
+      assert.deepEqual([cluster.observer.activeServers(), cluster.observer.overlaps], [[linux.name], 0], log());
     } finally {
       await cluster.close();
     }

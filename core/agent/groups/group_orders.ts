@@ -191,7 +191,7 @@ export class GroupOrders {
   }
 
   /** Executes the order, unless a later one has been issued meanwhile. */
-  async carryOut(order: GroupOrder, ticket: number): Promise<void> {
+  async execute(order: GroupOrder, ticket: number): Promise<void> {
     if (ticket !== this.#ticket) return;
     const later = new DOMException("superseded by a newer operation on the group", "AbortError");
     if (order.do === "activate") this.#upInTime = false;
@@ -248,7 +248,7 @@ export class GroupOrders {
    * that the group has been down here since it was last up.
    */
   async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
-    if (!this.#mayCarry) return undefined;
+    if (!this.#mayRunHere) return undefined;
     const resources = this.#plan().map((one) => ({ ...one, timeoutMs: Math.min(one.timeoutMs, SWEEP_TIMEOUT_MS) }));
     const { sweeps = new Gathering(), sweepQueue = new SweepQueue() } = this.extras;
     const order = { mode: "sweep", reason: "sweep", resources, together: () => sweeps.arrive() } as const;
@@ -309,7 +309,7 @@ export class GroupOrders {
 
   /** Loads what the resources need, so that a failover need not wait for it. Failures are only reported. */
   async prepare(signal: AbortSignal, reportUnprepared: (failed: Unprepared) => void): Promise<void> {
-    if (!this.#mayCarry) return;
+    if (!this.#mayRunHere) return;
     for (const resource of this.group.resources) {
       if (!resource.plugin.prepare) continue;
       try {
@@ -736,7 +736,7 @@ export class GroupOrders {
    * True if the group is configured for this server. On other servers its resources have no options, so they can't be
    * started or stopped there, and never were.
    */
-  get #mayCarry(): boolean {
+  get #mayRunHere(): boolean {
     return this.group.servers.includes(this.contexts.server);
   }
 

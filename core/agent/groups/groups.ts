@@ -76,7 +76,7 @@ export interface Copies {
   change(group: GroupConfig): void;
   /** Called when self-fencing of the group has ended. */
   selfFenced(group: string): void;
-  carryOut(order: CopyOrder): Promise<void>;
+  execute(order: CopyOrder): Promise<void>;
 }
 
 /** All groups of one agent. */
@@ -116,7 +116,7 @@ export class Groups {
 
   /** Executes an order about a group's replica. */
   async orderCopy(order: CopyOrder): Promise<void> {
-    await this.#copies?.carryOut(order);
+    await this.#copies?.execute(order);
   }
 
   /** Adds a group, whose orders can be executed from now on. */

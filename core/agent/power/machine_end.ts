@@ -35,7 +35,7 @@ export class MachineEnd {
    * Shuts down or reboots the machine. If a group is up, this must finish within the rest of its lease and its stop
    * time.
    */
-  async carryOut({ action, reason: why, counts }: Extract<Command, { do: "power" }>): Promise<void> {
+  async execute({ action, reason: why, counts }: Extract<Command, { do: "power" }>): Promise<void> {
     const reason = clause(why);
     // The engine does not order a power action in this mode; this is a second safeguard.
     if (this.machine.noPower) {

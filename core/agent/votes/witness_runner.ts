@@ -145,7 +145,7 @@ export class WitnessRunner {
   /** Returns the outcome within the time limit. A later one is reported when it comes. */
   async #inTime(command: WitnessCommand): Promise<WitnessOutcome> {
     const { timeoutMs } = this.config;
-    const request = this.#carryOut(command, PATIENCE * timeoutMs);
+    const request = this.#execute(command, PATIENCE * timeoutMs);
     if (await atMost(timeoutMs, request)) return await request;
     // The delay is probably this server's own. A second request beside each slow one would double its load.
     const isExtended = this.isOverloaded();
@@ -163,7 +163,7 @@ export class WitnessRunner {
     this.report({ type: "witness", group, request, outcome, ...isStrained && { strained: true } });
   }
 
-  async #carryOut(command: WitnessCommand, timeoutMs: number): Promise<WitnessOutcome> {
+  async #execute(command: WitnessCommand, timeoutMs: number): Promise<WitnessOutcome> {
     const { signal } = this.#stop;
     const key = `${this.cluster}/${command.group}`;
     // This also applies to a command that is still queued when the agent stops: no agent would track such a write.

@@ -65,14 +65,14 @@ const BRIEF_STATUS: Readonly<Record<string, string>> = {
 
 /** Returns the short form of a group's state, such as `starting on b`; undefined if only the full text will do. */
 function briefState(group: ToldGroup, status: string): string | undefined {
-  const { carrier, known, intent, paused, waiting, why } = group;
+  const { carrier: activeServer, known, intent, paused, waiting, why } = group;
   const wait = waiting === null ? undefined : briefWait(waiting);
-  if (carrier === null) {
+  if (activeServer === null) {
     if (!intent.run || "failure" in why) return undefined;
     return wait ?? (known ? "waiting for a server to take over" : undefined);
   }
   const state = paused ? "paused" : BRIEF_STATUS[status];
-  return state && `${state} on ${carrier}${wait === undefined ? "" : `; ${wait}`}`;
+  return state && `${state} on ${activeServer}${wait === undefined ? "" : `; ${wait}`}`;
 }
 
 /** Returns what a group is waiting for; undefined if that only repeats where the group is. */
@@ -139,10 +139,10 @@ function freezeFate({ name, frozen, intent, waiting }: ToldGroup, op: "freeze" |
 /** An operation that changes where the group runs. */
 export type Placing = Exclude<GroupRequest, { op: "freeze" | "thaw" }>;
 
-function isDone({ carrier, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
+function isDone({ carrier: activeServer, known, intent }: ToldGroup, wish: Placing, status: string): boolean {
   // A server without quorum that sees no active server can't know that there is none.
-  if (wish.op === "stop") return carrier === null && known && !intent.run;
-  return status === "online" && carrier !== null && (wish.op === "start" || carrier === wish.to);
+  if (wish.op === "stop") return activeServer === null && known && !intent.run;
+  return status === "online" && activeServer !== null && (wish.op === "start" || activeServer === wish.to);
 }
 
 /** Returns a message if a later request has superseded this one. */
@@ -168,10 +168,10 @@ function heldBy({ name, startAfter, servers }: ToldGroup, groups: ToldView["grou
 
 /** Returns a message if the operation was attempted and can't succeed. */
 function failure(group: ToldGroup, wish: Placing, status: string, nowMs: number): string | undefined {
-  const { name, carrier, servers } = group;
+  const { name, carrier: activeServer, servers } = group;
   if (wish.op === "stop") {
     return status === "offline-failure"
-      ? `${name} could not be stopped on ${carrier}: run baton explain ${name} on that server`
+      ? `${name} could not be stopped on ${activeServer}: run baton explain ${name} on that server`
       : undefined;
   }
   if (wish.op === "start") return undefined;
@@ -205,8 +205,8 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
       : { is: "in progress", text, brief: brief ?? text, ...advanceOf(groups) };
   }
   // An unreachable server may keep running a group with the witness's vote, or until its lease expires.
-  const held = groups.filter(({ carrier, known, intent, voteRecord: { holder, released }, servers }) =>
-    server.status !== "online" && carrier === null && servers.some((one) => one.name === name) &&
+  const held = groups.filter(({ carrier: activeServer, known, intent, voteRecord: { holder, released }, servers }) =>
+    server.status !== "online" && activeServer === null && servers.some((one) => one.name === name) &&
     (!known || (intent.run && holder === name && !released))
   );
   if (held.length > 0) {
@@ -220,7 +220,7 @@ export function drainProgress({ servers, groups }: ToldView, name: string, patie
   if (!known && server.status === "online") {
     return { is: "in progress", text: `${name} has not confirmed the drain request yet` };
   }
-  const down = groups.filter(({ carrier, intent }) => carrier === null && intent.run);
+  const down = groups.filter(({ carrier: activeServer, intent }) => activeServer === null && intent.run);
   const nowhere = down.map((group) => `${group.name} is down: ${(group.waiting ?? group.why).text}\n`).join("");
   return { is: "done", text: `${nowhere}${name} is drained: it runs no groups` };
 }

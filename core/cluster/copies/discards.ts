@@ -52,8 +52,8 @@ export class Discards {
     if (server === me || !servers.includes(me) || !servers.includes(server)) {
       return { kind: "not-to-discard", group, server, servers: servers.filter((one) => one !== server) };
     }
-    const carrier = run.active ? me : this.#carrier(run);
-    if (carrier !== undefined) return { kind: "discards-nothing", group, server: carrier };
+    const activeServer = run.active ? me : this.#activeServer(run);
+    if (activeServer !== undefined) return { kind: "discards-nothing", group, server: activeServer };
     const able = this.#able(run);
     if (able !== undefined) return { kind: "has-all-data", group, server: able };
     // A server whose packets arrive but are unusable may still run the group and acknowledge writes.
@@ -101,7 +101,7 @@ export class Discards {
     return this.fencing.contested && !isKnown ? { kind: "not-off-for-certain", server } : undefined;
   }
 
-  #carrier({ name, spec }: GroupRun): string | undefined {
+  #activeServer({ name, spec }: GroupRun): string | undefined {
     return spec.servers.find((server) => {
       const news = this.peers.fresh(server) ? this.peers.news(server, name) : undefined;
       return news !== undefined && mayBeActive(news.status);

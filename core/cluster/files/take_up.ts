@@ -16,8 +16,8 @@ import { voterSetOf } from "../votes/voter_set.ts";
  * the previous configuration.
  */
 export function waitsForGivers(view: View, givers: readonly string[], behind: readonly string[]): FileWait | undefined {
-  const groups = view.groups.filter(({ name, servers, intent, carrier }) =>
-    givers.includes(name) && (carrier === null || behind.includes(carrier)) &&
+  const groups = view.groups.filter(({ name, servers, intent, carrier: activeServer }) =>
+    givers.includes(name) && (activeServer === null || behind.includes(activeServer)) &&
     servers.some(({ name, status, why }) =>
       name !== view.me && behind.includes(name) &&
       (intent.run || why?.kind === "sweeping" || (status !== "unknown" && mayBeActive(status)))
@@ -38,7 +38,7 @@ export function waitsForServers(view: View, file: ClusterSpec, heard: readonly s
   }
   const added = file.servers.filter((server) => !view.servers.some(({ name }) => name === server));
   const servers = added.filter((server) => !heard.includes(server));
-  const up = view.groups.filter(({ carrier }) => carrier !== null).map(({ name }) => name);
+  const up = view.groups.filter(({ carrier: activeServer }) => activeServer !== null).map(({ name }) => name);
   if (servers.length === 0 || up.length === 0) return undefined;
   // A tie-breaker confirms a group with a stop time only while every other server has promised to wait for it.
   const needsAll = file.tieBreaker && file.groups.some(({ name, stopTimeMs }) => stopTimeMs && up.includes(name));

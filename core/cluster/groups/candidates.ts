@@ -82,7 +82,7 @@ export class Candidates {
 
   /** Returns whether the group may be active on another server, fully or in part. */
   isTaken({ name }: GroupRun): boolean {
-    return this.others.carrier(name, null) !== undefined;
+    return this.others.activeServer(name, null) !== undefined;
   }
 
   /** Returns whether another server is handing the group over, and this one is next. */
@@ -103,8 +103,8 @@ export class Candidates {
     const { me } = this.local;
     const unready = this.fitness.unready(run);
     if (unready !== undefined) return { kind: "server", server: me, is: unready };
-    const carrier = this.others.carrier(run.name, this.voter.voteRecord(run.name).holder);
-    if (carrier !== undefined) return { kind: "carried", ...carrier };
+    const activeServer = this.others.activeServer(run.name, this.voter.voteRecord(run.name).holder);
+    if (activeServer !== undefined) return { kind: "carried", ...activeServer };
     if (this.needsOperator(run)) return { kind: "manual-failover" };
     const preexisting = this.adoption.waitsFor(run);
     if (preexisting !== undefined) return preexisting;

@@ -319,7 +319,7 @@ export class GroupRun extends GroupFacts {
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
     // The restart of a whole group may be meant to repair its addresses.
     const later = index < 0 ? [] : this.spec.resources.slice(index + 1);
-    const kept = later.filter(({ name, address }) => address && this.carries(name)).map(({ name }) => name);
+    const kept = later.filter(({ name, address }) => address && this.isResourceUp(name)).map(({ name }) => name);
     this.#down(Math.max(0, index), "recover", true, why, kept);
   }
 

@@ -310,7 +310,7 @@ export class GroupFacts {
   }
 
   /** Returns whether the resource is up, as far as is known here. */
-  carries(resource: string): boolean {
+  isResourceUp(resource: string): boolean {
     const index = this.spec.resources.findIndex(({ name }) => name === resource);
     return index >= 0 && index < this.raised && !this.failures.forGood(resource);
   }

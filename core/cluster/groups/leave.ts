@@ -202,10 +202,10 @@ export class Leave {
   #handOver(): void {
     const stay = this.local.others.filter((server) => this.peers.fresh(server) && !this.peers.left(server));
     const votes = new Set(stay.flatMap((server) => this.peers.heartbeat(server)?.votes ?? []));
-    const carrier = stay.find((server) =>
+    const activeServer = stay.find((server) =>
       this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
     );
-    const taker = [carrier, ...stay].find((server) =>
+    const taker = [activeServer, ...stay].find((server) =>
       server !== undefined && this.waits.isKeptBy(server) && this.editions.mayGetVote(server)
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has

@@ -34,7 +34,7 @@ export class Others {
    * Returns another server on which the group may be active; undefined if none is known. `holder` is checked first. A
    * server that has waived its lease (`votes/waivers.ts`) is skipped, because it does not block a takeover.
    */
-  carrier(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
+  activeServer(group: string, holder: string | null): { server: string; status: GroupStatus } | undefined {
     const held = holder === null ? undefined : this.status(holder, group);
     if (held !== undefined && !this.peers.news(holder!, group)?.waives) return { server: holder!, status: held };
     for (const server of this.local.others) {

@@ -33,7 +33,7 @@ export function restartInPlace(
   if (refusal !== undefined) return refusal;
   if (run.status !== "online") return { kind: "not-online-here", group, server: candidates.online(run) ?? null };
   const resource = target === group ? undefined : target;
-  if (resource !== undefined && !run.carries(resource)) return { kind: "not-whole", resources: [resource] };
+  if (resource !== undefined && !run.isResourceUp(resource)) return { kind: "not-whole", resources: [resource] };
   local.say(info({ kind: "operator-restarts", group, target, by }));
   run.reactivate(resource, { kind: "restart-requested", target, by });
   return undefined;

@@ -19,7 +19,7 @@ import type { PauseHappenings } from "./pause.ts";
 import type { SwitchHappenings } from "./switch.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
-import type { Carrier, Condition, Obscurity, Step, Why } from "./why.ts";
+import type { ActiveServer, Condition, Obscurity, Step, Why } from "./why.ts";
 import type { RestartHappenings } from "./restart.ts";
 
 /** The fields of an event that concerns a group. */
@@ -126,7 +126,7 @@ interface GroupHappenings {
   /** `again`: why self-fencing is retried. Absent if the last resort (shutdown or reboot) follows. */
   "emergency-stop-failed": OfGroup & { why: Why; again?: Why };
   "emergency-stop-withheld": OfGroup & { why: Why; again: Why };
-  "dual-active": OfGroup & { carriers: readonly Carrier[]; stops: string | null };
+  "dual-active": OfGroup & { carriers: readonly ActiveServer[]; stops: string | null };
   /** The wait for another group has timed out. `starts`: the group starts anyway. */
   "start-wait": { group: string; wait: Why; withinMs: number; starts: boolean };
   "stop-wait": { group: string; after: readonly string[] };

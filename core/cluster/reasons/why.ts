@@ -132,11 +132,11 @@ export interface Askers {
   /** The active server could not freeze the group. */
   "freeze-refused": { server: string; why: Why };
   /** Split brain: two servers ran the group. */
-  "dual-active": { carriers: readonly Carrier[] };
+  "dual-active": { carriers: readonly ActiveServer[] };
 }
 
 /** An active server of a group, and its epoch. */
-export interface Carrier {
+export interface ActiveServer {
   server: string;
   epoch: number;
 }
@@ -170,7 +170,7 @@ interface GroupWhys {
   "switch-fired": unknown;
   "stood-still": { forMs: number };
   "suspended": { forMs: number };
-  "dual-active": { carriers: readonly Carrier[] };
+  "dual-active": { carriers: readonly ActiveServer[] };
 }
 
 /** The reasons that have to do with a freeze. */

@@ -74,7 +74,7 @@ export class FinalActions implements GroupHooks {
    * Executes a final action. `facts` names the group and the resource for `stop-group` and `stop-resource`. Returns
    * false if there is nothing to do, or if the action is only logged.
    */
-  carryOut(action: FinalAction, cause: FinalCause, why: Why, facts: Facts = {}): boolean {
+  execute(action: FinalAction, cause: FinalCause, why: Why, facts: Facts = {}): boolean {
     if (action === "none") return false;
     const restraint = this.#restraint(action, cause, facts.group);
     if (restraint !== undefined) {
@@ -107,7 +107,7 @@ export class FinalActions implements GroupHooks {
     // A failed cleanup does not identify the resource that failed, and is retried anyway.
     const run = this.groups.find(({ name }) => name === group);
     if (why.kind === "cleanup-failed" && run && this.blocks.hasNew(run)) return false;
-    return this.carryOut(action, cause, why, { group });
+    return this.execute(action, cause, why, { group });
   }
 
   block(group: string): boolean {

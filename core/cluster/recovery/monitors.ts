@@ -194,7 +194,7 @@ export class Monitors implements RecoveryHands {
 
   hasStarted({ group, resource }: { group: string; resource: string }): boolean {
     const run = this.#byName.get(group);
-    if (!run?.carries(resource)) return false;
+    if (!run?.isResourceUp(resource)) return false;
     if (run.phase !== "activating") return isOnline(run);
     return run.awaited !== null || run.starting !== resource;
   }
@@ -203,7 +203,7 @@ export class Monitors implements RecoveryHands {
     // Equivalent to using `#targets`, but builds no list, because each monitor calls this in each step.
     if (target.kind !== "group" && target.kind !== "resource") return this.groups.some(isOnline);
     const run = this.#byName.get(target.group);
-    return run !== undefined && isOnline(run) && (target.kind === "group" || run.carries(target.resource));
+    return run !== undefined && isOnline(run) && (target.kind === "group" || run.isResourceUp(target.resource));
   }
 
   targetPaused(target: RecoveryTarget): boolean {
@@ -296,13 +296,13 @@ export class Monitors implements RecoveryHands {
 
   finalAction(action: FinalAction, target: RecoveryTarget, why: Why, monitor: string): void {
     if (action !== "stop-group" && action !== "stop-resource") {
-      this.finalActions.carryOut(action, "monitor", why, { monitor });
+      this.finalActions.execute(action, "monitor", why, { monitor });
       return;
     }
     for (const run of this.#targets(target)) {
       if (run.phase !== "online") continue;
       const resource = target.kind === "resource" && action === "stop-resource" ? { resource: target.resource } : {};
-      this.finalActions.carryOut(action, "monitor", why, { monitor, group: run.name, ...resource });
+      this.finalActions.execute(action, "monitor", why, { monitor, group: run.name, ...resource });
     }
   }
 

@@ -120,8 +120,8 @@ export class Fencing {
   /** Returns the servers whose votes are not needed now, because they are off, or will be before they can use them. */
   dispensable(): string[] {
     if (!this.countsVotes) return [];
-    const carries = this.groups.some(({ phase }) => phase === "online");
-    return this.local.others.filter((server) => this.stopped(server) || (carries && !this.peers.fresh(server)));
+    const runsGroup = this.groups.some(({ phase }) => phase === "online");
+    return this.local.others.filter((server) => this.stopped(server) || (runsGroup && !this.peers.fresh(server)));
   }
 
   /** Returns the servers whose confirmation `lease` does not need. */

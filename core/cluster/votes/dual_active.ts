@@ -65,14 +65,14 @@ export class DualActive {
 
   #stop(run: GroupRun, from: string, epoch: number, settled: boolean): void {
     const { me, spec: { survivor, tieBreaker } } = this.local;
-    const carriers = [{ server: from, epoch }, { server: me, epoch: run.epoch }];
+    const activeServers = [{ server: from, epoch }, { server: me, epoch: run.epoch }];
     const stops = tieBreaker ? null : me;
-    this.local.say(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers, stops }));
+    this.local.say(error({ kind: "dual-active", group: run.name, epoch: run.epoch, carriers: activeServers, stops }));
     // Record the outcome as an intent, which reaches every server, even one that is down now, and survives a restart.
     if (!settled) {
       const wish = this.#survives(from) && survivor !== undefined ? { run: true, to: survivor } : { run: false };
-      this.intents.want(run.name, wish, { kind: "dual-active", carriers });
+      this.intents.want(run.name, wish, { kind: "dual-active", carriers: activeServers });
     }
-    run.emergencyStop({ kind: "dual-active", carriers });
+    run.emergencyStop({ kind: "dual-active", carriers: activeServers });
   }
 }

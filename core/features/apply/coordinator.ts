@@ -426,8 +426,8 @@ function absentServers(view: View, request: ApplyRequest): string[] {
 
 /** Sorts servers: standbys first, active servers last. */
 function inTurn(view: View, servers: readonly string[]): string[] {
-  const carriers = new Set(view.groups.map(({ carrier }) => carrier));
-  return [...servers.filter((name) => !carriers.has(name)), ...servers.filter((name) => carriers.has(name))];
+  const activeServers = new Set(view.groups.map(({ carrier: activeServer }) => activeServer));
+  return [...servers.filter((name) => !activeServers.has(name)), ...servers.filter((name) => activeServers.has(name))];
 }
 
 function unheard(view: View, servers: readonly string[]): FileObstacle[] {

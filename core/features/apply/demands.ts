@@ -44,10 +44,11 @@ export function demands(
   ];
   const down = presented && old === undefined ? [] : change.down.map(({ groups, why }) => ({ groups, why }));
   for (const { groups, ...more } of [...down, ...withoutEdition]) {
-    const up = view.groups.filter(({ name, carrier, intent, blocked, servers }) =>
+    const up = view.groups.filter(({ name, carrier: activeServer, intent, blocked, servers }) =>
       groups.includes(name) && !(blocked && more.why === "removed") &&
       // Without a revision, an agent that restarts would forget the group that it is still cleaning up.
-      (carrier !== null || intent.run || (old !== undefined && servers.some(({ why }) => why?.kind === "sweeping")))
+      (activeServer !== null || intent.run ||
+        (old !== undefined && servers.some(({ why }) => why?.kind === "sweeping")))
     );
     if (up.length > 0) found.push({ kind: "up", groups: up.map(({ name }) => name), ...more });
   }
@@ -62,8 +63,12 @@ export function demands(
   }
   // `givers` are groups that may lose a resource to other groups. The voters grant a group without a current replica to
   // no server, so its stop could not be confirmed, and the receiving groups would stay down.
-  for (const { name: group, carrier, servers } of view.groups.filter(({ name }) => change.givers.includes(name))) {
-    const hasNoCopy = carrier === null && servers.every(({ why }) => why !== null && lacksData(why));
+  for (
+    const { name: group, carrier: activeServer, servers } of view.groups.filter(({ name }) =>
+      change.givers.includes(name)
+    )
+  ) {
+    const hasNoCopy = activeServer === null && servers.every(({ why }) => why !== null && lacksData(why));
     if (hasNoCopy) found.push({ kind: "no-valid-copy", group });
   }
   const groups = interrupted(view, change).filter(({ server }) => of === undefined || server === of);

@@ -291,12 +291,12 @@ export function waitsFor(facts: RestartOrderFacts): { why: FileWait; patient?: t
     if (!still && !seen.votes.includes(server)) return waits("without-vote");
   }
   if (!still && !view.votes.quorum) return { why: { kind: "no-majority" } };
-  const carried = view.groups.filter(({ name, carrier, status, blocked }) =>
-    !blocked?.settled && (carrier === me || status !== "offline") && (facts.groups?.includes(name) ?? true)
+  const activeGroups = view.groups.filter(({ name, carrier: activeServer, status, blocked }) =>
+    !blocked?.settled && (activeServer === me || status !== "offline") && (facts.groups?.includes(name) ?? true)
   );
-  if (carried.length === 0) return null;
-  if (!applied.mayMove) return { why: { kind: "may-not-move", groups: carried.map(({ name }) => name) } };
-  const unready = carried.find(({ servers }) => !servers.some(({ name, ready }) => name !== me && ready));
+  if (activeGroups.length === 0) return null;
+  if (!applied.mayMove) return { why: { kind: "may-not-move", groups: activeGroups.map(({ name }) => name) } };
+  const unready = activeGroups.find(({ servers }) => !servers.some(({ name, ready }) => name !== me && ready));
   if (unready && facts.waitedMs < READY_MS) {
     return { why: { kind: "no-taker", group: unready.name }, patient: true };
   }
@@ -310,8 +310,8 @@ function runs(news: FileNews | undefined, { digest, generation }: Applied): bool
 }
 
 function isAwaited({ groups, me }: View): boolean {
-  return groups.some(({ carrier, intent, servers }) =>
-    intent.run && carrier === null && servers.some(({ name, why }) => name === me && why?.kind === "old-file")
+  return groups.some(({ carrier: activeServer, intent, servers }) =>
+    intent.run && activeServer === null && servers.some(({ name, why }) => name === me && why?.kind === "old-file")
   );
 }
 

@@ -19,11 +19,11 @@ import { onSignals } from "../../cli/signals.ts";
 import { folded, styleFor } from "../../base/style.ts";
 
 /** The effect of each kind of drill, for the dry run. */
-const DEEDS: Readonly<Record<DrillHow, (carrier: string) => string>> = {
-  move: (carrier) => `stop gracefully on ${carrier}`,
-  agent: (carrier) => `lose its active server ${carrier}, whose agent would be killed`,
-  isolation: (carrier) => `lose its active server ${carrier}, whose cluster traffic would be blocked`,
-  power: (carrier) => `lose its active server ${carrier}, which would be powered off by fencing`,
+const DEEDS: Readonly<Record<DrillHow, (activeServer: string) => string>> = {
+  move: (activeServer) => `stop gracefully on ${activeServer}`,
+  agent: (activeServer) => `lose its active server ${activeServer}, whose agent would be killed`,
+  isolation: (activeServer) => `lose its active server ${activeServer}, whose cluster traffic would be blocked`,
+  power: (activeServer) => `lose its active server ${activeServer}, which would be powered off by fencing`,
 };
 
 /** The shortest `--max-outage`, in milliseconds. */
@@ -161,11 +161,15 @@ function maxOutageOf(options: Options): number | null {
 async function dryDrill(client: AgentClient, wish: DrillWish, options: Options): Promise<number> {
   const { group, how, consentPower, promisedMs } = wish;
   const limitMs = limitOf(wish);
-  const { carrier, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
-  const text = `${group} would ${DEEDS[how](carrier)}, and ${to} would take over. The outage would last at most ` +
+  const { carrier: activeServer, to } = await drillClient(client).drill({ group, how, consentPower, dryRun: true });
+  const text = `${group} would ${DEEDS[how](activeServer)}, and ${to} would take over. The outage would last at most ` +
     `${noLess(promisedMs)} (from baton check --verbose), and the drill passes within ${
       noLess(limitMs)
     }. Nothing was done; add --yes to start the drill.`;
-  printResult(options, { group, how, promisedMs, limitMs, carrier, to, begun: false, text }, () => folded(text));
+  printResult(
+    options,
+    { group, how, promisedMs, limitMs, carrier: activeServer, to, begun: false, text },
+    () => folded(text),
+  );
   return 0;
 }

@@ -119,23 +119,23 @@ export class Drills {
     const { group, how, by, maxMs = Infinity } = request;
     const plan = this.#hindrance(group) ?? this.#planOf(request);
     if ("kind" in plan) return { hindrance: plan };
-    const { carrier, reserve } = plan;
+    const { carrier: activeServer, reserve } = plan;
     const to = reserve[0]!;
     // The active server keeps serving until its lease expires.
     const limitMs = this.ports.config().timing.leaseMs + maxMs;
     const neededMs = this.#failoverMs(group);
     const isolationMs = Math.min(limitMs, neededMs);
     const begun = how === "isolation"
-      ? { carrier, to, isolationMs, shortened: limitMs < neededMs }
-      : { carrier, to, isolationMs: null, shortened: false };
+      ? { carrier: activeServer, to, isolationMs, shortened: limitMs < neededMs }
+      : { carrier: activeServer, to, isolationMs: null, shortened: false };
     if (request.dryRun) return begun;
     const part: Part = {
       group,
       how,
       by,
-      carrier,
+      carrier: activeServer,
       isolationMs,
-      actor: actorOf(how, { server: this.ports.server, carrier, to }),
+      actor: actorOf(how, { server: this.ports.server, carrier: activeServer, to }),
     };
     if (how === "move") {
       this.#recordPart(part);
@@ -225,11 +225,11 @@ export class Drills {
   /** Records the drill, and injects the fault if this server is the actor. */
   #doPart(part: Part): void {
     const { server, seen, spawn } = this.ports;
-    const { how, group, actor, carrier } = part;
+    const { how, group, actor, carrier: activeServer } = part;
     if (actor !== server) return this.#recordPart(part);
     // An agent of an earlier release checks only its own --no-power before it sends the request.
     if (how === "power" && this.ports.noPower) {
-      throw new Error(hindranceText({ kind: "actor-no-power", actor, carrier }));
+      throw new Error(hindranceText({ kind: "actor-no-power", actor, carrier: activeServer }));
     }
     if (how !== "power" && seen().view.groups.find(({ name }) => name === group)?.status !== "online") {
       throw new Error(`${group} is no longer online on ${server}`);
@@ -244,22 +244,22 @@ export class Drills {
 
   #recordPart(part: Part): void {
     this.#remember(part);
-    const { group, by, how, carrier, isolationMs } = part;
+    const { group, by, how, carrier: activeServer, isolationMs } = part;
     const forMs = how === "isolation" ? isolationMs : null;
-    this.ports.record([info({ kind: "drill", group, by, how, carrier, forMs })]);
+    this.ports.record([info({ kind: "drill", group, by, how, carrier: activeServer, forMs })]);
   }
 
-  async #act({ how, carrier, isolationMs }: Part): Promise<void> {
+  async #act({ how, carrier: activeServer, isolationMs }: Part): Promise<void> {
     const { server, after, isolation, record, stop, kill } = this.ports;
     if (!await after(SOON_MS)) return;
     if (how === "agent") return kill();
     if (how === "power") {
-      const { stopped, code, message } = await stop(carrier);
+      const { stopped, code, message } = await stop(activeServer);
       const failure = code === undefined ? { message } : { code, message };
       return record([
         stopped
-          ? info({ kind: "fence-confirmed", peer: carrier, message })
-          : warning({ kind: "fence-unconfirmed", peer: carrier, failure }),
+          ? info({ kind: "fence-confirmed", peer: activeServer, message })
+          : warning({ kind: "fence-unconfirmed", peer: activeServer, failure }),
       ]);
     }
     isolation.begin(isolationMs);
@@ -270,6 +270,9 @@ export class Drills {
 /**
  * Returns the server that injects the fault: this one for a move, the standby for fencing, otherwise the active server.
  */
-function actorOf(how: DrillHow, { server, carrier, to }: Record<"server" | "carrier" | "to", string>): string {
-  return how === "move" ? server : how === "power" ? to : carrier;
+function actorOf(
+  how: DrillHow,
+  { server, carrier: activeServer, to }: Record<"server" | "carrier" | "to", string>,
+): string {
+  return how === "move" ? server : how === "power" ? to : activeServer;
 }

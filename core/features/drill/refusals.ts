@@ -68,29 +68,31 @@ export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | D
   const { groups } = seen.view;
   const group = groups.find((each) => each.name === name);
   if (group === undefined) return { kind: "no-group", group: name, groups: groups.map((each) => each.name) };
-  const carrier = onlineOn(group);
+  const activeServer = onlineOn(group);
   // A drill that takes a server down affects all its groups.
-  const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === carrier);
+  const lost = how === "move" ? [group] : groups.filter((each) => each === group || onlineOn(each) === activeServer);
   const problem = problemsOf(seen).find(({ kind, severity, subject }) =>
     severity === "critical" || OF_SERVERS.includes(kind) || (how !== "move" && OF_LOSSES.includes(kind)) ||
     (OF_GROUPS.includes(kind) && lost.some((each) => each.name === subject.name))
   );
   if (problem !== undefined) return { kind: "problem", problem };
-  if (carrier === undefined) return { kind: "request", why: { kind: "not-online", group: name } };
-  const votes = how === "move" ? undefined : votesWithout(seen, carrier);
+  if (activeServer === undefined) return { kind: "request", why: { kind: "not-online", group: name } };
+  const votes = how === "move" ? undefined : votesWithout(seen, activeServer);
   if (votes !== undefined) return votes;
   const byHand = how === "move" ? undefined : lost.find((each) => each.byHand);
   if (byHand !== undefined) return { kind: "by-hand", group: byHand.name };
-  const reserve = reserveOf(seen, group, carrier);
-  return reserve.length === 0 ? { kind: "alone", group: name, carrier } : { carrier, reserve };
+  const reserve = reserveOf(seen, group, activeServer);
+  return reserve.length === 0
+    ? { kind: "alone", group: name, carrier: activeServer }
+    : { carrier: activeServer, reserve };
 }
 
 /** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */
-function votesWithout({ view: { votes, servers, fence } }: Seen, carrier: string): DrillHindrance | undefined {
-  const lost = servers.find(({ name }) => name === carrier)?.votes ?? [];
+function votesWithout({ view: { votes, servers, fence } }: Seen, activeServer: string): DrillHindrance | undefined {
+  const lost = servers.find(({ name }) => name === activeServer)?.votes ?? [];
   const left = votes.visible.filter((vote) => !lost.includes(vote));
   if (fence !== null || left.length >= votes.majority) return undefined;
-  return { kind: "votes", carrier, left, needed: votes.majority, total: votes.total };
+  return { kind: "votes", carrier: activeServer, left, needed: votes.majority, total: votes.total };
 }
 
 function onlineOn({ servers }: GroupView): string | undefined {
@@ -116,14 +118,14 @@ export function hindranceText(hindrance: DrillHindrance): string {
     case "alone":
       return `drill refused: no standby is eligible to take over ${hindrance.group} from ${hindrance.carrier}`;
     case "votes": {
-      const { carrier, left, needed, total } = hindrance;
-      return `drill refused: without ${carrier}, ${left.length} of ${total} votes remain; a failover needs ${needed}`;
+      const { carrier: activeServer, left, needed, total } = hindrance;
+      return `drill refused: without ${activeServer}, ${left.length} of ${total} votes remain; a failover needs ${needed}`;
     }
     case "by-hand":
       return `drill refused: ${hindrance.group} does not fail over automatically (failover: manual)`;
     case "power": {
-      const { carrier, by } = hindrance;
-      return `this drill would power off or reset ${carrier}, because ${
+      const { carrier: activeServer, by } = hindrance;
+      return `this drill would power off or reset ${activeServer}, because ${
         by === "fence" ? "the other servers would fence it once it is unreachable" : "its watchdog would expire"
       }; to allow that, add --consent-power`;
     }

@@ -92,22 +92,30 @@ export async function rehearse(
     progress.asked = true;
     const begun = await until(client.drill({ group, how, consentPower, dryRun: false, ...limit }), signal);
     progress.begun = begun;
-    const { carrier, to, isolationMs, shortened } = begun;
-    printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${carrier}.`);
+    const { carrier: activeServer, to, isolationMs, shortened } = begun;
+    printMessage(`The drill of ${group} has started: ${to} is expected to take over from ${activeServer}.`);
     const begunMs = performance.now();
     const what = `${group} to serve clients again (at most ${noLess(wish.promisedMs)})`;
-    await client.waiting.for(what, () => untilBack(client, wish, { epoch, carrier, probe, progress, signal }));
+    await client.waiting.for(what, () => untilBack(client, wish, { epoch, activeServer, probe, progress, signal }));
     await probe?.stop();
     // An isolated server can send its records only after the isolation.
     const silentMs = isolationMs === null ? 0 : begunMs + isolationMs + AFTER_MS - performance.now();
-    await client.waiting.for(`the isolation of ${carrier} to end`, () => pause(silentMs, signal));
+    await client.waiting.for(`the isolation of ${activeServer} to end`, () => pause(silentMs, signal));
     const { told, missing, records } = await client.waiting.for(
       "the servers to send their history",
       () => until(historyOf(client, group, epoch, signal), signal),
     );
     const seen = probe === undefined ? null : measuredOutage(probe.checks);
     const fencing = how === "power" ? fencingOf(records, begun) : undefined;
-    return { carrier, probe: seen, told, missing, movedBack: progress.movedBack, shortened, ...defined({ fencing }) };
+    return {
+      carrier: activeServer,
+      probe: seen,
+      told,
+      missing,
+      movedBack: progress.movedBack,
+      shortened,
+      ...defined({ fencing }),
+    };
   } catch (thrown) {
     throw signal.aborted ? new WorkError(leftAlone(wish, progress)) : thrown;
   } finally {
@@ -121,17 +129,18 @@ function leftAlone({ group, how, maxOutageMs }: DrillWish, { asked, begun, moved
   if (begun === null) {
     return `interrupted: the drill of ${group} may have begun; \`baton status\` shows where the group is`;
   }
-  const { carrier, to, isolationMs } = begun;
+  const { carrier: activeServer, to, isolationMs } = begun;
   const unlimited = maxOutageMs === null
     ? ""
     : `; the automatic move back after ${duration(maxOutageMs)} of outage (--max-outage) is cancelled`;
   const goesOn: Record<DrillHow, string> = {
-    move: movedBack ? `${group} is moving back to ${carrier}` : `${group} is still moving to ${to}${unlimited}`,
+    move: movedBack ? `${group} is moving back to ${activeServer}` : `${group} is still moving to ${to}${unlimited}`,
     agent: `the failover of ${group} to ${to} continues`,
-    isolation: `the failover of ${group} to ${to} continues, and the network isolation of ${carrier} expires after ` +
+    isolation:
+      `the failover of ${group} to ${to} continues, and the network isolation of ${activeServer} expires after ` +
       measured(isolationMs ?? 0),
-    power: `the fencing of ${carrier} continues. If fencing succeeds, ${group} fails over to ${to}, and ` +
-      `${carrier} stays powered off until you start it`,
+    power: `the fencing of ${activeServer} continues. If fencing succeeds, ${group} fails over to ${to}, and ` +
+      `${activeServer} stays powered off until you start it`,
   };
   return `this command was interrupted, but ${goesOn[how]}. The command no longer measures the outage. ` +
     `To see how long the outage lasted, run \`baton why ${group}\` later`;
@@ -154,9 +163,9 @@ async function stateOf(client: DrillClient, name: string): Promise<Seen | undefi
 async function untilBack(
   client: DrillClient,
   { group, how, maxOutageMs, promisedMs }: DrillWish,
-  { epoch, carrier, probe, progress, signal }: {
+  { epoch, activeServer, probe, progress, signal }: {
     epoch: number;
-    carrier: string;
+    activeServer: string;
     probe: Probe | undefined;
     progress: Progress;
     signal: AbortSignal;
@@ -178,8 +187,8 @@ async function untilBack(
     const downMs = nowMs - servedMs;
     if (how === "move" && !progress.movedBack && downMs > (maxOutageMs ?? Infinity)) {
       progress.movedBack = true;
-      printMessage(`${group} has been unavailable for ${measured(downMs)}. Moving it back to ${carrier}.`);
-      const moved = client.operate("move", { group, to: carrier });
+      printMessage(`${group} has been unavailable for ${measured(downMs)}. Moving it back to ${activeServer}.`);
+      const moved = client.operate("move", { group, to: activeServer });
       await until(moved.catch((thrown: Error) => printMessage(thrown.message)), signal);
     }
     await pause(LOOK_MS, signal);
@@ -208,15 +217,15 @@ async function historyOf(
 }
 
 /** Returns the result of fencing since the latest drill, as recorded by the standby that fences in a power drill. */
-function fencingOf(records: readonly HistoryRecord[], { carrier, to }: DrillBegun): Rehearsed["fencing"] {
+function fencingOf(records: readonly HistoryRecord[], { carrier: activeServer, to }: DrillBegun): Rehearsed["fencing"] {
   const reasons = records.filter(({ server }) => server === to).map(reasonIn);
   const start = reasons.findLastIndex((reason) => reason?.kind === "drill");
   let failed: Rehearsed["fencing"];
   for (const reason of start < 0 ? [] : reasons.slice(start)) {
-    if (reason?.kind === "fence-confirmed" && reason.peer === carrier) {
+    if (reason?.kind === "fence-confirmed" && reason.peer === activeServer) {
       return { confirmed: true, message: reason.message };
     }
-    if (reason?.kind === "fence-unconfirmed" && reason.peer === carrier) {
+    if (reason?.kind === "fence-unconfirmed" && reason.peer === activeServer) {
       failed = { confirmed: false, message: reason.failure.message };
     }
   }

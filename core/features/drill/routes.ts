@@ -114,8 +114,8 @@ const drillEnded = route({
     limitMs: time("the maximum allowed outage, in milliseconds; the drill fails if the outage is longer"),
   },
   answers: { 200: json("The result was recorded.", z.object({}).check(z.meta({ description: "An empty object." }))) },
-  handle({ agent, by, body: { group, how, carrier, probed, outageMs, promisedMs, limitMs } }) {
-    agent.drills.end({ group, by, how, carrier, probed, outageMs, promisedMs, limitMs });
+  handle({ agent, by, body: { group, how, carrier: activeServer, probed, outageMs, promisedMs, limitMs } }) {
+    agent.drills.end({ group, by, how, carrier: activeServer, probed, outageMs, promisedMs, limitMs });
     return reply(200, {});
   },
 });

@@ -52,7 +52,7 @@ export function verdictOf(wish: DrillWish, rehearsed: Rehearsed): DrillVerdict {
 /** Formats the report of a drill. `verbose` selects the full text of its timeline. */
 export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, verbose = false): string {
   const { group, how, promisedMs, maxOutageMs } = wish;
-  const { probe, told, missing, movedBack, shortened, carrier } = rehearsed;
+  const { probe, told, missing, movedBack, shortened, carrier: activeServer } = rehearsed;
   const { outageMs, limitMs, passed } = verdictOf(wish, rehearsed);
   const { story } = told ?? {};
   const tooLong = maxOutageMs !== null && (outageMs ?? Infinity) > maxOutageMs;
@@ -77,12 +77,14 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
       }: ${probe.failed} of ${probe.checks} attempts failed.`,
     ]),
     ...(movedBack
-      ? [`The drill ended early: after ${duration(maxOutageMs!)}, ${group} was moved back to ${carrier}.`]
+      ? [`The drill ended early: after ${duration(maxOutageMs!)}, ${group} was moved back to ${activeServer}.`]
       : []),
     ...(shortened ? ["The isolation was lifted early because of --max-outage."] : []),
     ...(tooLong && (how === "agent" || how === "power")
       ? [
-        `This drill ${how === "agent" ? "kills the agent on" : "powers off"} ${carrier}, which Baton can't undo. ` +
+        `This drill ${
+          how === "agent" ? "kills the agent on" : "powers off"
+        } ${activeServer}, which Baton can't undo. ` +
         "Baton therefore could not cut the outage short at the --max-outage limit.",
       ]
       : []),
@@ -96,9 +98,9 @@ export function drillText(wish: DrillWish, rehearsed: Rehearsed, style: Style, v
   ].join("\n");
 }
 
-function powerText({ carrier, fencing }: Rehearsed): string {
-  if (fencing?.confirmed) return `${carrier} is powered off. Start it again.`;
+function powerText({ carrier: activeServer, fencing }: Rehearsed): string {
+  if (fencing?.confirmed) return `${activeServer} is powered off. Start it again.`;
   const error = fencing === undefined ? "" : ` (${fencing.message})`;
-  return `Fencing has not confirmed that ${carrier} is off${error}. Check the state of ${carrier}, and start it ` +
+  return `Fencing has not confirmed that ${activeServer} is off${error}. Check the state of ${activeServer}, and start it ` +
     "again if it is off.";
 }

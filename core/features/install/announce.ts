@@ -53,7 +53,7 @@ export function reinstallationNotes(found: readonly RunningServices[]): string[]
 
 /** Returns a message for each group that is running on this server when its agent is removed. */
 export function removalNotes({ me, groups }: View, configured: readonly GroupConfig[] = []): string[] {
-  return groups.filter(({ carrier }) => carrier === me).map(({ name, servers, frozen }) => {
+  return groups.filter(({ carrier: activeServer }) => activeServer === me).map(({ name, servers, frozen }) => {
     if (frozen !== undefined) {
       const warning = mirrorWarning(configured.find((group) => group.name === name), me);
       return `${name} is frozen (maintenance mode), and keeps running here without Baton.${warning}`;

@@ -119,7 +119,9 @@ async function checkStart(path: string | undefined, { server, version, configDig
  */
 export async function restartFrozen({ client, restartAgent, waitMs, options }: RestartParts): Promise<string[]> {
   const { view } = await client.status();
-  const groups = view.groups.filter(({ carrier, frozen }) => carrier === view.me && frozen === undefined)
+  const groups = view.groups.filter(({ carrier: activeServer, frozen }) =>
+    activeServer === view.me && frozen === undefined
+  )
     .map(({ name }) => name);
   const all = (goalOf: (group: string) => Goal) => awaitGoals(client, groups.map(goalOf), waitMs, options);
   const asked: string[] = [];

@@ -100,7 +100,7 @@ Exit status: 0 success, 1 failure, 2 usage error or --yes is missing.`,
       const { context } = found;
       const said = victim !== undefined
         ? await giveUp(victim, found, options)
-        : task && [await carryOut(task, context, options)];
+        : task && [await execute(task, context, options)];
       if (options.boolean("follow")) {
         const end = await showProgress(context, options.boolean("json") ? () => {} : printToStderr);
         said?.push(`current state: ${end}`);
@@ -138,7 +138,7 @@ function announce(will: string, options: Options): void {
   printToStderr(folded(will));
 }
 
-async function carryOut(task: MirrorTask, context: Found["context"], options: Options): Promise<string> {
+async function execute(task: MirrorTask, context: Found["context"], options: Options): Promise<string> {
   const other = context.mirror!.servers.find(({ name }) => name !== context.server)!.name;
   const consent = {
     keepData: options.boolean("keep-data"),
@@ -158,8 +158,8 @@ async function carryOut(task: MirrorTask, context: Found["context"], options: Op
  */
 async function hasAllData(agent: Pick<AgentClient, "status">, group: string, server: string): Promise<boolean> {
   const { view: { groups } } = await agent.status();
-  const { carrier, servers } = groups.find(({ name }) => name === group)!;
-  return carrier === server || servers.some(({ name, ready }) => name === server && ready);
+  const { carrier: activeServer, servers } = groups.find(({ name }) => name === group)!;
+  return activeServer === server || servers.some(({ name, ready }) => name === server && ready);
 }
 
 /** Does this server's part of discarding the writes of `victim`. Returns what was done. */

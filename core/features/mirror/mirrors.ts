@@ -99,7 +99,7 @@ export class Mirrors implements Copies {
   }
 
   /** Executes an order of the engine. */
-  async carryOut(order: CopyOrder): Promise<void> {
+  async execute(order: CopyOrder): Promise<void> {
     const runner = this.#runners.get(order.group);
     const { signal } = this.parts;
     if (order.do === "outdate") await runner?.outdate(signal);

@@ -37,7 +37,7 @@ interface Look {
 /** Runs all checks, a few at a time. */
 export async function pluginFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const [found, records] = await Promise.all([
-    carryOutAll(parts, [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)]),
+    executeAll(parts, [...resources(parts), ...monitors(parts), ...votes(parts), ...fences(parts)]),
     witnessRecordFindings(parts),
   ]);
   // An unreachable witness is reported once, not for each group.
@@ -50,7 +50,7 @@ type ResourceParts = Pick<PreflightParts, "config" | "server" | "isOnline" | "co
 
 /** Runs the preflight of one resource of the configuration. */
 export function resourceFindings(parts: ResourceParts, { name }: ResourceConfig): Promise<ReportedFinding[]> {
-  return carryOutAll(parts, resources(parts).filter((look) => look.name === name));
+  return executeAll(parts, resources(parts).filter((look) => look.name === name));
 }
 
 /** Reads the witness's record of every group, and changes nothing. */
@@ -58,7 +58,7 @@ export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFi
   const { witness, groups } = parts.config;
   if (witness === undefined) return Promise.resolve([]);
   const { name, options } = witness;
-  return carryOutAll(
+  return executeAll(
     parts,
     groups.map(({ name: group }) => ({
       name,
@@ -69,17 +69,17 @@ export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFi
   );
 }
 
-async function carryOutAll(parts: ResourceParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
+async function executeAll(parts: ResourceParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
   const found: ReportedFinding[][] = looks.map(() => []);
   let next = 0;
   const worker = async () => {
-    for (let at = next++; at < looks.length; at = next++) found[at] = await carryOut(parts, looks[at]!);
+    for (let at = next++; at < looks.length; at = next++) found[at] = await execute(parts, looks[at]!);
   };
   await Promise.all(Array.from({ length: Math.min(AT_ONCE, looks.length) }, worker));
   return found.flat();
 }
 
-async function carryOut(parts: ResourceParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
+async function execute(parts: ResourceParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
   try {
     const findings: unknown = await parts.bounded(withinMs, work);
     if (!Array.isArray(findings) || !findings.every(isFinding)) {

@@ -220,7 +220,7 @@ export class PreflightRunner {
       return Promise.resolve(this.#own);
     }
     this.#startedMs = performance.now();
-    const running = this.#carryOut(thorough).then((report) => {
+    const running = this.#execute(thorough).then((report) => {
       this.#own = report;
       this.#endedMs = performance.now();
       this.#obstacles = obstaclesOf(report.findings, this.parts.config.groups, this.parts.server);
@@ -231,7 +231,7 @@ export class PreflightRunner {
     return running;
   }
 
-  async #carryOut(thorough: boolean): Promise<PreflightReport> {
+  async #execute(thorough: boolean): Promise<PreflightReport> {
     const { config, server, version, os, contexts } = this.parts;
     const { signal } = this.#stop;
     // Loaded lazily, so that startup does not wait for it, and an agent with `preflight.interval: 0` does without it.

@@ -39,14 +39,22 @@ export async function dryMove(options: Options): Promise<number> {
   };
   const outcome = answer(question);
   const moved = outcome.groups.find((each) => each.group === group);
-  const carrier = view.groups.find(({ name }) => name === group)?.carrier ?? null;
+  const activeServer = view.groups.find(({ name }) => name === group)?.carrier ?? null;
   const outage = moved ? outageText(moved) : "unknown";
   // Lines without a server only repeat the first line of the output.
   const course = { ...outcome, trace: outcome.trace.filter(({ server }) => server !== "") };
-  const data = { group, from: carrier, to, outage, outageMs: moved?.outageMs ?? null, took, trace: traceData(course) };
+  const data = {
+    group,
+    from: activeServer,
+    to,
+    outage,
+    outageMs: moved?.outageMs ?? null,
+    took,
+    trace: traceData(course),
+  };
   printResult(options, data, () =>
     folded([
-      `${group} can move ${carrier === null ? "" : `from ${carrier} `}to ${to} now. Nothing was done.`,
+      `${group} can move ${activeServer === null ? "" : `from ${activeServer} `}to ${to} now. Nothing was done.`,
       "",
       "Expected sequence of events:",
       ...traceText(course, false),

@@ -12,7 +12,7 @@ import { clause } from "../../sentences/why.ts";
 import { textOf } from "../../simulation/trace.ts";
 import type { Outcome } from "./model/outcome.ts";
 import { gather, type Report } from "./model/report.ts";
-import { adviceText, afterText, briefly, carriedByTwo, outageText, traceLines, twoText } from "./model/tell.ts";
+import { adviceText, afterText, briefly, outageText, splitBrainGroups, traceLines, twoText } from "./model/tell.ts";
 import { folded, type Style } from "../../base/style.ts";
 
 /** The indentation of wrapped trace lines: past the time and the beginning of the server's name. */
@@ -57,7 +57,7 @@ export function renderReport(report: Report, file: SimulatedFile, style: Style, 
     );
   }
   lines.push(...broken(report, style));
-  const twice = carriedByTwo(outcome);
+  const twice = splitBrainGroups(outcome);
   push(...advice.map((each) => `advice: ${placed(each, file)}: ${adviceText(each, twice)}`));
   return lines.join("\n");
 }

@@ -72,7 +72,7 @@ export const OPERATION_ROUTES: readonly Route[] = Object.entries(OPERATIONS).map
         const { refused, took } = await agent.operations.rehearse(asked);
         return refusable(refused, { accepted: false, ...defined({ took }) });
       }
-      const operated = await agent.operations.carryOut(asked, on).catch((thrown: Error) => {
+      const operated = await agent.operations.execute(asked, on).catch((thrown: Error) => {
         throw new Refused(409, thrown.message);
       });
       return refusable(operated.refused, { accepted: true, on: operated.on });

@@ -94,10 +94,10 @@ export const GROUP_WORDS: Words<Kinds> = {
       `baton unblock ${name} --yes`,
     ],
   }),
-  "no-reserve": ({ carrier, servers }, { name }) => ({
+  "no-reserve": ({ carrier: activeServer, servers }, { name }) => ({
     what: `${name} has no eligible standby`,
-    why: `If ${carrier} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
-    todo: servers.map((one) => makeReady(one, name, carrier)),
+    why: `If ${activeServer} fails, no other server can take over ${name}. ${servers.map(unreadyText).join("; ")}.`,
+    todo: servers.map((one) => makeReady(one, name, activeServer)),
   }),
   "resource-down": ({ server, failure, optional }, { name, group = "its group" }) => ({
     what: `${group} is online, but its resource "${name}" is not running`,

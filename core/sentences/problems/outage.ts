@@ -5,7 +5,7 @@
 import { measured } from "../../base/durations.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Discard, MissingVotes, Outage, Unfenced } from "../../problems/problem.ts";
-import { asker, carriersText, clause, told } from "../why.ts";
+import { activeServersText, asker, clause, told } from "../why.ts";
 import { list, quoted } from "../words.ts";
 import { bringBack, confirmOff, isDiskless, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Told } from "./told.ts";
@@ -32,7 +32,7 @@ export function outageWords(cause: Outage, group: string): Told {
     case "dual-active":
       return {
         what: `${group} is down after a split brain`,
-        why: `${carriersText(cause.carriers)} ran it at the same time. Both have stopped it, ` +
+        why: `${activeServersText(cause.carriers)} ran it at the same time. Both have stopped it, ` +
           "and are waiting for an operator.",
         todo: [
           "compare the data of the service on both servers: each may have changes that the other lacks",

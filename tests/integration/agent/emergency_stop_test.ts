@@ -80,13 +80,13 @@ async function withTime(timing: Timing, work: (bench: Bench) => Promise<void>, e
         orders = new GroupOrders(group(...resources), contexts, () => timing, (event) => answers.push(event), own);
         for (const { name } of resources) {
           const order = { do: "activate", group: "g", resource: name, epoch: 1, cause: "start", attempt: 1 } as const;
-          await orders.carryOut(order, orders.ticket());
+          await orders.execute(order, orders.ticket());
           assert.equal((answers.at(-1) as { failure?: unknown }).failure, undefined);
         }
       },
       emergencyStop: async () => {
         const watch = new Stopwatch();
-        await orders!.carryOut({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders!.ticket());
+        await orders!.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders!.ticket());
         const { failure } = answers.at(-1) as { failure?: { message: string } };
         const ms = watch.ownMs;
         return failure === undefined ? { ms } : { failure: failure.message, ms };
@@ -210,7 +210,7 @@ Deno.test("self-fencing: a service whose stop hangs is killed and stopped again"
   const orders = new GroupOrders(config, contexts, () => TIMING, (event) => answers.push(event));
   try {
     const budgetMs = Math.floor(TIMING.stopMs * EMERGENCY_STOP_SHARE);
-    await orders.carryOut({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
+    await orders.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
     assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
     assert.deepEqual(said, ["stop", "kill", "stop"]);
     assert.equal(await Deno.readTextFile(join(dir, "services", "db")), "stopped");

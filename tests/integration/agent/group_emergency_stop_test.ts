@@ -9,8 +9,8 @@ timerTest("a command that was superseded while it waited for the disk is not exe
   await withOrders(recording(said, ["app"]), async ({ orders, answers }) => {
     const early = orders.ticket();
     const late = orders.ticket();
-    await orders.carryOut(emergencyStop(500), late);
-    await orders.carryOut(up("app"), early);
+    await orders.execute(emergencyStop(500), late);
+    await orders.execute(up("app"), early);
     assert.deepEqual(said, ["down app emergency-stop"]);
     assert.deepEqual(answers.map(({ type }) => type), ["self-fenced", "emergency-stopped"]);
   });

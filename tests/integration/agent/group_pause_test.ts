@@ -43,7 +43,7 @@ function whilePaused(work, marked = []) {
       mark: markOf(dir, "server1", "g"),
       hasRecoveryScripts: () => true,
     });
-    const order = (one) => orders.carryOut(one, orders.ticket());
+    const order = (one) => orders.execute(one, orders.ticket());
     const state = () => [Deno.readTextFileSync(file), [...Deno.readDirSync(addresses)].length];
     try {
       for (const { name } of resources) await order(up(name));

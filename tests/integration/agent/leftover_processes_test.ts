@@ -71,10 +71,10 @@ async function halfStarted(
     );
     const pids = new Map<string, number>();
     try {
-      await orders.carryOut(up("app"), orders.ticket());
+      await orders.execute(up("app"), orders.ticket());
       pids.set("stray", Number(await Deno.readTextFile(join(dir, "pid"))));
       assert.match(JSON.stringify(answers[0]), /exited with status 7/);
-      await orders.carryOut(down("app"), orders.ticket());
+      await orders.execute(down("app"), orders.ticket());
       assert.deepEqual(answers[1], { type: "deactivated", group: "g", resource: "app", epoch: 1 });
       await work(orders, told, pids);
     } finally {

@@ -133,7 +133,7 @@ let whole: Run | undefined;
 const runWhole = () => whole ??= run(SERVERS, 3_000);
 
 /** Returns each group's active server, as the engines report it. */
-function carriers({ engines }: Run): (string | null)[] {
+function activeServers({ engines }: Run): (string | null)[] {
   return SPEC.groups.map(({ name }) => {
     const online = [...engines].filter(([, engine]) =>
       engine.view().groups.some((group) => group.name === name && group.status === "online")
@@ -145,7 +145,7 @@ function carriers({ engines }: Run): (string | null)[] {
 
 Deno.test("32 servers: each group on its first server, and every heartbeat passes the schema and fits two frames", () => {
   const all = runWhole();
-  assert.deepEqual(carriers(all), SERVERS.slice(0, GROUPS));
+  assert.deepEqual(activeServers(all), SERVERS.slice(0, GROUPS));
   assert.ok(all.packetBytes <= TWO_FRAMES, `${all.packetBytes} bytes`);
   assert.ok(all.jsonBytes > TWO_FRAMES, `${all.jsonBytes} bytes would have fit as they were`);
   assert.equal(Object.keys(all.latest.get(SERVERS[0]!)!.acks).length, MAX_SERVERS - 1);
@@ -184,9 +184,9 @@ Deno.test("32 servers: each group on its first server, and every heartbeat passe
 
 Deno.test("32 servers: with the tie-breaker half of them are a majority, one fewer is none", () => {
   const half = run(SERVERS.slice(0, 16), 13_000);
-  assert.deepEqual(carriers(half), SERVERS.slice(0, GROUPS));
+  assert.deepEqual(activeServers(half), SERVERS.slice(0, GROUPS));
   const fewer = run(SERVERS.slice(0, 15), 13_000);
-  assert.deepEqual(carriers(fewer), Array(GROUPS).fill(null));
+  assert.deepEqual(activeServers(fewer), Array(GROUPS).fill(null));
   for (const { packetBytes } of [half, fewer]) assert.ok(packetBytes <= TWO_FRAMES, `${packetBytes} bytes`);
 });
 

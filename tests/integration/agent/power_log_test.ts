@@ -83,15 +83,15 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
       },
     };
     const end = new MachineEnd({ os }, log, () => []);
-    await end.carryOut({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
-    await end.carryOut({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
+    await end.execute({ do: "power", action: "shutdown", reason: asked("emergency-stop"), counts: false });
+    await end.execute({ do: "power", action: "reboot", reason: asked("monitor"), counts: true });
     assert.deepEqual(done, [
       `shutdown ${clause(asked("emergency-stop"))} with 0 noted`,
       `reboot ${clause(asked("monitor"))} with 1 noted`,
     ]);
     const sick = { recordAction: () => new Promise<void>(() => {}) } as unknown as PowerLog;
     const watch = new Stopwatch();
-    await new MachineEnd({ os }, sick, () => [350]).carryOut({
+    await new MachineEnd({ os }, sick, () => [350]).execute({
       do: "power",
       action: "reboot",
       reason: asked("sick"),
@@ -101,7 +101,7 @@ Deno.test("power action: a counted one is persisted first, an uncounted one is n
     assert.equal(done.at(-1), `reboot ${clause(asked("sick"))} with 1 noted`);
     const order = { do: "power", action: "shutdown", reason: asked("said"), counts: true } as const;
     await assert.rejects(
-      new MachineEnd({ os, noPower: true }, log, () => []).carryOut(order),
+      new MachineEnd({ os, noPower: true }, log, () => []).execute(order),
       /shutdown skipped .*said/,
     );
     assert.equal(done.length, 3, "with --no-power no request ends the machine");

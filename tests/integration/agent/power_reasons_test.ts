@@ -49,7 +49,7 @@ Deno.test("power reasons: a disk that hangs or fails does not prevent the action
     const os = { power: (action: string) => Promise.resolve(void done.push(action)) };
     for (const save of [() => new Promise<void>(() => {}), () => Promise.reject(new Error("full"))]) {
       const end = new MachineEnd({ os }, await PowerLog.open(dir), () => [], { save });
-      await end.carryOut({ do: "power", action: "reboot", reason: WHY });
+      await end.execute({ do: "power", action: "reboot", reason: WHY });
     }
     assert.deepEqual(done, ["reboot", "reboot"]);
   }));

@@ -52,7 +52,7 @@ const driver: Driver = new Driver(engine, {
     if (command.do === "exit") return () => Deno.exit(0);
     if (!isOrder(command)) return () => {};
     const ticket = orders.ticket();
-    return () => void orders.carryOut(command as Parameters<GroupOrders["carryOut"]>[0], ticket);
+    return () => void orders.execute(command as Parameters<GroupOrders["execute"]>[0], ticket);
   },
   record: () => {},
   stepped: () => watchdog.step(),

@@ -45,8 +45,8 @@ function agent() {
 
 Deno.test("drill: a group that stays down for too long is moved back, once", async () => {
   const { client, asked } = agent();
-  const { movedBack, carrier, told, probe } = await rehearse(client, WISH, undefined, NEVER);
-  assert.deepEqual([movedBack, carrier, probe], [true, "server1", null]);
+  const { movedBack, carrier: activeServer, told, probe } = await rehearse(client, WISH, undefined, NEVER);
+  assert.deepEqual([movedBack, activeServer, probe], [true, "server1", null]);
   assert.deepEqual(asked, ["move web server1"]);
   assert.equal(told!.story!.drill!.by, "ann");
 });

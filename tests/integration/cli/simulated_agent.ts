@@ -102,7 +102,7 @@ export class SimulatedAgent {
       history: { read, why: (wanted) => findStory(read, wanted, tellStory) },
       operations: {
         ...operations,
-        carryOut: (request) => operations.carryOut(request, server).finally(() => this.run(OPERATION_MS)),
+        execute: (request) => operations.execute(request, server).finally(() => this.run(OPERATION_MS)),
       },
     });
   }

@@ -227,7 +227,7 @@ export class MirrorCluster implements AsyncDisposable {
   }
 
   /** Heals all links, and switches on what is off. Returns when one server serves and the other one could. */
-  async recover(): Promise<{ carrier: Kernel; standby: Kernel }> {
+  async recover(): Promise<{ activeServer: Kernel; standby: Kernel }> {
     await this.network.heal();
     const { servers, observer } = this;
     const isReady = async (guest: Guest) => {
@@ -240,10 +240,10 @@ export class MirrorCluster implements AsyncDisposable {
         (await Promise.all(servers.map(isReady))).every(Boolean) &&
         servers.some((guest) => observer.of(guest)?.mounted);
     });
-    const carrier = servers.find((guest) => observer.of(guest)?.mounted)!;
-    await this.serves(carrier);
-    await this.until("the observer sees the active server", () => observer.of(carrier)?.active === true);
-    return { carrier, standby: servers.find((guest) => guest !== carrier)! };
+    const activeServer = servers.find((guest) => observer.of(guest)?.mounted)!;
+    await this.serves(activeServer);
+    await this.until("the observer sees the active server", () => observer.of(activeServer)?.active === true);
+    return { activeServer, standby: servers.find((guest) => guest !== activeServer)! };
   }
 
   async #switchOn(guest: Guest): Promise<void> {

@@ -14,7 +14,7 @@ import { DETECTION_MS, type MirrorCluster } from "./cluster.ts";
 /** The cluster, and the roles of its servers before the fault. */
 export interface Scene {
   cluster: MirrorCluster;
-  carrier: Kernel;
+  activeServer: Kernel;
   standby: Kernel;
 }
 
@@ -36,20 +36,20 @@ export async function cutOff({ network }: MirrorCluster, { number }: Guest): Pro
 }
 
 /** Cuts the mirror link, and waits until the standby's replica is marked as outdated. */
-export async function cutMirror({ cluster, carrier, standby }: Scene): Promise<void> {
-  await cluster.network.cut("mirror", carrier.number);
-  await cluster.serves(carrier);
+export async function cutMirror({ cluster, activeServer, standby }: Scene): Promise<void> {
+  await cluster.network.cut("mirror", activeServer.number);
+  await cluster.serves(activeServer);
   await cluster.drbd(standby, /ds:Outdated/);
 }
 
 /** Leaves the standby in the middle of a resync. */
 async function beginCopying(scene: Scene): Promise<void> {
-  const { cluster, carrier, standby } = scene;
+  const { cluster, activeServer, standby } = scene;
   await cluster.baton(standby, "mirror pause --yes");
   await cutMirror(scene);
   await cluster.network.heal();
   await cluster.drbd(standby, /PausedSyncT.*ds:Inconsistent/);
-  await cluster.serves(carrier);
+  await cluster.serves(activeServer);
 }
 
 /**
@@ -62,8 +62,8 @@ async function returnAlone(cluster: MirrorCluster, guest: Guest): Promise<void> 
 }
 
 /** Lets the standby take over and acknowledge rows of its own. Then both are off. */
-async function loseOneAfterTheOther({ cluster, carrier, standby }: Scene): Promise<void> {
-  await carrier.pullPower();
+async function loseOneAfterTheOther({ cluster, activeServer, standby }: Scene): Promise<void> {
+  await activeServer.pullPower();
   await cluster.serves(standby);
   await standby.pullPower();
 }
@@ -86,115 +86,118 @@ async function loseDisk(cluster: MirrorCluster, failing: Guest, sound: Guest, mi
 }
 
 /** Replaces the active server's executable while the group is frozen. The database must not notice. */
-async function upgrade({ cluster, carrier }: Scene, meanwhile = () => Promise.resolve()): Promise<void> {
-  const database = () => carrier.run("systemctl show --value -p InvocationID db");
+async function upgrade({ cluster, activeServer }: Scene, meanwhile = () => Promise.resolve()): Promise<void> {
+  const database = () => activeServer.run("systemctl show --value -p InvocationID db");
   const before = await database();
-  await cluster.baton(carrier, "freeze orders");
-  await carrier.run("systemctl stop baton");
-  await cluster.replaceExecutable(carrier);
-  await cluster.serves(carrier);
+  await cluster.baton(activeServer, "freeze orders");
+  await activeServer.run("systemctl stop baton");
+  await cluster.replaceExecutable(activeServer);
+  await cluster.serves(activeServer);
   await meanwhile();
-  await carrier.run("systemctl start --no-block baton");
-  await cluster.serves(carrier);
+  await activeServer.run("systemctl start --no-block baton");
+  await cluster.serves(activeServer);
   await cluster.recover();
-  await cluster.baton(carrier, "thaw orders");
+  await cluster.baton(activeServer, "thaw orders");
   assert.equal(await database(), before, "the database was started again");
 }
 
 /** Faults that leave a server with all data. The length of the outage depends only on Baton. */
 export const SINGLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
-  async "carrier-loses-power"({ cluster, carrier, standby }) {
-    await carrier.pullPower();
+  async "carrier-loses-power"({ cluster, activeServer, standby }) {
+    await activeServer.pullPower();
     await cluster.serves(standby);
     return `mirror-disk took ${await cluster.mirrorStartMs(standby)} ms of the failover`;
   },
-  async "carrier-panics"({ cluster, carrier, standby }) {
-    await carrier.panic();
+  async "carrier-panics"({ cluster, activeServer, standby }) {
+    await activeServer.panic();
     await cluster.serves(standby);
   },
-  async "standby-loses-power"({ cluster, carrier, standby }) {
+  async "standby-loses-power"({ cluster, activeServer, standby }) {
     await standby.pullPower();
-    await cluster.serves(carrier);
+    await cluster.serves(activeServer);
   },
-  async "agent-is-killed"({ cluster, carrier }) {
-    await carrier.run("systemctl kill --signal=KILL --kill-whom=main baton");
-    await cluster.drbd(carrier, /ro:Secondary|Unconfigured/);
+  async "agent-is-killed"({ cluster, activeServer }) {
+    await activeServer.run("systemctl kill --signal=KILL --kill-whom=main baton");
+    await cluster.drbd(activeServer, /ro:Secondary|Unconfigured/);
   },
   "mirror-is-cut": cutMirror,
-  async "interconnect-is-cut"({ cluster, carrier, standby }) {
-    await cutInterconnect(cluster, carrier);
+  async "interconnect-is-cut"({ cluster, activeServer, standby }) {
+    await cutInterconnect(cluster, activeServer);
     await cluster.serves(standby);
   },
-  async "carrier-is-cut-off"({ cluster, carrier, standby }) {
-    await cutOff(cluster, carrier);
+  async "carrier-is-cut-off"({ cluster, activeServer, standby }) {
+    await cutOff(cluster, activeServer);
     await cluster.serves(standby);
   },
-  async "standby-is-cut-off"({ cluster, carrier, standby }) {
+  async "standby-is-cut-off"({ cluster, activeServer, standby }) {
     await cutOff(cluster, standby);
-    await cluster.serves(carrier);
+    await cluster.serves(activeServer);
   },
-  async "carrier-stands-still"({ cluster, carrier, standby }) {
+  async "carrier-stands-still"({ cluster, activeServer, standby }) {
     const { observer } = cluster;
     const logged = (await cluster.log(standby)).length;
-    observer.excused.add(carrier);
-    carrier.freeze();
+    observer.excused.add(activeServer);
+    activeServer.freeze();
     await cluster.serves(standby);
-    carrier.thaw();
+    activeServer.thaw();
     const wokeMs = performance.now();
-    await cluster.until("it gives the data up", () => !carrier.isOn || observer.of(carrier)?.mounted === false);
-    observer.excused.delete(carrier);
+    await cluster.until(
+      "it gives the data up",
+      () => !activeServer.isOn || observer.of(activeServer)?.mounted === false,
+    );
+    observer.excused.delete(activeServer);
     const figure = `mounted for ${Math.round(performance.now() - wokeMs)} ms after it woke up`;
     if (cluster.vote === "witness") return figure;
     // With a weak vote, two active servers that reach each other both stop, and wait for an operator. The heartbeats of
     // the one that has woken up may still be on their way.
     await cluster.until("the other server knows that it has stopped", async () => {
-      const seen = (await cluster.group(standby))?.servers.find(({ name }) => name === carrier.name);
-      return !carrier.isOn || seen?.status === "offline";
+      const seen = (await cluster.group(standby))?.servers.find(({ name }) => name === activeServer.name);
+      return !activeServer.isOn || seen?.status === "offline";
     });
     await sleep(DETECTION_MS / 5);
     if (!/Split brain: orders is active on two servers/.test((await cluster.log(standby)).slice(logged))) return figure;
     await cluster.baton(standby, "start orders");
     return `${figure}; an operator had to start the group`;
   },
-  async "standby-stands-still"({ cluster, carrier, standby }) {
+  async "standby-stands-still"({ cluster, activeServer, standby }) {
     standby.freeze();
-    await cluster.serves(carrier);
+    await cluster.serves(activeServer);
     standby.thaw();
   },
-  "carrier-disk-fails": ({ cluster, carrier, standby }) => loseDisk(cluster, carrier, standby, 0),
-  "carrier-log-disk-fails": ({ cluster, carrier, standby }) => loseDisk(cluster, carrier, standby, 1),
-  "standby-disk-fails": ({ cluster, carrier, standby }) => loseDisk(cluster, standby, carrier, 0),
-  "standby-log-disk-fails": ({ cluster, carrier, standby }) => loseDisk(cluster, standby, carrier, 1),
+  "carrier-disk-fails": ({ cluster, activeServer, standby }) => loseDisk(cluster, activeServer, standby, 0),
+  "carrier-log-disk-fails": ({ cluster, activeServer, standby }) => loseDisk(cluster, activeServer, standby, 1),
+  "standby-disk-fails": ({ cluster, activeServer, standby }) => loseDisk(cluster, standby, activeServer, 0),
+  "standby-log-disk-fails": ({ cluster, activeServer, standby }) => loseDisk(cluster, standby, activeServer, 1),
   async "target-crashes-while-copying"(scene) {
     await beginCopying(scene);
     await scene.standby.pullPower();
-    await scene.cluster.serves(scene.carrier);
+    await scene.cluster.serves(scene.activeServer);
   },
   upgrade: (scene) => upgrade(scene),
-  async move({ cluster, carrier, standby }) {
-    await cluster.baton(carrier, `move orders ${standby.name}`);
+  async move({ cluster, activeServer, standby }) {
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
     await cluster.serves(standby);
   },
 };
 
 /** Faults after which no server may serve. The outage lasts until the trial brings the right server or agent back. */
 export const DOUBLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
-  async "both-off-carrier-first"({ cluster, carrier, standby }) {
-    await Promise.all([carrier.pullPower(), standby.pullPower()]);
-    await returnAlone(cluster, carrier);
+  async "both-off-carrier-first"({ cluster, activeServer, standby }) {
+    await Promise.all([activeServer.pullPower(), standby.pullPower()]);
+    await returnAlone(cluster, activeServer);
   },
-  async "both-off-standby-first"({ cluster, carrier, standby }) {
-    await Promise.all([carrier.pullPower(), standby.pullPower()]);
+  async "both-off-standby-first"({ cluster, activeServer, standby }) {
+    await Promise.all([activeServer.pullPower(), standby.pullPower()]);
     await returnAlone(cluster, standby);
   },
   async "old-copy-returns-first"(scene) {
-    const { cluster, carrier } = scene;
+    const { cluster, activeServer } = scene;
     await loseOneAfterTheOther(scene);
-    await carrier.start();
-    await cluster.waits(carrier, cluster.vote === "witness" ? /^copy-behind$/ : /^copy-unsure$/);
+    await activeServer.start();
+    await cluster.waits(activeServer, cluster.vote === "witness" ? /^copy-behind$/ : /^copy-unsure$/);
     if (cluster.vote !== "witness") return;
     assert.match(
-      JSON.stringify(await cluster.group(carrier)),
+      JSON.stringify(await cluster.group(activeServer)),
       /continued writing alone since [\d :-]+ UTC \(epoch \d+\)/,
     );
   },
@@ -203,15 +206,15 @@ export const DOUBLE_FAULTS: Readonly<Record<string, MirrorFault>> = {
     await returnAlone(scene.cluster, scene.standby);
   },
   async "source-crashes-while-copying"(scene) {
-    const { cluster, carrier, standby } = scene;
+    const { cluster, activeServer, standby } = scene;
     await beginCopying(scene);
-    await carrier.pullPower();
+    await activeServer.pullPower();
     await cluster.waits(standby, /^copy$/);
     await cluster.baton(standby, "mirror resume --yes");
   },
   "mirror-is-cut-in-an-upgrade": (scene) =>
     upgrade(scene, async () => {
-      await scene.cluster.network.cut("mirror", scene.carrier.number);
-      await scene.cluster.drbd(scene.carrier, / C s/);
+      await scene.cluster.network.cut("mirror", scene.activeServer.number);
+      await scene.cluster.drbd(scene.activeServer, / C s/);
     }),
 };

@@ -14,18 +14,18 @@ async function cutAll({ cluster }: Scene, cut: Cut): Promise<void> {
   for (const guest of cluster.servers) await cut(cluster, guest);
 }
 
-function paused({ cluster, carrier }: Scene): Promise<void> {
-  return cluster.until(`${carrier.name} pauses`, () => cluster.observer.of(carrier)?.paused === true);
+function paused({ cluster, activeServer }: Scene): Promise<void> {
+  return cluster.until(`${activeServer.name} pauses`, () => cluster.observer.of(activeServer)?.paused === true);
 }
 
 /** No server has quorum for a while. The client's connection must survive that. */
 function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
   return async (scene) => {
-    const { cluster, cluster: { client, observer }, carrier } = scene;
+    const { cluster, cluster: { client, observer }, activeServer } = scene;
     const { connections } = client;
     await cutAll(scene, cut);
     await sleep(lengthMs);
-    const wasPaused = observer.of(carrier)?.paused;
+    const wasPaused = observer.of(activeServer)?.paused;
     await cluster.network.heal();
     const [healedMs, rows] = [performance.now(), client.confirmed.length];
     await cluster.until("a row is confirmed", () => client.confirmed.length > rows);
@@ -39,14 +39,14 @@ function quorumLoss(lengthMs: number, cut: Cut = cutOff): MirrorFault {
 /** The dead man's switch must kill the paused database without resuming it, and release the mirror. */
 function agentDies(cut: Cut): MirrorFault {
   return async (scene) => {
-    const { cluster, carrier } = scene;
+    const { cluster, activeServer } = scene;
     await cutAll(scene, cut);
     await paused(scene);
     // An answer may still be on its way to the client.
     await sleep(1_000);
     const rows = cluster.client.confirmed.length;
-    await carrier.run("systemctl kill --signal=KILL --kill-whom=main baton");
-    await cluster.drbd(carrier, /ro:Secondary|Unconfigured/);
+    await activeServer.run("systemctl kill --signal=KILL --kill-whom=main baton");
+    await cluster.drbd(activeServer, /ro:Secondary|Unconfigured/);
     assert.equal(cluster.client.confirmed.length, rows, "a row was confirmed without a lease");
   };
 }
@@ -63,21 +63,21 @@ export const PAUSE_FAULTS: Readonly<Record<string, MirrorFault>> = {
   async "pause-runs-out"(scene) {
     await cutAll(scene, cutOff);
     await paused(scene);
-    await scene.cluster.drbd(scene.carrier, /ro:Secondary|Unconfigured/);
+    await scene.cluster.drbd(scene.activeServer, /ro:Secondary|Unconfigured/);
   },
   async "takeover-from-paused-primary"(scene) {
-    const { cluster, cluster: { client, observer }, carrier, standby } = scene;
-    await cutInterconnect(cluster, carrier);
+    const { cluster, cluster: { client, observer }, activeServer, standby } = scene;
+    await cutInterconnect(cluster, activeServer);
     await paused(scene);
     await cluster.serves(standby);
-    assert.ok(observer.all(carrier, /ro:Primary/), "the takeover has waited for the end of the pause");
+    assert.ok(observer.all(activeServer, /ro:Primary/), "the takeover has waited for the end of the pause");
     // A writer outside the group is not paused. Meanwhile both agents try to reconnect their replicas.
-    await carrier.run("setsid -f sh -c 'date >/data/late && sync /data/late && : >/run/late' >/dev/null 2>&1");
+    await activeServer.run("setsid -f sh -c 'date >/data/late && sync /data/late && : >/run/late' >/dev/null 2>&1");
     const fromMs = performance.now();
     await sleep(2 * DETECTION_MS);
     const stallMs = Math.round(client.outageSince(fromMs));
     await cluster.recover();
-    await carrier.run("test ! -e /run/late");
+    await activeServer.run("test ! -e /run/late");
     return `the new primary stalled for at most ${stallMs} ms beside the paused one`;
   },
 };

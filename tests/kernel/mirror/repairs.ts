@@ -12,48 +12,48 @@ import { cutMirror, type MirrorFault } from "./faults.ts";
 /** The faults, by their names. */
 export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
   async "two-histories"(scene) {
-    const { cluster, carrier, standby } = scene;
+    const { cluster, activeServer, standby } = scene;
     await cutMirror(scene);
     // An administrator who overrules both Baton and DRBD.
     await standby.run(`systemctl stop baton && drbdadm primary --force md && drbdadm resume-io md &&
       mount /dev/drbd0 /mnt && touch /mnt/by-hand && umount /mnt && drbdadm secondary md && systemctl start baton`);
     await cluster.network.heal();
-    await cluster.drbd(carrier, /StandAlone/);
+    await cluster.drbd(activeServer, /StandAlone/);
     await cluster.waits(standby, /^copy/);
-    const said = await cluster.baton(carrier, "mirror status");
+    const said = await cluster.baton(activeServer, "mirror status");
     assert.match(said, /each replica with writes/);
-    await assert.rejects(cluster.baton(standby, `mirror recover --discard ${carrier.name} --yes`));
-    for (const guest of [standby, carrier]) {
+    await assert.rejects(cluster.baton(standby, `mirror recover --discard ${activeServer.name} --yes`));
+    for (const guest of [standby, activeServer]) {
       await cluster.baton(guest, `mirror recover --discard ${standby.name} --yes`);
     }
     await cluster.recover();
-    await cluster.baton(carrier, `move orders ${standby.name}`);
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
     await standby.run("test -d /data/db -a ! -e /data/by-hand");
     return said;
   },
-  async "file-system-is-full"({ cluster, carrier }) {
-    const { err } = await carrier.try("dd if=/dev/zero of=/data/full bs=1M conv=fsync; rm /data/full");
+  async "file-system-is-full"({ cluster, activeServer }) {
+    const { err } = await activeServer.try("dd if=/dev/zero of=/data/full bs=1M conv=fsync; rm /data/full");
     assert.match(err, /No space left/);
-    assert.match(await cluster.baton(carrier, "mirror status"), /: normal/);
-    await cluster.serves(carrier);
+    assert.match(await cluster.baton(activeServer, "mirror status"), /: normal/);
+    await cluster.serves(activeServer);
   },
-  async "disk-is-replaced"({ cluster, carrier, standby }) {
+  async "disk-is-replaced"({ cluster, activeServer, standby }) {
     await failDisk(standby, "write");
-    await carrier.run("date >/data/x && sync /data/x");
+    await activeServer.run("date >/data/x && sync /data/x");
     await cluster.drbd(standby, /Unconfigured/);
     await standby.pullPower();
     await Deno.remove(standby.diskFile(0));
     await standby.start();
-    await standby.partition(0, Number(await carrier.run(`blockdev --getsize64 ${PARTITION}`)) / 2 ** 20);
+    await standby.partition(0, Number(await activeServer.run(`blockdev --getsize64 ${PARTITION}`)) / 2 ** 20);
     // The log is still there, and belongs to data that is gone.
     await assert.rejects(cluster.baton(standby, "mirror create --yes"), /--overwrite\s+DESTROYS/);
     await cluster.baton(standby, "mirror create --yes --overwrite");
     await cluster.recover();
-    await cluster.baton(carrier, `move orders ${standby.name}`);
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
   },
-  async "create-on-a-used-copy"({ cluster, carrier, standby }) {
+  async "create-on-a-used-copy"({ cluster, activeServer, standby }) {
     const create = (guest: Guest, flags = "") => cluster.baton(guest, `mirror create --yes ${flags}`);
-    await assert.rejects(create(carrier, "--overwrite"), /is\s+using\s+the\s+mirror/);
+    await assert.rejects(create(activeServer, "--overwrite"), /is\s+using\s+the\s+mirror/);
     // As a new instance with the retained volume.
     await standby.run("systemctl stop baton && drbdadm down md && rm /var/lib/baton/mirrors/md/created");
     await assert.rejects(
@@ -70,46 +70,49 @@ export const REPAIRS: Readonly<Record<string, MirrorFault>> = {
     await create(standby, "--overwrite");
     assert.notEqual(await id(), before);
     await cluster.recover();
-    await cluster.baton(carrier, `move orders ${standby.name}`);
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
     await standby.run(`grep -q "$(cat /var/lib/baton/mirrors/md/created)" /var/lib/baton/state.json`);
   },
-  async "old-snapshot-is-restored"({ cluster, carrier, standby }) {
+  async "old-snapshot-is-restored"({ cluster, activeServer, standby }) {
     // Its DRBD generation is not in the history of the other replica.
     await standby.run(`systemctl stop baton && drbdadm down md && drbdadm apply-al md;
       drbdadm -- --force 1230:0:0:0:1:1 set-gi md/0 && systemctl start baton`);
     await cluster.waits(standby, /^copy/);
     const discard = (guest: Guest) => cluster.baton(guest, `mirror recover --discard ${standby.name} --yes`);
     await discard(standby);
-    await assert.rejects(discard(carrier), /baton\s+mirror\s+create\s+--overwrite/);
+    await assert.rejects(discard(activeServer), /baton\s+mirror\s+create\s+--overwrite/);
     await cluster.baton(standby, "mirror create --yes --overwrite");
     await cluster.recover();
-    await cluster.baton(carrier, `move orders ${standby.name}`);
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
   },
-  async "silent-corruption"({ cluster, carrier, standby }) {
+  async "silent-corruption"({ cluster, activeServer, standby }) {
     await standby.run(`dd if=/dev/urandom of=${PARTITION} bs=4k seek=40000 count=2 oflag=direct`);
-    assert.match(await cluster.baton(carrier, "mirror verify --yes --follow"), /\d+ KiB differ between the replicas/);
-    assert.match(await cluster.baton(carrier, "mirror recover --yes --follow"), /both replicas are in sync/);
+    assert.match(
+      await cluster.baton(activeServer, "mirror verify --yes --follow"),
+      /\d+ KiB differ between the replicas/,
+    );
+    assert.match(await cluster.baton(activeServer, "mirror recover --yes --follow"), /both replicas are in sync/);
     const digest = `dd if=${PARTITION} bs=4k skip=40000 count=2 iflag=direct | md5sum`;
-    assert.equal(await standby.run(digest), await carrier.run(digest));
+    assert.equal(await standby.run(digest), await activeServer.run(digest));
   },
-  async "partitions-grow"({ cluster, carrier, standby }) {
+  async "partitions-grow"({ cluster, activeServer, standby }) {
     await standby.partition(0, 200);
-    await assert.rejects(cluster.baton(carrier, "mirror resize --yes"));
-    await carrier.partition(0, 200);
-    await cluster.baton(carrier, "mirror resize --yes --follow");
-    await carrier.run("resize2fs /dev/drbd0");
-    assert.ok(Number(await carrier.run("df -m --output=size /data | tail -n 1")) > 170);
+    await assert.rejects(cluster.baton(activeServer, "mirror resize --yes"));
+    await activeServer.partition(0, 200);
+    await cluster.baton(activeServer, "mirror resize --yes --follow");
+    await activeServer.run("resize2fs /dev/drbd0");
+    assert.ok(Number(await activeServer.run("df -m --output=size /data | tail -n 1")) > 170);
   },
-  async "mount-is-busy"({ cluster, carrier, standby }) {
-    await carrier.run("cd /data/log && setsid -f sleep 600 >/dev/null 2>&1");
-    await cluster.baton(carrier, `move orders ${standby.name}`);
-    assert.ok(carrier.isOn);
+  async "mount-is-busy"({ cluster, activeServer, standby }) {
+    await activeServer.run("cd /data/log && setsid -f sleep 600 >/dev/null 2>&1");
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
+    assert.ok(activeServer.isOn);
   },
-  async "device-is-held-open"({ cluster, carrier, standby }) {
+  async "device-is-held-open"({ cluster, activeServer, standby }) {
     // As udev and multipathd do, for a moment after the file system is gone.
     const hold = "while mountpoint -q /data; do sleep 0.5; done; sleep 3";
-    await carrier.run(`setsid -f sh -c '${hold}' </dev/drbd0 >/dev/null 2>&1`);
-    await cluster.baton(carrier, `move orders ${standby.name}`);
-    assert.ok(carrier.isOn);
+    await activeServer.run(`setsid -f sh -c '${hold}' </dev/drbd0 >/dev/null 2>&1`);
+    await cluster.baton(activeServer, `move orders ${standby.name}`);
+    assert.ok(activeServer.isOn);
   },
 };

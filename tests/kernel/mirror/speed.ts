@@ -21,21 +21,21 @@ interface Times {
 }
 
 /** Measures both alternately, and returns the medians as text. */
-export async function writeSpeed({ cluster, carrier }: Scene): Promise<string> {
+export async function writeSpeed({ cluster, activeServer }: Scene): Promise<string> {
   const [baton, bare]: [Times, Times] = [{ small: [], large: [] }, { small: [], large: [] }];
   const agents = (verb: string) => Promise.all(cluster.servers.map((guest) => guest.run(`systemctl ${verb} baton`)));
-  await carrier.run(`dd if=/dev/zero of=/data/speed bs=1M count=${LARGE_MIB} conv=fsync`);
+  await activeServer.run(`dd if=/dev/zero of=/data/speed bs=1M count=${LARGE_MIB} conv=fsync`);
   for (let round = 0; round < ROUNDS; round++) {
     await sleep(SETTLE_MS);
-    await measure(carrier, baton);
-    await cluster.baton(carrier, "freeze orders");
+    await measure(activeServer, baton);
+    await cluster.baton(activeServer, "freeze orders");
     await agents("stop");
-    await measure(carrier, bare);
+    await measure(activeServer, bare);
     await agents("start");
     await cluster.recover();
-    await cluster.baton(carrier, "thaw orders");
+    await cluster.baton(activeServer, "thaw orders");
   }
-  await carrier.run("rm /data/speed");
+  await activeServer.run("rm /data/speed");
   return `with Baton ${shown(baton)}; bare DRBD ${shown(bare)}`;
 }
 

@@ -80,7 +80,7 @@ async function playOne(cluster: MirrorCluster, { fault, afterMs }: Turn): Promis
     const roles = await cluster.recover();
     await sleep(afterMs);
     const figure = await FAULTS[fault]!({ cluster, ...roles }) ?? undefined;
-    await client.audit((await cluster.recover()).carrier);
+    await client.audit((await cluster.recover()).activeServer);
     assert.deepEqual([...client.lost], [], "confirmed rows are lost");
     assert.equal(observer.overlaps, 0, "both servers could use the data");
     if (fault in PAUSE_FAULTS) assert.equal(cluster.shutdowns, before.shutdowns, "a pause has cost a machine");

@@ -69,7 +69,7 @@ const SHARES: Readonly<Record<Blow["kind"], number>> = {
 
 /** The fraction of cases with two faults at once. */
 const DOUBLE_SHARE = 0.35;
-const CARRIER_SHARE = 0.65;
+const ACTIVE_SERVER_SHARE = 0.65;
 const CALM_MS: readonly [number, number] = [100, 900];
 /** The second of two begins no later than this after the first. In milliseconds. */
 const MAX_APART_MS = 4_000;
@@ -126,7 +126,7 @@ function blow(random: () => number): Blow {
   const kinds = Object.keys(SHARES) as Blow["kind"][];
   let left = random() * kinds.reduce((sum, kind) => sum + SHARES[kind], 0);
   const kind = kinds.find((kind) => (left -= SHARES[kind]) < 0) ?? "kill";
-  const part = random() < CARRIER_SHARE ? "carrier" : "standby";
+  const part = random() < ACTIVE_SERVER_SHARE ? "carrier" : "standby";
   const chance = random();
   const way = chance < 0.5 ? "both" : chance < 0.75 ? "out" : "in";
   if (kind === "witness stop" || kind === "witness pause") return { kind };

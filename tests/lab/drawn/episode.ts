@@ -88,9 +88,9 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   cluster.client.forget(sinceMs - 1_000);
   striker.forget();
   await sleep(drawn.calmMs);
-  const carrier = cluster.server(cluster.observer.carriers()[0] ?? cluster.servers[0]!.name);
-  const standby = cluster.servers.find((server) => server !== carrier)!;
-  const roles: Roles = { carrier, standby };
+  const activeServer = cluster.server(cluster.observer.activeServers()[0] ?? cluster.servers[0]!.name);
+  const standby = cluster.servers.find((server) => server !== activeServer)!;
+  const roles: Roles = { carrier: activeServer, standby };
   const startMs = nowMs();
   const struck = await Promise.all(drawn.strikes.map((strike) => striker.strike(strike, roles, startMs)));
   const mendedMs = nowMs();
@@ -115,8 +115,8 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
   const outages = outagesSeen(scene, slow, sinceMs, endMs);
   const judged = outages.map((outage) => judgeOutage(scene, outage, drawn, startMs, mendedMs));
   problems.push(...judged.flatMap(({ problems }) => problems));
-  const carriers = await judgeCarriers(scene, lines, sinceMs, endMs);
-  problems.push(...carriers.problems);
+  const activeServers = await judgeActiveServers(scene, lines, sinceMs, endMs);
+  problems.push(...activeServers.problems);
   const journal = problems.length === 0 ? [] : await journals(cluster, startMs, endMs);
   return {
     endMs,
@@ -125,7 +125,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
       fault: drawn.strikes.map(nameOf).join(" + "),
       double: drawn.strikes.length > 1,
       drawn,
-      carrier: carrier.name,
+      carrier: activeServer.name,
       carried,
       struck: struck.map(({ name, fromMs, toMs }) => ({
         name,
@@ -139,7 +139,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
         ableMs: judged[index]!.ableMs,
       })),
       wellMs,
-      ...carriers.measured,
+      ...activeServers.measured,
       slowDiskMs: longestMs(slow),
       problems,
       journal,
@@ -151,7 +151,7 @@ export async function episode(scene: Scene, drawn: Drawn, sinceMs: number): Prom
  * Checks that two servers were never active at once: by the observer, by the client's acknowledgements and the disks,
  * and by each server's own address.
  */
-async function judgeCarriers(
+async function judgeActiveServers(
   { cluster, ledger }: Scene,
   lines: readonly Counted[],
   sinceMs: number,

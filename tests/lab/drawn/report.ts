@@ -52,12 +52,12 @@ export function busy(episodes: readonly Episode[]): string {
 
 /** Describes a failed episode, with everything that is known about it. */
 export function complaint(episode: Episode, seed: number): string {
-  const { number, fault, drawn, carrier, carried, struck, outages, problems, journal } = episode;
+  const { number, fault, drawn, carrier: activeServer, carried, struck, outages, problems, journal } = episode;
   return [
     `fault ${number} of seed ${seed}: ${fault}`,
     ...problems.map((problem) => `  FAILED: ${problem}`),
     `  drawn: ${JSON.stringify(drawn)}`,
-    `  ${carrier} carried before; from then on ${carried || "nobody"}`,
+    `  ${activeServer} carried before; from then on ${carried || "nobody"}`,
     ...struck.map(({ name, fromMs, toMs }) => `  ${name}: ${fromMs} to ${toMs} ms`),
     ...outages.map(({ fromMs, lastedMs, blindMs, ableMs }) =>
       `  outage from ${fromMs} ms on, ${lastedMs} ms (the machine was too busy for ${blindMs} ms; a server was able for ${ableMs} ms)`

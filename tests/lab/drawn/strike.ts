@@ -44,13 +44,13 @@ export class Striker {
     const fromMs = nowMs();
     const notes = this.#broken(strike, roles).map((what): Broken => ({ what, fromMs, toMs: Infinity }));
     this.broken.push(...notes);
-    await this.#carryOut(strike, roles);
+    await this.#execute(strike, roles);
     const toMs = nowMs();
     for (const note of notes) note.toMs = toMs;
     return { name: nameOf(strike), fromMs, toMs };
   }
 
-  async #carryOut(strike: Strike, roles: Roles): Promise<void> {
+  async #execute(strike: Strike, roles: Roles): Promise<void> {
     const { witness } = this.cluster;
     const last = () => sleep(strike.lastsMs);
     switch (strike.kind) {

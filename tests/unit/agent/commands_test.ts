@@ -14,9 +14,9 @@ function bench() {
     orders: new Map([["g", {
       guard: (armed) => told(`guard ${armed}`),
       ticket: () => seen.push("ticket"),
-      carryOut: (command, ticket) => told(`${command.do} with ticket ${ticket}`),
+      execute: (command, ticket) => told(`${command.do} with ticket ${ticket}`),
     }]]),
-    mirrors: { carryOut: (command) => told(`${command.do} of ${command.group}`) },
+    mirrors: { execute: (command) => told(`${command.do} of ${command.group}`) },
     monitors: { run: (monitor, run) => void seen.push(`monitor ${monitor} ${run}`) },
     scripts: {
       order: ({ monitor }) => {
@@ -27,7 +27,7 @@ function bench() {
     },
     witness: undefined,
     fencing: { fenceServer: (server, request) => told(`fence ${server} ${request}`) },
-    machineEnd: { carryOut: ({ action }) => told(action).then(() => power.promise) },
+    machineEnd: { execute: ({ action }) => told(action).then(() => power.promise) },
     background: { spawn: (work) => work },
     exit: ({ reason }) => {
       seen.push(`exit accepted: ${reason.kind}`);

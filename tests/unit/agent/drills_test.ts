@@ -85,8 +85,8 @@ async function cluster({ noPower = "" } = {}) {
       }),
     );
   }
-  const [carrier] = world.online("failover1");
-  const [other, third] = world.spec.servers.filter((server) => server !== carrier);
+  const [activeServer] = world.online("failover1");
+  const [other, third] = world.spec.servers.filter((server) => server !== activeServer);
   const begin = async (on: string, asked: Partial<DrillRequest>) => {
     const wish = { group: "failover1", how: "move", by: "ann", consentPower: false, dryRun: false, ...asked } as const;
     const begun = await all.get(on)!.begin(wish);
@@ -107,7 +107,7 @@ async function cluster({ noPower = "" } = {}) {
     silent,
     isolations,
     config,
-    carrier: carrier!,
+    carrier: activeServer!,
     other: other!,
     third: third!,
   };
@@ -117,8 +117,8 @@ async function cluster({ noPower = "" } = {}) {
 const OVER_MS = 600_000;
 
 Deno.test("drills: a move is requested from the engine, and a dry run does nothing", async (t) => {
-  const { begin, done, journal, carrier, other } = await cluster();
-  const begun = { carrier, to: other, isolationMs: null, shortened: false };
+  const { begin, done, journal, carrier: activeServer, other } = await cluster();
+  const begun = { carrier: activeServer, to: other, isolationMs: null, shortened: false };
   assert.deepEqual(await begin(other, { dryRun: true }), begun);
   assert.deepEqual(done, []);
   assert.deepEqual(await begin(other, {}), begun);
@@ -127,22 +127,25 @@ Deno.test("drills: a move is requested from the engine, and a dry run does nothi
 });
 
 Deno.test("drills: whichever server is asked, all log the drill before the active server's agent is killed", async (t) => {
-  const { begin, done, journal, clock, carrier, other, third } = await cluster();
-  for (const on of [other, carrier]) {
+  const { begin, done, journal, clock, carrier: activeServer, other, third } = await cluster();
+  for (const on of [other, activeServer]) {
     clock.nowMs += OVER_MS;
     await begin(on, { how: "agent" });
-    assert.deepEqual(done.slice(0, -1).toSorted(), [carrier, other, third].map((name) => `${name}: drill`).toSorted());
+    assert.deepEqual(
+      done.slice(0, -1).toSorted(),
+      [activeServer, other, third].map((name) => `${name}: drill`).toSorted(),
+    );
     await wording(t, journal.splice(0).toSorted());
-    assert.equal(done.at(-1), `${carrier}: killed`);
+    assert.equal(done.at(-1), `${activeServer}: killed`);
     done.length = 0;
   }
 });
 
 Deno.test("drills: an isolation lasts until a failover is over, or until the outage limit is reached", async (t) => {
-  const { begin, done, journal, clock, config, carrier, other } = await cluster();
+  const { begin, done, journal, clock, config, carrier: activeServer, other } = await cluster();
   const begun = await begin(other, { how: "isolation" });
   assert.ok(typeof begun === "object" && !begun.shortened && begun.isolationMs! > config.timing.detectionMs);
-  assert.deepEqual(done.slice(-2), [`${carrier}: isolated`, `${carrier}: isolation-ended`]);
+  assert.deepEqual(done.slice(-2), [`${activeServer}: isolated`, `${activeServer}: isolation-ended`]);
   await wording(t, journal.at(-1)!);
   clock.nowMs += OVER_MS;
   const short = await begin(other, { how: "isolation", maxMs: 1_000 });
@@ -150,7 +153,7 @@ Deno.test("drills: an isolation lasts until a failover is over, or until the out
 });
 
 Deno.test("drills: a machine is powered off only with consent, and only by the fence", async (t) => {
-  const { begin, done, journal, config, carrier, other } = await cluster();
+  const { begin, done, journal, config, carrier: activeServer, other } = await cluster();
   assert.match(String(await begin(other, { how: "power", consentPower: true })), /no `fence`/);
   config.watchdog = { device: "/dev/watchdog" } as typeof config.watchdog;
   assert.match(String(await begin(other, { how: "agent" })), /watchdog.*--consent-power/);
@@ -163,17 +166,17 @@ Deno.test("drills: a machine is powered off only with consent, and only by the f
     );
   }
   assert.deepEqual(done, []);
-  await begin(carrier, { how: "power", consentPower: true });
-  assert.deepEqual(done.slice(-2), [`${other}: stops ${carrier}`, `${other}: fence-confirmed`]);
+  await begin(activeServer, { how: "power", consentPower: true });
+  assert.deepEqual(done.slice(-2), [`${other}: stops ${activeServer}`, `${other}: fence-confirmed`]);
   await wording(t, journal.at(-1)!);
 });
 
 Deno.test("drills: one at a time, whichever servers are asked", async () => {
-  const { begin, done, clock, silent, carrier, other, third } = await cluster();
+  const { begin, done, clock, silent, carrier: activeServer, other, third } = await cluster();
   const killed = () => done.filter((what) => what.endsWith(": killed")).length;
   const busy = /ann .*already .*failover1.* \d/;
   await begin(other, { how: "agent" });
-  for (const on of [carrier, other, third]) assert.match(String(await begin(on, { how: "agent" })), busy, on);
+  for (const on of [activeServer, other, third]) assert.match(String(await begin(on, { how: "agent" })), busy, on);
   assert.equal(killed(), 1);
 
   // Only the server that was asked knows of a move.
@@ -194,29 +197,36 @@ Deno.test("drills: one at a time, whichever servers are asked", async () => {
 });
 
 Deno.test("drills: no request isolates a server for longer than a failover takes", async () => {
-  const { begin, hand, clock, isolations, carrier, other } = await cluster();
+  const { begin, hand, clock, isolations, carrier: activeServer, other } = await cluster();
   await begin(other, { how: "isolation" });
   clock.nowMs += OVER_MS;
-  const part = { group: "failover1", how: "isolation", by: "ann", carrier, actor: carrier, isolationMs: 1e12 };
-  await hand(carrier, part);
+  const part = {
+    group: "failover1",
+    how: "isolation",
+    by: "ann",
+    carrier: activeServer,
+    actor: activeServer,
+    isolationMs: 1e12,
+  };
+  await hand(activeServer, part);
   assert.equal(isolations.length, 2);
   assert.equal(isolations[1], isolations[0]);
   clock.nowMs += OVER_MS;
-  await assert.rejects(hand(carrier, { ...part, group: "shop" }), /no group shop.*failover1/);
+  await assert.rejects(hand(activeServer, { ...part, group: "shop" }), /no group shop.*failover1/);
 });
 
 Deno.test("drills: a power drill is refused if the server that would fence runs with --no-power", async () => {
-  const { begin, hand, done, config, carrier, other, third } = await cluster({ noPower: "server2" });
+  const { begin, hand, done, config, carrier: activeServer, other, third } = await cluster({ noPower: "server2" });
   assert.equal(other, "server2");
   config.fence = { type: "aws-stop", wait: "auto", timeoutMs: 1_000 } as typeof config.fence;
   const refusal = /server2 .*fence server1.*--no-power/;
-  for (const on of [carrier, third]) {
+  for (const on of [activeServer, third]) {
     for (const dryRun of [true, false]) {
       assert.match(JSON.stringify(await begin(on, { how: "power", consentPower: true, dryRun })), refusal);
     }
   }
   // An agent of an earlier release sends the request without checking.
-  const part = { group: "failover1", how: "power", by: "ann", carrier, actor: other, isolationMs: 0 };
+  const part = { group: "failover1", how: "power", by: "ann", carrier: activeServer, actor: other, isolationMs: 0 };
   await assert.rejects(hand(other, part), refusal);
   assert.deepEqual(done, []);
 });

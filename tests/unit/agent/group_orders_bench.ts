@@ -43,7 +43,7 @@ export async function withOrders(
   );
   const { cloudCalls } = contexts;
   try {
-    await work({ os, orders, cloudCalls, answers, changes, order: (order) => orders.carryOut(order, orders.ticket()) });
+    await work({ os, orders, cloudCalls, answers, changes, order: (order) => orders.execute(order, orders.ticket()) });
   } finally {
     await orders.close();
     await orders.disarm();

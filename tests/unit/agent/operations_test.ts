@@ -44,49 +44,49 @@ const fail = { op: "fail-monitor", monitor: "service1", by: "alice" } as const;
 
 Deno.test("operations: a forced failure finds the server on which the monitor runs", async () => {
   const { world, at } = cluster();
-  const [carrier] = world.online("failover1");
-  const other = world.spec.servers.find((server) => server !== carrier)!;
-  assert.deepEqual(await at(other).carryOut({ ...fail, clear: false }), { on: carrier });
-  assert.equal(world.machine(carrier!).engine!.view().monitors[0]!.forcedBy, "alice");
-  assert.deepEqual(await at(other).carryOut({ ...fail, clear: true }), { on: carrier });
+  const [activeServer] = world.online("failover1");
+  const other = world.spec.servers.find((server) => server !== activeServer)!;
+  assert.deepEqual(await at(other).execute({ ...fail, clear: false }), { on: activeServer });
+  assert.equal(world.machine(activeServer!).engine!.view().monitors[0]!.forcedBy, "alice");
+  assert.deepEqual(await at(other).execute({ ...fail, clear: true }), { on: activeServer });
   const refused = { kind: "monitor-not-forced", monitor: "service1", server: other } as const;
-  assert.deepEqual(await at(other).carryOut({ ...fail, clear: true }), { on: other, refused });
-  const here = await at(other).carryOut({ ...fail, clear: false }, other);
+  assert.deepEqual(await at(other).execute({ ...fail, clear: true }), { on: other, refused });
+  const here = await at(other).execute({ ...fail, clear: false }, other);
   assert.equal(here.refused?.kind, "monitor-not-running", "an operator who names a server means it");
 });
 
 Deno.test("operations: an operator names the server, which may refuse or not exist", async () => {
   const { world, at, silent } = cluster();
   const drain = { op: "drain", server: "server3", force: false, by: "alice" } as const;
-  const asked = at("server1").carryOut(drain, "server2");
+  const asked = at("server1").execute(drain, "server2");
   // The heartbeat with the request comes later than the answer.
   await new Promise((resolve) => setTimeout(resolve, 10));
   world.run(20);
   assert.deepEqual(await asked, { on: "server2" });
   assert.equal(world.machine("server1").engine!.queries.drained("server3"), true, "the asked server knows of it");
-  const { on, refused } = await at("server1").carryOut({ ...drain, server: "server9" }, "server2");
+  const { on, refused } = await at("server1").execute({ ...drain, server: "server9" }, "server2");
   assert.deepEqual([on, refused?.kind], ["server2", "unknown-server"]);
-  assert.equal((await at("server1").carryOut(drain, "server9")).refused?.kind, "unknown-server");
+  assert.equal((await at("server1").execute(drain, "server9")).refused?.kind, "unknown-server");
   silent.add("server2");
-  await assert.rejects(at("server1").carryOut(drain, "server2"), /^Error: server2 .*: nobody listens there$/);
+  await assert.rejects(at("server1").execute(drain, "server2"), /^Error: server2 .*: nobody listens there$/);
 });
 
 Deno.test("operations: another server gets the suspension of a group as a whole, and a refused request only once", async () => {
   const { world, at, received } = cluster();
   const suspend = { op: "suspend", monitor: "failover1", forMs: 60_000, by: "alice" } as const;
-  const asked = at("server1").carryOut(suspend, "server2");
+  const asked = at("server1").execute(suspend, "server2");
   await new Promise((resolve) => setTimeout(resolve, 10));
   world.run(20);
   assert.deepEqual(await asked, { on: "server2" });
   const drain = { op: "drain", server: "server9", force: false, by: "alice" } as const;
-  await at("server1").carryOut(drain, "server2");
+  await at("server1").execute(drain, "server2");
   assert.deepEqual(received, [suspend, drain]);
 });
 
 Deno.test("operations: a dry run reports the outcome of a request, and changes nothing", async () => {
   const { world, at } = cluster();
-  const [carrier] = world.online("failover1");
-  const other = world.spec.servers.find((server) => server !== carrier)!;
+  const [activeServer] = world.online("failover1");
+  const other = world.spec.servers.find((server) => server !== activeServer)!;
   const { engine } = world.machine(other);
   const before = stateText(engine!.state());
   const move = { op: "move", group: "failover1", to: other, by: "alice" } as const;

@@ -5,10 +5,10 @@ import { WorkError } from "../../../core/cli/command.ts";
 import { agree } from "../../../core/features/mirror/command.ts";
 
 /** Returns a fake agent with this view of the server that keeps its data, and the requests that it received. */
-function agentThat(seen: { carrier?: string; ready?: boolean }, refusal?: string) {
+function agentThat(seen: { activeServer?: string; ready?: boolean }, refusal?: string) {
   const asked: unknown[] = [];
-  const { carrier = null, ready = false } = seen;
-  const groups = [{ name: "failover1", carrier, servers: [{ name: "server1", ready }] }];
+  const { activeServer = null, ready = false } = seen;
+  const groups = [{ name: "failover1", carrier: activeServer, servers: [{ name: "server1", ready }] }];
   const agent = {
     status: () => Promise.resolve({ view: { groups } }),
     operate(operation: string, about: unknown) {
@@ -23,12 +23,12 @@ Deno.test("mirror: the server that keeps its data is asked first, wherever the c
   const { asked, ask } = agentThat({});
   await ask();
   assert.deepEqual(asked, ["discard", { group: "failover1", server: "server2", on: "server1" }]);
-  await assert.rejects(agentThat({ carrier: "server2" }, "server2 has all data").ask(), /server2 has all data/);
+  await assert.rejects(agentThat({ activeServer: "server2" }, "server2 has all data").ask(), /server2 has all data/);
   await assert.rejects(agentThat({}, "server1 is not heard").ask(), /server1 is not heard/);
 });
 
 Deno.test("mirror: no request is sent about a server whose replica has every acknowledged write", async () => {
-  for (const seen of [{ carrier: "server1" }, { ready: true }]) {
+  for (const seen of [{ activeServer: "server1" }, { ready: true }]) {
     const { asked, ask } = agentThat(seen, "nothing has to be given up");
     await ask();
     assert.deepEqual(asked, []);

@@ -61,9 +61,9 @@ for (const kind of ["three", "two-and-witness", "four-and-witness", "five", "two
       world.machine(slow).file = { ...world.spec, timing: relaxed };
       world.startAll();
       world.run(60_000);
-      const [carrier] = world.online("failover1");
-      assert.ok(carrier, "one of them carries");
-      cutOff(world, carrier);
+      const [activeServer] = world.online("failover1");
+      assert.ok(activeServer, "one of them carries");
+      cutOff(world, activeServer);
       world.run(60_000);
     }
   });

@@ -81,6 +81,6 @@ Deno.test("a longer wait is announced once it is on disk, and survives a restart
   standby.start();
   const promise = standby.engine?.state().detectionPromise;
   assert.equal(promise?.lateByMs, fast.leaseMs);
-  const carrier = standby.engine?.state().peers.get("server1");
-  assert.equal(carrier?.heardMs, standby.clockMs + fast.leaseMs, "the silence counts from then");
+  const activeServer = standby.engine?.state().peers.get("server1");
+  assert.equal(activeServer?.heardMs, standby.clockMs + fast.leaseMs, "the silence counts from then");
 });

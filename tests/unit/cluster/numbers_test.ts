@@ -14,8 +14,8 @@ const { leaseMs, intervalMs } = SPEC.timing;
 const GROUP = SPEC.groups[0]!.name;
 
 /** Returns two servers that can reach each other, of which the first runs the group, and the current time. */
-function carried(): { carrier: Engine; peer: Engine; nowMs: number } {
-  const [carrier, peer] = ["server1", "server2"].map((me) =>
+function runningPair(): { activeServer: Engine; peer: Engine; nowMs: number } {
+  const [activeServer, peer] = ["server1", "server2"].map((me) =>
     new Engine({
       spec: SPEC,
       me,
@@ -26,14 +26,14 @@ function carried(): { carrier: Engine; peer: Engine; nowMs: number } {
       seed: 1,
     })
   ) as [Engine, Engine];
-  for (const engine of [carrier, peer]) {
+  for (const engine of [activeServer, peer]) {
     step(engine, { type: "tick" }, 0);
     step(engine, { type: "swept", group: GROUP }, 0);
   }
   let nowMs = 0;
   for (let round = 0; round < 20; round++) {
     nowMs += intervalMs;
-    for (const [from, to] of [[carrier, peer], [peer, carrier]] as const) {
+    for (const [from, to] of [[activeServer, peer], [peer, activeServer]] as const) {
       let { heartbeat } = step(from, { type: "tick" }, nowMs);
       // Exchange replies until there are none, without advancing the time.
       for (let [at, next] = [to, from]; heartbeat; [at, next] = [next, at]) {
@@ -41,8 +41,8 @@ function carried(): { carrier: Engine; peer: Engine; nowMs: number } {
       }
     }
   }
-  assert.ok(carrier.leaseUntilMs(GROUP) > nowMs, "server1 carries");
-  return { carrier, peer, nowMs };
+  assert.ok(activeServer.leaseUntilMs(GROUP) > nowMs, "server1 carries");
+  return { activeServer, peer, nowMs };
 }
 
 /** The next heartbeat of `from`. */
@@ -59,18 +59,18 @@ Deno.test("an acknowledgement of a heartbeat that was not sent yet grants no lea
       fc.double({ min: 0.001, max: 1e300, noNaN: true }).map((later) => 20 * intervalMs + later),
     ),
     (sentMs) => {
-      const { carrier, peer, nowMs } = carried();
+      const { activeServer, peer, nowMs } = runningPair();
       const at = nowMs + intervalMs;
       const heartbeat = heartbeatOf(peer, at);
-      const silentMs = () => carrier.view().servers.find(({ name }) => name === "server2")!.silentMs!;
+      const silentMs = () => activeServer.view().servers.find(({ name }) => name === "server2")!.silentMs!;
       const before = silentMs();
       const forged = { ...heartbeat, acks: { server1: { ...heartbeat.acks.server1!, sentMs } } };
-      const { reasons } = step(carrier, { type: "heartbeat", heartbeat: forged }, nowMs);
-      assert.ok(carrier.leaseUntilMs(GROUP) <= nowMs + leaseMs, `${carrier.leaseUntilMs(GROUP)}`);
+      const { reasons } = step(activeServer, { type: "heartbeat", heartbeat: forged }, nowMs);
+      assert.ok(activeServer.leaseUntilMs(GROUP) <= nowMs + leaseMs, `${activeServer.leaseUntilMs(GROUP)}`);
       assert.equal(silentMs(), before);
       assert.ok(reasons.some(({ code }) => code === "peer-unclear"), JSON.stringify(reasons));
       // The whole heartbeat is rejected, not only its acknowledgement. The genuine one is accepted.
-      step(carrier, { type: "heartbeat", heartbeat }, at);
+      step(activeServer, { type: "heartbeat", heartbeat }, at);
       assert.equal(silentMs(), 0);
     },
   ));
@@ -81,75 +81,75 @@ Deno.test("an active server that is cut off after a forged acknowledgement stops
   world.startAll();
   world.run(4 * SPEC.timing.detectionMs);
   const [name] = world.online(GROUP);
-  const carrier = world.machine(name!);
-  const other = world.machines.find((machine) => machine !== carrier)!;
+  const activeServer = world.machine(name!);
+  const other = world.machines.find((machine) => machine !== activeServer)!;
   // A forged packet from a sender that has the key.
   const { heartbeat } = step(
     other.engine!,
     { type: "operator", request: { op: "start", group: GROUP, by: "x" } },
     other.clockMs,
   );
-  const ack = heartbeat!.acks[carrier.name]!;
-  carrier.deliver({
+  const ack = heartbeat!.acks[activeServer.name]!;
+  activeServer.deliver({
     type: "heartbeat",
-    heartbeat: { ...heartbeat!, acks: { [carrier.name]: { ...ack, sentMs: 1e15 } } },
+    heartbeat: { ...heartbeat!, acks: { [activeServer.name]: { ...ack, sentMs: 1e15 } } },
   });
-  world.cut(carrier.name, other.name);
-  world.cut(other.name, carrier.name);
-  world.tieBreakerReach(carrier.name, false);
+  world.cut(activeServer.name, other.name);
+  world.cut(other.name, activeServer.name);
+  world.tieBreakerReach(activeServer.name, false);
   world.run(3 * SPEC.timing.detectionMs);
   assert.deepEqual(world.online(GROUP), [other.name]);
 });
 
 Deno.test("a heartbeat with a sequence number near the limit does not lock its sender out forever", () => {
-  const { carrier, peer, nowMs } = carried();
-  const silentMs = () => carrier.view().servers.find(({ name }) => name === "server2")!.silentMs;
+  const { activeServer, peer, nowMs } = runningPair();
+  const silentMs = () => activeServer.view().servers.find(({ name }) => name === "server2")!.silentMs;
   const forged = { ...heartbeatOf(peer, nowMs + intervalMs), sequence: MAX_COUNT };
-  step(carrier, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
+  step(activeServer, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
   const rounds = [2, 3, 4, 5].map((round) => nowMs + round * intervalMs);
   const said = rounds.map((at) => {
-    const answer = step(peer, { type: "heartbeat", heartbeat: heartbeatOf(carrier, at) }, at);
+    const answer = step(peer, { type: "heartbeat", heartbeat: heartbeatOf(activeServer, at) }, at);
     const heartbeat = answer.heartbeat ?? heartbeatOf(peer, at);
-    step(carrier, { type: "heartbeat", heartbeat }, at);
+    step(activeServer, { type: "heartbeat", heartbeat }, at);
     assert.equal(silentMs(), 0);
     return heartbeat;
   });
   // Superseded heartbeats stay rejected.
-  for (const heartbeat of said) step(carrier, { type: "heartbeat", heartbeat }, rounds.at(-1)! + 5);
+  for (const heartbeat of said) step(activeServer, { type: "heartbeat", heartbeat }, rounds.at(-1)! + 5);
   assert.equal(silentMs(), 5);
 });
 
 Deno.test("a heartbeat whose time also lies in the future does not lock its sender out forever either", () => {
-  const { carrier, peer, nowMs } = carried();
+  const { activeServer, peer, nowMs } = runningPair();
   const forged = { ...heartbeatOf(peer, nowMs + intervalMs), sequence: MAX_COUNT, sentMs: MAX_CLOCK_MS };
-  step(carrier, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
+  step(activeServer, { type: "heartbeat", heartbeat: forged }, nowMs + intervalMs);
   let refused = 0;
   for (let at = nowMs + 2 * intervalMs; at < nowMs + 8 * intervalMs; at += intervalMs) {
-    const answer = step(peer, { type: "heartbeat", heartbeat: heartbeatOf(carrier, at) }, at);
+    const answer = step(peer, { type: "heartbeat", heartbeat: heartbeatOf(activeServer, at) }, at);
     refused += answer.reasons.filter(({ code }) => code === "peer-unclear").length;
-    step(carrier, { type: "heartbeat", heartbeat: answer.heartbeat ?? heartbeatOf(peer, at) }, at);
-    assert.ok(carrier.leaseUntilMs(GROUP) > at, `the carrier has lost its lease after ${at - nowMs} ms`);
+    step(activeServer, { type: "heartbeat", heartbeat: answer.heartbeat ?? heartbeatOf(peer, at) }, at);
+    assert.ok(activeServer.leaseUntilMs(GROUP) > at, `the carrier has lost its lease after ${at - nowMs} ms`);
   }
   assert.equal(refused, 1);
   assert.ok(
-    carrier.leaseUntilMs(GROUP) > nowMs + 7 * intervalMs + leaseMs - 2 * intervalMs,
+    activeServer.leaseUntilMs(GROUP) > nowMs + 7 * intervalMs + leaseMs - 2 * intervalMs,
     "both hear each other again",
   );
 });
 
 Deno.test("a claim that more moves were served than requested does not block later moves", () => {
-  const { carrier, peer, nowMs } = carried();
+  const { activeServer, peer, nowMs } = runningPair();
   const heartbeat = heartbeatOf(peer, nowMs + intervalMs);
   const news = { ...heartbeat.groups[GROUP]!, served: MAX_COUNT };
-  step(carrier, { type: "heartbeat", heartbeat: { ...heartbeat, groups: { [GROUP]: news } } }, nowMs + intervalMs);
-  const { intent, served } = heartbeatOf(carrier, nowMs + 2 * intervalMs).groups[GROUP]!;
+  step(activeServer, { type: "heartbeat", heartbeat: { ...heartbeat, groups: { [GROUP]: news } } }, nowMs + intervalMs);
+  const { intent, served } = heartbeatOf(activeServer, nowMs + 2 * intervalMs).groups[GROUP]!;
   assert.ok(served <= intent.version, `${served} of ${intent.version}`);
 });
 
 Deno.test("a beacon that echoes a heartbeat that was not sent yet does not prove that its sender is reachable", () => {
-  const { carrier, nowMs } = carried();
+  const { activeServer, nowMs } = runningPair();
   const at = nowMs + 2 * intervalMs;
-  const { sentMs } = heartbeatOf(carrier, at);
+  const { sentMs } = heartbeatOf(activeServer, at);
   const moment = { incarnation: "server2-1", sentMs: 5 };
   const unclear = {
     type: "unclear",
@@ -159,8 +159,8 @@ Deno.test("a beacon that echoes a heartbeat that was not sent yet does not prove
     moment,
   } as const;
   const signs = (echoMs: number, ms: number) => {
-    step(carrier, { ...unclear, echo: { incarnation: "server1-1", sentMs: echoMs } }, ms);
-    return heartbeatOf(carrier, ms + intervalMs).signs;
+    step(activeServer, { ...unclear, echo: { incarnation: "server1-1", sentMs: echoMs } }, ms);
+    return heartbeatOf(activeServer, ms + intervalMs).signs;
   };
   assert.deepEqual(signs(1e12, at + 1), {});
   assert.deepEqual(signs(sentMs, at + 2 * intervalMs), { server2: moment });

@@ -7,7 +7,7 @@ import { clusterOf } from "../../sim/kinds.ts";
 Deno.test("replayed heartbeats from an earlier incarnation of a dead server neither disturb the active server nor block a claim", () => {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 1);
   const { intervalMs, detectionMs } = world.spec.timing;
-  const carrier = world.machine("server1");
+  const activeServer = world.machine("server1");
   const standby = world.machine("server2");
   const recorded: Heartbeat[] = [];
   const broadcast = world.broadcast.bind(world);
@@ -23,11 +23,11 @@ Deno.test("replayed heartbeats from an earlier incarnation of a dead server neit
   world.run(2 * detectionMs);
   standby.crash();
   world.run(2 * detectionMs);
-  assert.ok(carrier.active("failover1"));
+  assert.ok(activeServer.active("failover1"));
   world.keepTrace = true;
   for (const heartbeat of recorded.slice(-40)) {
-    carrier.deliver({ type: "heartbeat", heartbeat });
+    activeServer.deliver({ type: "heartbeat", heartbeat });
     world.run(intervalMs);
-    assert.ok(carrier.active("failover1"), world.trace.map(textOf).join("\n"));
+    assert.ok(activeServer.active("failover1"), world.trace.map(textOf).join("\n"));
   }
 });

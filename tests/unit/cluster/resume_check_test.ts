@@ -9,47 +9,51 @@ import { step } from "./quick_disk.ts";
 const { leaseMs, detectionMs } = TIMING_PRESETS.fast;
 
 /** Returns two servers with a tie-breaker, one of which runs the group. */
-function cluster(): { world: World; carrier: Machine; other: Machine } {
+function cluster(): { world: World; activeServer: Machine; other: Machine } {
   const world = new World(clusterOf("two-and-tie-breaker", 1), 1);
   world.keepTrace = true;
   world.startAll();
   world.run(2 * detectionMs);
-  const carrier = world.machines.find((machine) => machine.active("failover1"))!;
-  return { world, carrier, other: world.machines.find((machine) => machine !== carrier)! };
+  const activeServer = world.machines.find((machine) => machine.active("failover1"))!;
+  return { world, activeServer, other: world.machines.find((machine) => machine !== activeServer)! };
 }
 
 Deno.test("a server that slept while another took over cleanly leaves the group there", () => {
-  const { world, carrier, other } = cluster();
-  carrier.hang(3 * detectionMs);
+  const { world, activeServer, other } = cluster();
+  activeServer.hang(3 * detectionMs);
   world.run(2 * detectionMs);
   assert.ok(other.active("failover1"), "the other has taken over");
   world.run(4 * detectionMs);
   assert.ok(other.active("failover1"), "and still has it after the first one woke up");
-  assert.ok(!carrier.active("failover1"));
+  assert.ok(!activeServer.active("failover1"));
   assert.ok(!world.trace.some(({ reason }) => reason.code === "dual-active"));
 });
 
 Deno.test("a server that wakes up with a running group neither sends nor receives until it has stopped the group", () => {
-  const { world, carrier } = cluster();
-  const engine = carrier.engine!;
-  carrier.pause(60_000);
-  const woken = engine.step({ type: "tick" }, carrier.clockMs + leaseMs + 1);
+  const { world, activeServer } = cluster();
+  const engine = activeServer.engine!;
+  activeServer.pause(60_000);
+  const woken = engine.step({ type: "tick" }, activeServer.clockMs + leaseMs + 1);
   assert.equal(woken.heartbeat, undefined);
   assert.ok(woken.commands.some((command) => command.do === "emergency-stop"));
   const epoch = engine.view().groups[0]!.epoch;
-  const still = engine.step({ type: "tick" }, carrier.clockMs + leaseMs + 20);
+  const still = engine.step({ type: "tick" }, activeServer.clockMs + leaseMs + 20);
   assert.equal(still.heartbeat, undefined);
-  const after = step(engine, { type: "emergency-stopped", group: "failover1", epoch }, carrier.clockMs + leaseMs + 30);
+  const after = step(
+    engine,
+    { type: "emergency-stopped", group: "failover1", epoch },
+    activeServer.clockMs + leaseMs + 30,
+  );
   assert.ok(after.heartbeat, "with nothing up it speaks at once");
   assert.equal(world.machines.length, 2);
 });
 
 Deno.test("a server that wakes up stays silent no longer than its stop time, and not at all without a running group", () => {
-  const { carrier, other } = cluster();
+  const { activeServer, other } = cluster();
   const { stopMs } = TIMING_PRESETS.fast;
-  const engine = carrier.engine!;
-  const wokenMs = carrier.clockMs + 10 * leaseMs;
-  carrier.pause(600_000);
+  const engine = activeServer.engine!;
+  const wokenMs = activeServer.clockMs + 10 * leaseMs;
+  activeServer.pause(600_000);
   const woken = engine.step({ type: "tick" }, wokenMs);
   assert.equal(woken.heartbeat, undefined);
   assert.ok(woken.wakeMs > wokenMs && woken.wakeMs <= wokenMs + stopMs, "it does not spin until then");
@@ -70,11 +74,11 @@ Deno.test("a server's own stall of less than a lease does not count as silence o
     const world = new World(clusterOf("two-and-tie-breaker", 1, { timing }), 1);
     world.startAll();
     world.run(20_000 + phaseMs);
-    const [carrier, other] = [world.machine("server1"), world.machine("server2")];
-    assert.ok(carrier.active("failover1"));
-    world.cut(carrier.name, other.name);
-    world.cut(other.name, carrier.name);
-    world.tieBreakerReach(carrier.name, false);
+    const [activeServer, other] = [world.machine("server1"), world.machine("server2")];
+    assert.ok(activeServer.active("failover1"));
+    world.cut(activeServer.name, other.name);
+    world.cut(other.name, activeServer.name);
+    world.tieBreakerReach(activeServer.name, false);
     world.run(2_300);
     world.heal();
     // The server checks the clock first when it resumes. The simulator fails the test on a split brain.

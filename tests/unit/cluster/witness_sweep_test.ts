@@ -10,11 +10,11 @@ function hasWritten(ms: number): boolean {
   const world = new World(clusterOf("two-and-witness", 1), 1);
   world.startAll();
   world.run(5_000);
-  const [carrier, before] = [world.machine("server1"), world.witness.record("failover1")];
+  const [activeServer, before] = [world.machine("server1"), world.witness.record("failover1")];
   world.machine("server2").crash();
-  carrier.kill();
-  carrier.manners.sweepMs = 5_000;
-  carrier.start();
+  activeServer.kill();
+  activeServer.manners.sweepMs = 5_000;
+  activeServer.start();
   world.run(ms);
   return world.witness.record("failover1") !== before;
 }

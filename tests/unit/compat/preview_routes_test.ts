@@ -57,11 +57,11 @@ Deno.test("preview: each operation reaches the agent, and only with the token", 
   };
   for (const [path, expected] of Object.entries(OPERATIONS)) {
     const [asked, noted]: unknown[][] = [[], []];
-    const carryOut = (request, on) => (asked!.push([request, on]), Promise.resolve({ on: server }));
+    const execute = (request, on) => (asked!.push([request, on]), Promise.resolve({ on: server }));
     const ask = endpointOf({
       view: viewOf,
       journal: journalOf((reasons) => noted!.push(...reasons)),
-      operations: { ...operationsOf(() => undefined), carryOut },
+      operations: { ...operationsOf(() => undefined), execute },
     });
     assert.equal((await ask(post(path, { token: "wrong" }))).status, 401);
     assert.deepEqual([asked!.length, noted!.length], [0, 1]);

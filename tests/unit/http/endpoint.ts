@@ -21,7 +21,7 @@ export function operationsOf(
   take: (request: PassedRequest, on?: string) => Why | undefined,
 ): StatusSource["operations"] {
   return {
-    carryOut(request, on = "server1") {
+    execute(request, on = "server1") {
       const refused = take(request, on);
       return Promise.resolve(refused === undefined ? { on } : { on, refused });
     },
@@ -38,7 +38,7 @@ export function agentOf(agent: Partial<StatusSource>): StatusSource {
     journal,
     view: never,
     layout: () => ({ servers: [], checks: [], statusPort: 7711 }),
-    operations: { carryOut: never, rehearse: never, statuses: { read: never } },
+    operations: { execute: never, rehearse: never, statuses: { read: never } },
     drills: { begin: never, end: never },
     engineState: never,
     history: { read: never, why: never },

@@ -101,13 +101,13 @@ Deno.test("operations: an invalid request is refused before it reaches the agent
 
 Deno.test("operations: a refusal is 409, with its message and its reason as data", async (t) => {
   const why: Why = { kind: "target-not-ready", group: "failover1", server: "server2", is: { kind: "left" } };
-  const refuses = endpoint({ carryOut: () => Promise.resolve({ on: "server1", refused: why }) });
+  const refuses = endpoint({ execute: () => Promise.resolve({ on: "server1", refused: why }) });
   const { status, body } = await refuses.operate("move", { group: "failover1", to: "server2" });
   assert.equal(status, 409);
   const { error, ...rest } = body;
   assert.deepEqual(rest, { why });
   await wording(t, error);
-  const silent = endpoint({ carryOut: () => Promise.reject(new Error("no response from server2")) });
+  const silent = endpoint({ execute: () => Promise.reject(new Error("no response from server2")) });
   const answer = await silent.operate("undrain", { server: "s", on: "server2" });
   assert.deepEqual([answer.status, answer.body], [409, { error: "no response from server2 (explain 313)" }]);
 });

@@ -34,7 +34,7 @@ const changes = ({ ec2 }: TestBench) =>
   ec2.calls.filter((call) => /^(replace|create|assign|unassign|associate|disassociate)/.test(call));
 
 /** Assigns the addresses to the other server. A server with the wrong ENI must not take them. */
-async function otherCarries({ ec2 }: TestBench): Promise<void> {
+async function assignToPeer({ ec2 }: TestBench): Promise<void> {
   await ec2.assignAddress({ eniId: PEER_ENI, vpcId: VPC, ip: SECOND }, { signal });
   await ec2.associateAddress({ allocationId: EIP, eniId: PEER_ENI }, { signal });
   ec2.calls.length = 0;
@@ -73,7 +73,7 @@ for (const [what, resource, monitor, common] of cases) {
 
   Deno.test(`${what}: with the ENI of another server its monitor is in error, even if the routes lead there`, async () => {
     await using bench = await createBench();
-    await otherCarries(bench);
+    await assignToPeer(bench);
     await bench.os.addAddress("eth0", common.ip ?? "10.0.0.10", signal);
     const verdict = await monitor.check(bench.context(wrong));
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.requestFailed]);
@@ -82,7 +82,7 @@ for (const [what, resource, monitor, common] of cases) {
 
   Deno.test(`${what}: a deactivation with the ENI of another server takes nothing from that one`, async () => {
     await using bench = await createBench();
-    await otherCarries(bench);
+    await assignToPeer(bench);
     for (const reason of ["sweep", "stop"] as const) {
       await resource.deactivate(deactivateContext(bench.context(wrong), reason));
     }

@@ -9,10 +9,10 @@ type Server = Partial<GroupView["servers"][number]>;
 
 const foreseen = { group: "web", server: "server1", ready: true, message: "server1 is ready to run web" };
 
-function group(server: Server, carrier: string | null = null): GroupView {
+function group(server: Server, activeServer: string | null = null): GroupView {
   return {
     name: "web",
-    carrier,
+    carrier: activeServer,
     servers: [{ name: "server1", ready: true, why: null, errors: 0, ...server }],
   } as GroupView;
 }

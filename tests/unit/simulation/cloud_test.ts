@@ -8,48 +8,48 @@ function bench() {
   const cloud = world.openCloud();
   world.startAll();
   world.run(8_000);
-  const [carrier = ""] = world.online("failover1");
-  assert.equal(cloud.route("vip1"), carrier, "the route follows the carrier");
-  return { world, cloud, carrier, other: carrier === "server1" ? "server2" : "server1" };
+  const [activeServer = ""] = world.online("failover1");
+  assert.equal(cloud.route("vip1"), activeServer, "the route follows the carrier");
+  return { world, cloud, carrier: activeServer, other: activeServer === "server1" ? "server2" : "server1" };
 }
 
 Deno.test("a route that was changed externally is found by the monitor and repaired", () => {
-  const { world, cloud, carrier, other } = bench();
+  const { world, cloud, carrier: activeServer, other } = bench();
   cloud.point(world.machine(other), "vip1", () => {});
   world.run(300);
   assert.equal(cloud.route("vip1"), other);
   world.run(4_000);
-  assert.equal(cloud.route("vip1"), carrier);
-  assert.deepEqual(world.online("failover1"), [carrier]);
+  assert.equal(cloud.route("vip1"), activeServer);
+  assert.deepEqual(world.online("failover1"), [activeServer]);
 });
 
 Deno.test("a delayed request reports a timeout, and still takes effect", () => {
-  const { world, cloud, carrier, other } = bench();
+  const { world, cloud, carrier: activeServer, other } = bench();
   cloud.manners = { ...PUNCTUAL, late: 1, lateMs: [500, 500] };
   const heard: (string | undefined)[] = [];
   cloud.point(world.machine(other), "vip1", (problem) => heard.push(problem));
   world.run(1_400);
   assert.deepEqual(heard, ["the request timed out"]);
-  assert.equal(cloud.route("vip1"), carrier);
+  assert.equal(cloud.route("vip1"), activeServer);
   world.run(200);
   assert.equal(cloud.route("vip1"), other);
 });
 
 Deno.test("a server that does not reach the cloud changes nothing, and its monitor does not guess", () => {
-  const { world, cloud, carrier, other } = bench();
-  cloud.reach(carrier, false);
+  const { world, cloud, carrier: activeServer, other } = bench();
+  cloud.reach(activeServer, false);
   cloud.point(world.machine(other), "vip1", () => {});
   world.run(10_000);
   assert.equal(cloud.route("vip1"), other, "unknown is not an error: nothing is reactivated");
   world.heal();
   world.run(5_000);
-  assert.equal(cloud.route("vip1"), carrier);
+  assert.equal(cloud.route("vip1"), activeServer);
 });
 
 Deno.test("no request is sent after the end of the lease, also not by a process that slept", () => {
-  const { world, cloud, carrier, other } = bench();
+  const { world, cloud, carrier: activeServer, other } = bench();
   world.machine(other).manners.activateMs = [1_000, 1_000];
-  world.machine(carrier).crash();
+  world.machine(activeServer).crash();
   let active = false;
   for (let waited = 0; !active && waited < 10_000; waited += 10) {
     world.run(10);
@@ -60,5 +60,5 @@ Deno.test("no request is sent after the end of the lease, also not by a process 
   world.tieBreakerReach(other, false);
   world.machine(other).pause(5_000);
   world.run(5_500);
-  assert.equal(cloud.route("vip1"), carrier, "the route was never touched");
+  assert.equal(cloud.route("vip1"), activeServer, "the route was never touched");
 });

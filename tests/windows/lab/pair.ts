@@ -44,7 +44,7 @@ export class Pair implements AsyncDisposable {
   /** The exit status and the output of the latest agent on Windows, once it has ended. */
   #lastWords = "";
   readonly #timer = setInterval(() => {
-    if (this.linuxCarries && processes(GROUP).length > 0 && this.linuxCarries) this.overlaps++;
+    if (this.isActiveOnLinux && processes(GROUP).length > 0 && this.isActiveOnLinux) this.overlaps++;
   }, 50);
 
   private constructor(
@@ -104,7 +104,7 @@ ${more}`.replaceAll("\n", "\r\n");
     return new Pair(linux, statusPort, port, gateway);
   }
 
-  get linuxCarries(): boolean {
+  get isActiveOnLinux(): boolean {
     return Deno.readTextFileSync(`${this.linux.folder}/machine/services/db`) === "running";
   }
 
@@ -152,7 +152,7 @@ ${more}`.replaceAll("\n", "\r\n");
 
   async moveToWindows(): Promise<void> {
     await this.ready();
-    if (this.linuxCarries) {
+    if (this.isActiveOnLinux) {
       const { status, text } = await this.onLinux("move", "shop", "windows");
       assert.equal(status, 0, text + this.journal());
     }
@@ -182,7 +182,7 @@ ${more}`.replaceAll("\n", "\r\n");
 
   /** Waits until Linux has the group. Asserts that it never had it together with Windows. */
   async failedOver(): Promise<void> {
-    await this.until("Linux carries the group", () => this.linuxCarries);
+    await this.until("Linux carries the group", () => this.isActiveOnLinux);
     if (this.group.length + this.overlaps > 0) assert.fail(`both had the group${await this.#description()}`);
   }
 

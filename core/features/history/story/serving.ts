@@ -12,7 +12,7 @@ import { type HistoryRecord, recordKey } from "./record.ts";
 import type { Placed, Timeline } from "./timeline.ts";
 
 /** A server that ran a group, and under which epoch. */
-export interface Carriage {
+export interface Ownership {
   /** The server. */
   server: string;
   /** The epoch under which the server acquired the group. */
@@ -20,7 +20,7 @@ export interface Carriage {
 }
 
 /** The start of a period in which a server served a group. */
-export interface Served extends Carriage {
+export interface Served extends Ownership {
   /** When Baton knew that everything was up. */
   onlineMs: number;
   /** When clients were first served, as far as Baton can know: see {@linkcode Outcome.effectMs}. */
@@ -77,11 +77,11 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.group !== group || (reason.kind !== "online" && reason.kind !== "online-without")) return [];
-    const carriage = { server: record.server, epoch: reason.epoch ?? 0 };
+    const ownership = { server: record.server, epoch: reason.epoch ?? 0 };
     const { incarnation } = record;
     const without = reason.kind === "online-without" ? reason.without : [];
-    const servedMs = Math.max(lastEffectMs(timeline, group, carriage, ms), answeredMs(timeline, group, carriage, ms));
-    return [{ ...carriage, onlineMs: ms, ms: servedMs, incarnation, without }];
+    const servedMs = Math.max(lastEffectMs(timeline, group, ownership, ms), answeredMs(timeline, group, ownership, ms));
+    return [{ ...ownership, onlineMs: ms, ms: servedMs, incarnation, without }];
   });
   const raised = timeline.placed.flatMap(({ record }) => {
     const reason = reasonIn(record);
@@ -104,7 +104,7 @@ export function servedTimes(timeline: Timeline, group: string): Served[] {
 }
 
 /** Returns when each agent was first known to have inherited the group, which its predecessor had left running. */
-function heirsOf(timeline: Timeline, group: string): (Carriage & Life & { ms: number })[] {
+function heirsOf(timeline: Timeline, group: string): (Ownership & Life & { ms: number })[] {
   const own = timeline.placed.flatMap(({ record, ms }) => {
     const reason = reasonIn(record);
     if (reason?.kind !== "inherited" || reason.group !== group) return [];
@@ -137,10 +137,10 @@ function servedAgain(timeline: Timeline, group: string): Served[] {
 }
 
 /** Returns when the last check passed that the start at `onlineMs` had to wait for; -Infinity if there was none. */
-function answeredMs({ placed }: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
+function answeredMs({ placed }: Timeline, group: string, ownership: Ownership, onlineMs: number): number {
   let latestMs = -Infinity;
   for (const { record, ms } of placed) {
-    const reason = isOf(record, group, carriage) ? reasonIn(record) : undefined;
+    const reason = isOf(record, group, ownership) ? reasonIn(record) : undefined;
     if (reason?.kind === "service-answers" && !reason.again) latestMs = ms;
     if (reason?.kind !== "deactivating" && reason?.kind !== "service-fails") continue;
     if (ms > onlineMs) break;
@@ -149,7 +149,7 @@ function answeredMs({ placed }: Timeline, group: string, carriage: Carriage, onl
   return latestMs;
 }
 
-function keyOf({ server, epoch }: Carriage): string {
+function keyOf({ server, epoch }: Ownership): string {
   return `${server} ${epoch}`;
 }
 
@@ -164,11 +164,11 @@ function toldOf({ placed, at }: Timeline, group: string) {
 }
 
 /** Returns the latest effect of the activations that led to `online` at `onlineMs`. */
-function lastEffectMs(timeline: Timeline, group: string, carriage: Carriage, onlineMs: number): number {
+function lastEffectMs(timeline: Timeline, group: string, ownership: Ownership, onlineMs: number): number {
   let latestMs = -Infinity;
   for (const { record, ms } of timeline.placed) {
     if (ms > onlineMs) break;
-    if (!isOf(record, group, carriage)) continue;
+    if (!isOf(record, group, ownership)) continue;
     // Activations from before the group went down don't count.
     if (reasonIn(record)?.kind === "deactivating") latestMs = -Infinity;
     const outcome = record.event.type === "order" && record.event.order.do === "activate"
@@ -209,23 +209,23 @@ const stoppedThen = { how: "stopped", laterMs: 0, cutOffMs: 0 } as const;
  * next period of service.
  */
 export function endOf(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
-  const carried = carriedUntil(timeline, group, served, next);
+  const ownershipEnd = endOfOwnership(timeline, group, served, next);
   const untilMs = next?.server === served.server ? next.onlineMs : Infinity;
   for (const { record, ms, epoch, passedMs, failedMs, reason: evidence } of interruptionsOf(timeline, group)) {
     // One line can both report an interruption and end it.
     if (ms <= served.onlineMs || ms > untilMs || record.server !== served.server || epoch !== served.epoch) continue;
     const fromMs = Math.max(served.ms, passedMs ?? -Infinity);
-    if (carried !== undefined && carried.ms < fromMs) break;
+    if (ownershipEnd !== undefined && ownershipEnd.ms < fromMs) break;
     const laterMs = Math.max(0, failedMs - fromMs);
     const never = passedMs === null && failedMs < served.onlineMs + AT_ONCE_MS;
-    const stop = carried?.how === "stopped" && carried.ms < untilMs ? { stop: carried.record } : {};
+    const stop = ownershipEnd?.how === "stopped" && ownershipEnd.ms < untilMs ? { stop: ownershipEnd.record } : {};
     return { ms: fromMs, how: "failed", laterMs, cutOffMs: 0, record, evidence, ...stop, ...(never ? { never } : {}) };
   }
-  return carried;
+  return ownershipEnd;
 }
 
 /** Returns how the server stopped running the group, regardless of its checks. */
-function carriedUntil(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
+function endOfOwnership(timeline: Timeline, group: string, served: Served, next: Served | undefined): End | undefined {
   // Periods on two servers may overlap, but those of one agent don't.
   const untilMs = next?.incarnation === served.incarnation ? next.onlineMs : Infinity;
   const { placed } = timeline;
@@ -271,7 +271,9 @@ function carriedUntil(timeline: Timeline, group: string, served: Served, next: S
   if (told) return { ms: told.ms, ...stoppedThen, record: told.record };
   const life = lifeOf(timeline, group, served);
   if (life === undefined) return undefined;
-  if (heir) return carriedUntil(timeline, group, { ...served, incarnation: heir.incarnation, onlineMs: heir.ms }, next);
+  if (heir) {
+    return endOfOwnership(timeline, group, { ...served, incarnation: heir.incarnation, onlineMs: heir.ms }, next);
+  }
   const abandoned = failedRestart(timeline, group, life, next);
   if (abandoned) return abandoned;
   const death = deathOf(timeline, life, replacedMs);
@@ -322,7 +324,7 @@ function toldItsEnd({ placed }: Timeline, { server, incarnation }: Served, ms: n
  * Returns when a stop that was decided at `decidedMs` first affected clients. `untilMs`: when the server served the
  * group again.
  */
-function firstTakenMs(timeline: Timeline, group: string, of: Carriage, decidedMs: number, untilMs: number): number {
+function firstTakenMs(timeline: Timeline, group: string, of: Ownership, decidedMs: number, untilMs: number): number {
   const taken = timeline.placed.flatMap(({ record, ms }) => {
     const { event } = record;
     if (ms < decidedMs || ms >= untilMs || !isOf(record, group, of)) return [];
@@ -371,7 +373,7 @@ function lifeOf({ placed }: Timeline, group: string, served: Served, untilMs = I
 }
 
 /** Returns whether the given server wrote the record about `group` under the given epoch. */
-export function isOf(record: HistoryRecord, group: string, { server, epoch }: Carriage): boolean {
+export function isOf(record: HistoryRecord, group: string, { server, epoch }: Ownership): boolean {
   const about = record.event.type === "order" ? record.event.order : reasonIn(record);
   return record.server === server && about?.group === group && about.epoch === epoch;
 }

@@ -11,7 +11,7 @@ import type { Reason } from "../../../cluster/reasons.ts";
 import { type Drill, drillOf } from "./drill.ts";
 import { type Phase, stepsOf } from "./phases.ts";
 import type { HistoryRecord } from "./record.ts";
-import { type Carriage, type End, endOf, reasonIn, type Served, servedTimes } from "./serving.ts";
+import { type End, endOf, type Ownership, reasonIn, type Served, servedTimes } from "./serving.ts";
 import { type ClockDifference, type Placed, type Timeline, timelineOf } from "./timeline.ts";
 
 /** The report of a period in which a group served no clients. */
@@ -19,9 +19,9 @@ export interface Story {
   /** The group. */
   group: string;
   /** The active server before the outage; null if there was none. */
-  from: Carriage | null;
+  from: Ownership | null;
   /** The active server after the outage; null if there is none yet. */
-  to: Carriage | null;
+  to: Ownership | null;
   /** The drill that caused the change; null if there was none. */
   drill: Drill | null;
   /** The start of the outage; null if the history does not show it. */
@@ -54,7 +54,7 @@ export interface Told {
   /** The report of the selected outage; null if the records show none. */
   story: Story | null;
   /** Where each group has been online since then. */
-  now: (Carriage & {
+  now: (Ownership & {
     /** A group. */
     group: string;
     /** When the group came online there, since 1970 by the clock of `reference`, in milliseconds. */

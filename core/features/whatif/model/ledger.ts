@@ -18,7 +18,7 @@ export interface Span {
 }
 
 /** A period in which a server serves a group. */
-export interface Carried extends Span {
+export interface ServingSpan extends Span {
   server: string;
 }
 
@@ -34,7 +34,7 @@ export interface Both extends Span {
 /** The ledger of one group. `before`: the servers that served it when the ledger began. */
 export interface Account {
   before: string[];
-  carried: Carried[];
+  carried: ServingSpan[];
   outages: Span[];
   both: Both[];
 }
@@ -97,7 +97,7 @@ export class Ledger {
     for (const { name } of this.world.spec.groups) {
       const account = this.account(name);
       const serving = this.serving(name);
-      this.#carry(account, serving);
+      this.#updateServing(account, serving);
       this.#toggle(account.outages, serving.length === 0, () => ({ fromMs: nowMs, untilMs: null }));
       this.#hold(account, this.world.machines.filter((machine) => machine.acts(name)));
     }
@@ -114,7 +114,7 @@ export class Ledger {
     }
   }
 
-  #carry({ carried }: Account, serving: readonly string[]): void {
+  #updateServing({ carried }: Account, serving: readonly string[]): void {
     const { nowMs } = this.world;
     for (const span of carried) if (span.untilMs === null && !serving.includes(span.server)) span.untilMs = nowMs;
     for (const server of serving) {

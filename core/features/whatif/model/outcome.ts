@@ -9,12 +9,12 @@ import { list } from "../../../sentences/words.ts";
 import { clause, voters } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
-import type { Both, Carried, Span } from "./ledger.ts";
+import type { Both, ServingSpan, Span } from "./ledger.ts";
 import type { Question } from "./question.ts";
 import { settleMs, Stage } from "./stage.ts";
 
 /** A split brain: the time in which two or more servers held a group at once. */
-export interface TwoCarriers {
+export interface SplitBrainOutcome {
   servers: string[];
   /** From the first moment to the last, in milliseconds after the beginning; null if it lasted to the end. */
   fromMs: number;
@@ -34,7 +34,7 @@ export interface GroupOutcome {
   group: string;
   before: string[];
   after: string[];
-  carried: Carried[];
+  carried: ServingSpan[];
   /** Periods in which no server serves the group. The last one ends with null if it lasts to the end. */
   outages: Span[];
   outageMs: number;
@@ -42,7 +42,7 @@ export interface GroupOutcome {
   down: boolean;
   /** True if an operator wanted it to be down. */
   stopped: boolean;
-  two: TwoCarriers | null;
+  two: SplitBrainOutcome | null;
   /** A message that explains the group's final state, usually from an engine. */
   decides: string;
   /** Why each server does not run the group at the end. */
@@ -134,7 +134,7 @@ function groupOutcome(stage: Stage, question: Question, group: string, told: Tol
   const gaps = outages.map(moved).filter(({ fromMs, untilMs }) => untilMs !== fromMs);
   const after = stage.ledger.serving(group);
   const stopped = question.faults.some(({ fault }) => fault.kind === "stop" && fault.group === group);
-  const two = twoCarriers(both.map(moved), group, told);
+  const two = splitBrainOf(both.map(moved), group, told);
   const waits = stage.waiting(group);
   const base = { group, before, after, stopped, two, waits, down: after.length === 0 };
   return {
@@ -146,7 +146,7 @@ function groupOutcome(stage: Stage, question: Question, group: string, told: Tol
   };
 }
 
-function twoCarriers(spans: readonly Both[], group: string, { trace, runMs }: Told): TwoCarriers | null {
+function splitBrainOf(spans: readonly Both[], group: string, { trace, runMs }: Told): SplitBrainOutcome | null {
   const first = spans[0];
   const last = spans.at(-1);
   if (!first || !last) return null;

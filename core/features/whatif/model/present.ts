@@ -25,7 +25,9 @@ export interface Present {
 export function presentOf({ me, servers, groups, monitors, tieBreaker, witness }: View): Present {
   const held = servers.flatMap(({ name, votes }) => votes.filter((vote) => vote !== name));
   return {
-    carriers: new Map(groups.flatMap(({ name, carrier }) => carrier === null ? [] : [[name, carrier] as const])),
+    carriers: new Map(
+      groups.flatMap(({ name, carrier: activeServer }) => activeServer === null ? [] : [[name, activeServer] as const]),
+    ),
     stopped: groups.filter(({ intent }) => !intent.run).map(({ name }) => name),
     away: new Map(
       servers.filter(({ name, status }) => name !== me && status !== "online")

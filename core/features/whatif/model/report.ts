@@ -6,7 +6,7 @@
 import { type Advice, adviceKey, advise } from "./advice.ts";
 import { answer, failed, type Outcome } from "./outcome.ts";
 import { nameOf, type Question } from "./question.ts";
-import { carriedByTwo } from "./tell.ts";
+import { splitBrainGroups } from "./tell.ts";
 
 /** A scenario with its outcome. */
 export interface Report {
@@ -48,7 +48,7 @@ export function gather(reports: readonly Report[]): { common: CommonAdvice[]; nu
       let index = common.findIndex((each) => adviceKey(each) === key);
       if (index < 0) index = common.push({ keyPath, near, text, changes: [] }) - 1;
       const { changes } = common[index]!;
-      const twice = carriedByTwo(outcome);
+      const twice = splitBrainGroups(outcome);
       for (const { label, outcome } of tried) {
         let change = changes.find((each) => each.label === label);
         if (!change) changes.push(change = { label, tried: [] });

@@ -76,9 +76,9 @@ export class Stage {
   }
 
   /** Brings the simulated cluster into the current state of a real one. */
-  #become({ carriers, stopped, away, requests, thirdVote }: Present): void {
+  #become({ carriers: activeServers, stopped, away, requests, thirdVote }: Present): void {
     const { world } = this;
-    for (const [group, to] of carriers) {
+    for (const [group, to] of activeServers) {
       if (this.ledger.serving(group).includes(to)) continue;
       this.#ask({ op: "move", group, to, by: "operator" });
       this.#untilServed([group], to);
@@ -94,7 +94,7 @@ export class Stage {
     if (!thirdVote) this.#strike({ kind: "tie-breaker" });
     const machine = world.machines.find(({ name, running }) => running && !away.has(name));
     for (const request of requests) machine?.deliver({ type: "operator", request });
-    this.#untilServed([...carriers.keys()]);
+    this.#untilServed([...activeServers.keys()]);
   }
 
   /** Injects a fault. */

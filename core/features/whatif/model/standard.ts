@@ -34,7 +34,7 @@ export function standardFaults(spec: ClusterSpec, zones: ReadonlyMap<string, rea
     : spec.tieBreaker
     ? { kind: "tie-breaker" }
     : undefined;
-  const carriers = asked.filter((server) => spec.groups.some(({ servers: [first] }) => first === server));
+  const activeServers = asked.filter((server) => spec.groups.some(({ servers: [first] }) => first === server));
   // This is long enough for another server to take over meanwhile.
   const forMs = 2 * spec.timing.detectionMs;
   return [
@@ -44,7 +44,7 @@ export function standardFaults(spec: ClusterSpec, zones: ReadonlyMap<string, rea
     ...links.map((link) => [link]),
     ...[...zones].map(([zone, servers]): Fault[] => [{ kind: "crash", servers, zone }]),
     ...(lost ? [[lost], ...links.map((link) => [lost, link])] : []),
-    ...carriers.map((server): Fault[] => [{ kind: "hang", server, forMs }]),
-    ...carriers.map((server): Fault[] => [{ kind: "pause", server, forMs }]),
+    ...activeServers.map((server): Fault[] => [{ kind: "hang", server, forMs }]),
+    ...activeServers.map((server): Fault[] => [{ kind: "pause", server, forMs }]),
   ];
 }

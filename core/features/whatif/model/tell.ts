@@ -7,7 +7,7 @@ import { measured } from "../../../base/durations.ts";
 import { list } from "../../../sentences/words.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { Advice } from "./advice.ts";
-import type { GroupOutcome, Outcome, TwoCarriers } from "./outcome.ts";
+import type { GroupOutcome, Outcome, SplitBrainOutcome } from "./outcome.ts";
 
 /** Routine journal entries, and those that a later message repeats anyway. */
 const CHATTER: ReadonlySet<Line["reason"]["code"]> = new Set([
@@ -59,7 +59,7 @@ export function afterText({ after }: GroupOutcome): string {
 }
 
 /** Describes the split brain of a group, and its cause. */
-export function twoText(two: TwoCarriers | null): string {
+export function twoText(two: SplitBrainOutcome | null): string {
   if (two === null) return "never";
   const how = two.untilMs === null ? `from ${measured(two.fromMs)} to the end` : `for ${measured(two.totalMs)}`;
   const why = two.why === "standstill"
@@ -71,7 +71,7 @@ export function twoText(two: TwoCarriers | null): string {
 }
 
 /** Returns the groups that had a split brain. */
-export function carriedByTwo({ groups }: Outcome): string[] {
+export function splitBrainGroups({ groups }: Outcome): string[] {
   return groups.filter(({ two }) => two !== null).map(({ group }) => group);
 }
 

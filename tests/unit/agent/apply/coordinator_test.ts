@@ -3,11 +3,17 @@ import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { coordinating } from "./coordinating.ts";
 
 /** Returns what server1 asks every server to prepare, when `others` is the highest generation among its peers. */
-async function prepared(others: number, carriers: readonly (string | null)[]): Promise<Applied> {
+async function prepared(others: number, activeServers: readonly (string | null)[]): Promise<Applied> {
   const asked: Applied[] = [];
   const coordinator = coordinating({
     servers: ["server1", "server2", "server3", "server4"],
-    view: { groups: carriers.map((carrier, at) => ({ name: `g${at}`, carrier, intent: { run: true } })) },
+    view: {
+      groups: activeServers.map((activeServer, at) => ({
+        name: `g${at}`,
+        carrier: activeServer,
+        intent: { run: true },
+      })),
+    },
     generation: 4,
     others,
     prepared: (_server, applied) => Promise.resolve(void asked.push(applied)),

@@ -38,7 +38,7 @@ Deno.test("a change that agents apply without a restart has no preconditions", a
  */
 async function replaced(
   servers: string,
-  known: { ready?: boolean; why?: Condition; carrier?: string; status?: string },
+  known: { ready?: boolean; why?: Condition; activeServer?: string; status?: string },
 ): Promise<FileObstacle[]> {
   const config = (servers: string) =>
     fromText(
@@ -51,10 +51,15 @@ async function replaced(
       }),
       pluginLoader({ builtIns, dropInDirs: [] }),
     );
-  const { ready = false, why = null, carrier = null, status = "online" } = known;
+  const { ready = false, why = null, activeServer = null, status = "online" } = known;
   const seen = {
     servers: [{ name: "server1", status }],
-    groups: [{ name: "failover1", carrier, intent: { run: true }, servers: [{ name: "server1", ready, why }] }],
+    groups: [{
+      name: "failover1",
+      carrier: activeServer,
+      intent: { run: true },
+      servers: [{ name: "server1", ready, why }],
+    }],
   } as unknown as View;
   return demands(seen, changeOf(await config("[server1, server2]"), await config(servers)), { mayMove: true });
 }
@@ -66,7 +71,7 @@ Deno.test("a server leaves its mirror only if a remaining server has all data", 
   // The state of its replica is not known yet.
   assert.deepEqual(await replaced("[server1, server3]", { why: { kind: "copy-unseen" } }), [lost]);
   assert.deepEqual(await replaced("[server1, server3]", { ready: true }), []);
-  assert.deepEqual(await replaced("[server1, server3]", { carrier: "server1" }), []);
+  assert.deepEqual(await replaced("[server1, server3]", { activeServer: "server1" }), []);
   assert.deepEqual(await replaced("[server2, server1]", { why: { kind: "copy", state: "outdated" } }), []);
 });
 

@@ -10,7 +10,7 @@ interface Facts {
   running?: [string, string];
   offline?: string;
   voteless?: string;
-  carrier?: string | null;
+  activeServer?: string | null;
   ready?: boolean;
   mayMove?: boolean;
   waitedMs?: number;
@@ -20,7 +20,7 @@ interface Facts {
 
 /** Returns what server1 waits for before it restarts. The restart order is server2, server3, server1. */
 function asked(facts: Facts): FileWait | null {
-  const { running = ["new", "new"], carrier = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
+  const { running = ["new", "new"], activeServer = "server1", ready = true, mayMove = true, waitedMs = 0 } = facts;
   const board = new FileNewsBoard();
   for (const [index, server] of ["server2", "server3"].entries()) {
     board.receive(server, { generation: 1, digest: "new", running: running[index]! });
@@ -34,9 +34,9 @@ function asked(facts: Facts): FileWait | null {
     })),
     groups: [{
       name: "g",
-      carrier,
+      carrier: activeServer,
       intent: { run: true },
-      status: carrier === "server1" ? "online" : "offline",
+      status: activeServer === "server1" ? "online" : "offline",
       servers: [{ name: "server1", ready: true }, { name: "server2", ready }],
     }],
   } as unknown as View;
@@ -55,7 +55,7 @@ Deno.test("restart order: a server waits until those before it run the new confi
 });
 
 Deno.test("restart order: if no group may run until all servers have switched, a server waits for those before it, but not for their votes", () => {
-  assert.equal(asked({ still: true, voteless: "server2", quorum: false, carrier: null }), null);
+  assert.equal(asked({ still: true, voteless: "server2", quorum: false, activeServer: null }), null);
   assert.deepEqual(asked({ still: true, running: ["new", "old"] }), {
     kind: "comes-before",
     server: "server3",
@@ -71,7 +71,7 @@ Deno.test("restart order: if no group may run until all servers have switched, a
 
 Deno.test("restart order: an active server restarts only if moves are allowed and a standby is ready, or none was for a while", () => {
   assert.deepEqual(asked({ mayMove: false }), { kind: "may-not-move", groups: ["g"] });
-  assert.equal(asked({ mayMove: false, carrier: "server2" }), null);
+  assert.equal(asked({ mayMove: false, activeServer: "server2" }), null);
   assert.deepEqual(asked({ ready: false }), { kind: "no-taker", group: "g" });
   assert.equal(asked({ ready: false, waitedMs: READY_MS }), null);
 });

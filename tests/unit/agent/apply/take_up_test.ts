@@ -73,7 +73,7 @@ Deno.test("rollout: an agent that must restart leaves the warnings to its succes
 });
 
 /** Returns a group that is online locally. `ready` says whether the other server could take it over. */
-function carried(ready: boolean): View["groups"] {
+function localGroup(ready: boolean): View["groups"] {
   const servers = [{ name: "server1", status: "online", ready: true }, { name: "server2", status: "offline", ready }];
   const group = { name: "g", status: "online", carrier: "server1", intent: { run: true }, resources: [], servers };
   return [group] as unknown as View["groups"];
@@ -81,21 +81,21 @@ function carried(ready: boolean): View["groups"] {
 
 Deno.test("rollout: an agent that must restart moves its groups first, and waits while no server can take them", async () => {
   const other = { ...withCheck([]), cluster: "another" };
-  const { waits, did } = await taken(other, carried(true));
+  const { waits, did } = await taken(other, localGroup(true));
   assert.deepEqual(did, ["move g to server2"]);
   assert.deepEqual(waits, { kind: "moves", groups: [{ group: "g", to: "server2" }] });
-  const alone = await taken(other, carried(false));
+  const alone = await taken(other, localGroup(false));
   assert.deepEqual(alone.did, []);
   assert.deepEqual(alone.waits, { kind: "no-taker", group: "g" });
 });
 
 Deno.test("rollout: a reload without a restart moves no group", async () => {
-  const { waits, did } = await taken(withCheck([]), carried(true));
+  const { waits, did } = await taken(withCheck([]), localGroup(true));
   assert.equal(waits, null);
   assert.deepEqual(did, ["swap"]);
 });
 
 Deno.test("rollout: the agent of a removed server exits and does not restart", async () => {
-  const { did } = await taken({ ...withCheck([]), servers: OLD.servers.slice(1) }, carried(true));
+  const { did } = await taken({ ...withCheck([]), servers: OLD.servers.slice(1) }, localGroup(true));
   assert.deepEqual(did, ["retire"]);
 });
