@@ -7,7 +7,7 @@ import { awayServer } from "./away.ts";
 import { outageOf } from "./outage.ts";
 import { authorOf } from "./place.ts";
 import { type Problem, problem, type Subject } from "./problem.ts";
-import { reserveOf, unreadyServers } from "./reserve.ts";
+import { eligibleStandbysOf, unreadyServers } from "./reserve.ts";
 import type { Seen } from "./seen.ts";
 import { missingVotes } from "./votes.ts";
 
@@ -30,7 +30,7 @@ export function groupProblems(seen: Seen): Problem[] {
       ...(group.failback ? [problem("failback-waits", subject, group.failback)] : []),
       ...(group.preexisting ? [problem("service-unmanaged", subject, { servers: group.preexisting })] : []),
       ...(activeServer === undefined ? mayRunUnheard(seen, group) ? [] : [downProblem(seen, group, subject)] : [
-        ...reserveProblems(seen, group, subject, activeServer),
+        ...standbyProblems(seen, group, subject, activeServer),
         ...resourceProblems(seen, group),
         ...exclusionProblems(seen, group, subject, activeServer),
       ]),
@@ -66,15 +66,15 @@ function downProblem(seen: Seen, group: GroupView, subject: Subject): Problem {
 /**
  * Warns if the group has no eligible standby. If it has one, warns about each other server that could not take over.
  */
-function reserveProblems(seen: Seen, group: GroupView, subject: Subject, activeServer: string): Problem[] {
-  const reserve = reserveOf(seen, group, activeServer);
-  const others = group.servers.filter(({ name }) => name !== activeServer && !reserve.includes(name));
+function standbyProblems(seen: Seen, group: GroupView, subject: Subject, activeServer: string): Problem[] {
+  const standbys = eligibleStandbysOf(seen, group, activeServer);
+  const others = group.servers.filter(({ name }) => name !== activeServer && !standbys.includes(name));
   // A server that an exclusion rule keeps the group off is configured that way, and is no problem.
   const unready = unreadyServers(seen, group, others.map(({ name }) => name)).filter(({ is }) =>
     is?.kind !== "excluded"
   );
   if (unready.length === 0) return [];
-  if (reserve.length === 0) return [problem("no-reserve", subject, { carrier: activeServer, servers: unready })];
+  if (standbys.length === 0) return [problem("no-reserve", subject, { carrier: activeServer, servers: unready })];
   // An offline or drained server is reported once, not for each group.
   return unready.filter(({ is, away }) => away === null && is?.kind !== "drained").map((one) =>
     problem("server-not-ready", { kind: "server", name: one.server, group: group.name }, { unready: one })
@@ -93,7 +93,7 @@ function exclusionProblems(seen: Seen, group: GroupView, subject: Subject, serve
       servers.some(({ name, status }) => name === server && status === "online")
     );
     if (here.length === 0 || groups.indexOf(here.at(-1)!) > groups.indexOf(group)) continue;
-    const free = reserveOf(seen, group, server).find((name) =>
+    const free = eligibleStandbysOf(seen, group, server).find((name) =>
       apart.every(({ carrier: activeServer }) =>
         activeServer !== name
       )

@@ -16,7 +16,7 @@ export interface MoveTarget {
 }
 
 /** Returns the servers besides `activeServer` that could take over the group. */
-export function reserveOf(seen: Seen, group: GroupView, activeServer: string): string[] {
+export function eligibleStandbysOf(seen: Seen, group: GroupView, activeServer: string): string[] {
   return group.servers.filter(({ name, ready, status }) =>
     name !== activeServer && ready && !isStopping(status) && !obstacleOf(seen.view, group, name) &&
     legacyFinding(seen, group, name) === null

@@ -8,7 +8,7 @@ import type { GroupView } from "../cluster/view.ts";
 import { type Place, placeOf } from "../problems/place.ts";
 import type { Severity, Subject } from "../problems/problem.ts";
 import { problemsOf, type Verdict, verdictOf } from "../problems/problems.ts";
-import { reserveOf } from "../problems/reserve.ts";
+import { eligibleStandbysOf } from "../problems/reserve.ts";
 import { serves } from "../problems/troubles.ts";
 import { briefTitle, storyTitle, type Titled } from "../sentences/outage.ts";
 import { tellProblem } from "../sentences/problems/tell.ts";
@@ -185,7 +185,7 @@ export function reportOf(status: AgentView & { version: string }, nowMs: number)
         servers,
         lastKnown: state === "unknown" ? group.lastKnown?.server ?? null : null,
         since: since(forMsOf(group)),
-        reserve: reserveOf(status, group, activeServer),
+        reserve: eligibleStandbysOf(status, group, activeServer),
         leaseMs: group.leaseLeftMs,
         epoch: group.epoch,
         ...slowStopOf(group),

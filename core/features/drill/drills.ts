@@ -119,8 +119,8 @@ export class Drills {
     const { group, how, by, maxMs = Infinity } = request;
     const plan = this.#hindrance(group) ?? this.#planOf(request);
     if ("kind" in plan) return { hindrance: plan };
-    const { carrier: activeServer, reserve } = plan;
-    const to = reserve[0]!;
+    const { carrier: activeServer, standbys } = plan;
+    const to = standbys[0]!;
     // The active server keeps serving until its lease expires.
     const limitMs = this.ports.config().timing.leaseMs + maxMs;
     const neededMs = this.#failoverMs(group);
@@ -194,7 +194,7 @@ export class Drills {
     const seen = this.ports.seen();
     const plan = planDrill(seen, group, how);
     if ("kind" in plan) return plan;
-    const actor = actorOf(how, { server: this.ports.server, carrier: plan.carrier, to: plan.reserve[0]! });
+    const actor = actorOf(how, { server: this.ports.server, carrier: plan.carrier, to: plan.standbys[0]! });
     if (how === "power" && seen.view.servers.some(({ name, noPower }) => name === actor && noPower)) {
       return { kind: "actor-no-power", actor, carrier: plan.carrier };
     }

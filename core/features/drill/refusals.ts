@@ -10,7 +10,7 @@ import type { Why } from "../../cluster/reasons/why.ts";
 import type { GroupView } from "../../cluster/view.ts";
 import type { Problem, ProblemKind } from "../../problems/problem.ts";
 import { problemsOf } from "../../problems/problems.ts";
-import { reserveOf, withoutVoteObstacles } from "../../problems/reserve.ts";
+import { eligibleStandbysOf, withoutVoteObstacles } from "../../problems/reserve.ts";
 import type { Seen } from "../../problems/seen.ts";
 import { tellProblem } from "../../sentences/problems/tell.ts";
 import { clause } from "../../sentences/why.ts";
@@ -41,7 +41,7 @@ export type DrillHindrance =
 export interface DrillPlan {
   carrier: string;
   /** The eligible standbys, in the order of the group's policy. */
-  reserve: string[];
+  standbys: string[];
 }
 
 /** Non-critical problems of a group that rule out a drill of it. */
@@ -81,10 +81,10 @@ export function planDrill(all: Seen, name: string, how: DrillHow): DrillPlan | D
   if (votes !== undefined) return votes;
   const byHand = how === "move" ? undefined : lost.find((each) => each.byHand);
   if (byHand !== undefined) return { kind: "by-hand", group: byHand.name };
-  const reserve = reserveOf(seen, group, activeServer);
-  return reserve.length === 0
+  const standbys = eligibleStandbysOf(seen, group, activeServer);
+  return standbys.length === 0
     ? { kind: "alone", group: name, carrier: activeServer }
-    : { carrier: activeServer, reserve };
+    : { carrier: activeServer, standbys };
 }
 
 /** Returns a refusal if too few votes are left without the active server. Fencing makes up for a missing vote. */

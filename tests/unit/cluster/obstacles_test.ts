@@ -96,7 +96,7 @@ Deno.test("obstacles: one with the witness costs the standby only if it needs th
   for (const [kind, servers, kinds] of table) {
     const { seen, move } = cluster({ kind, name: "w", message: "no" }, `servers=${servers} witness`);
     assert.deepEqual(problemsOf(seen()).map((one) => one.kind), kinds);
-    assert.ok("reserve" in planDrill(seen(), "g", "move"));
+    assert.ok("standbys" in planDrill(seen(), "g", "move"));
     assert.equal(move(), undefined);
   }
 });

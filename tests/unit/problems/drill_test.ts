@@ -21,7 +21,7 @@ const THREE = ["cluster servers=server1,server2,server3", "group failover1", "st
 
 Deno.test("drill: in a healthy cluster, each kind of drill has its servers", () => {
   for (const how of ["move", "agent", "isolation", "power"] as const) {
-    assert.deepEqual(planDrill(healthy(), "failover1", how), { carrier: "server1", reserve: ["server2"] });
+    assert.deepEqual(planDrill(healthy(), "failover1", how), { carrier: "server1", standbys: ["server2"] });
   }
 });
 
