@@ -306,7 +306,7 @@ export class Agent {
     const machineEnd = new MachineEnd(this.parts, powerLog, powerWithinMs, powerReasons);
     return new Commands({
       orders: this.#groups.orders,
-      mirrors: { execute: (order) => this.#groups.orderCopy(order) },
+      mirrors: { execute: (order) => this.#groups.orderReplica(order) },
       monitors: this.#monitors,
       scripts: this.#scripts,
       witness: this.#arbiters.witness,

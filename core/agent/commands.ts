@@ -9,7 +9,7 @@
  */
 import type { Command } from "../cluster/events.ts";
 import type { Background } from "./background.ts";
-import type { Copies } from "./groups/groups.ts";
+import type { Replicas } from "./groups/groups.ts";
 import type { FenceRunner } from "./power/fence_runner.ts";
 import type { GroupOrders } from "./groups/group_orders.ts";
 import type { MachineEnd } from "./power/machine_end.ts";
@@ -24,7 +24,7 @@ export type ExitCommand = Extract<Command, { do: "exit" }>;
 export interface CommandReceivers {
   orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "execute" | "guard" | "retime">>;
   monitors: Pick<Monitors, "run" | "repair">;
-  mirrors: Pick<Copies, "execute">;
+  mirrors: Pick<Replicas, "execute">;
   scripts: Pick<RecoveryScripts, "order" | "emergencyStop">;
   witness: Pick<WitnessRunner, "ask"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;

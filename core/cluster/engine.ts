@@ -584,8 +584,8 @@ export class Engine {
   }
 
   #recordOutcome(): void {
-    const { copies, groups, leases, written, serving, maintenance } = this.#parts;
-    copies.watch(groups, leases, written);
+    const { copies: replicas, groups, leases, written, serving, maintenance } = this.#parts;
+    replicas.watch(groups, leases, written);
     serving.follow();
     maintenance.follow();
   }

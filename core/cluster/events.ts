@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Copy } from "./copies/copy.ts";
+import type { Replica } from "./copies/copy.ts";
 import type { DataRecord } from "./copies/data_record.ts";
 import type { Edition, PreparedFile, Proposal, Stamp } from "./files/edition.ts";
 import type { GroupPins } from "./freeze/pin.ts";
@@ -208,7 +208,7 @@ export type Event =
   /**
    * The mirror's report on the local replica of the group's data. Reports arrive in the order in which they were taken.
    */
-  | { type: "copy"; group: string; copy: Copy }
+  | { type: "copy"; group: string; copy: Replica }
   /** The write that a step requested (`Output.persist`) has completed. */
   | { type: "written"; number: number }
   | { type: "verdict"; monitor: string; verdict: EngineVerdict }

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { Copies } from "./copies/copies.ts";
-import { CopyFitness } from "./copies/copy_fitness.ts";
+import { Replicas } from "./copies/copies.ts";
+import { ReplicaFitness } from "./copies/copy_fitness.ts";
 import { Discards } from "./copies/discards.ts";
 import { Editions } from "./files/editions.ts";
 import { Regrouping } from "./files/regrouping.ts";
@@ -120,8 +120,8 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const regrouping = new Regrouping(local, peers, editions, voteTransfer, fencing, witness, leases, groups);
   const retiming = new Retiming(local, disk, peers, editions, leases, groups);
   const written = new WrittenVotes(local, disk, peers, voteTransfer, witness);
-  const copies = new Copies(state.copies, local, peers, tieBreaker, fencing);
-  const copyFitness = new CopyFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
+  const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing);
+  const replicaFitness = new ReplicaFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
   const furtherVote = new FurtherVote(local, waits, tieBreaker, witness);
   const absence = new Absence(peers, fencing);
   const leaseReport = new LeaseReport(local, peers, furtherVote, leases, absence);
@@ -136,7 +136,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     lateness,
     votes,
     restraints,
-    copyFitness,
+    replicaFitness,
     editions,
     state.monitors,
     state.leave,
@@ -158,7 +158,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     succession,
     intents,
     starts,
-    copyFitness,
+    replicaFitness,
     discards,
     editions,
     regrouping,
@@ -170,7 +170,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     intents,
     dependencies,
     claims,
-    copyFitness,
+    replicaFitness,
     editions,
     regrouping,
     state.monitors,
@@ -243,7 +243,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     restarts,
     blocks,
     written,
-    copies,
+    copies: replicas,
     discards,
     leases,
     witness,
@@ -268,7 +268,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     alternatives,
     headStart,
     waivers: new Waivers(local, peers, voteTransfer, votes, groups),
-    pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, copyFitness, alternatives),
+    pauses: new Pauses(local, peers, voteTransfer, fencing, leases, ballot, intents, replicaFitness, alternatives),
     cleanups: new Cleanups(local, candidates, alternatives, leave, finalActions, groups),
     queries: new Queries(
       peers,

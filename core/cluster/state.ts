@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { type CopiesState, newCopies } from "./copies/copies.ts";
+import { newReplicas, type ReplicasState } from "./copies/copies.ts";
 import { copyOf } from "./copy.ts";
 import { type EditionsState, newEditions } from "./files/editions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
@@ -111,7 +111,7 @@ export interface EngineState {
   freeze: FreezeState;
   blocks: BlocksState;
   restarts: RestartsState;
-  copies: CopiesState;
+  copies: ReplicasState;
   groups: GroupState[];
   intents: IntentsState;
   adoption: AdoptionState;
@@ -178,7 +178,7 @@ export function newState(start: EngineStart): EngineState {
     freeze: newFreeze(),
     blocks: newBlocks(),
     restarts: newRestarts(),
-    copies: newCopies(),
+    copies: newReplicas(),
     groups: spec.groups.map(({ name }) => newGroup(name, start.nowMs, mayRun(local, name))),
     intents: newIntents(),
     adoption: newAdoption(local, start.preexisting),

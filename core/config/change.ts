@@ -114,7 +114,7 @@ export function changeOf(before: ClusterConfig, after: ClusterConfig, presented 
     tieBreakers: text(tieBreakers(before)) !== text(tieBreakers(after)),
     witness: text(before.witness) !== text(after.witness),
     down: down.filter((one) => one.groups.length > 0),
-    copies: leavingCopies(before, after),
+    copies: removedReplicas(before, after),
     gone: old.filter((name) => !next.includes(name)),
     added: next.filter((name) => !old.includes(name)),
     replaced,
@@ -137,7 +137,7 @@ function movesOf(before: ClusterConfig, after: ClusterConfig, server: string): s
   }));
 }
 
-function leavingCopies(before: ClusterConfig, after: ClusterConfig): Change["copies"] {
+function removedReplicas(before: ClusterConfig, after: ClusterConfig): Change["copies"] {
   return before.groups.filter(isMirrored).flatMap(({ name, servers }) => {
     const next = after.groups.find((group) => group.name === name);
     // If the mirror is removed, the data stays on the disks and Baton no longer manages it.

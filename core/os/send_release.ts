@@ -31,7 +31,7 @@ export interface ReleaseOrder {
 }
 
 /** A release is not acknowledged, so it is sent several times. */
-const COPIES = 3;
+const SEND_COUNT = 3;
 const APART_MS = 20;
 /** How often to check for remaining processes; those that were just killed may not have exited yet. */
 const LOOKS = 10;
@@ -56,7 +56,7 @@ async function sendRelease({ addresses, mark, packets }: ReleaseOrder, signal: A
     if (looks === LOOKS) return false;
     await pause(APART_MS, signal);
   }
-  for (let copy = 0; copy < COPIES; copy++) {
+  for (let copy = 0; copy < SEND_COUNT; copy++) {
     if (copy > 0) await pause(APART_MS, signal);
     // One path may be down.
     await Promise.allSettled(packets.map(send));

@@ -85,7 +85,7 @@ function outageText({ probed, outageMs }: DrillResult): string {
 }
 
 /** The messages about mirrored data. */
-const COPY_SENTENCES: Wording<
+const REPLICA_MESSAGES: Wording<
   Pick<Happenings, "data-current" | "goes-on-without">
 > = {
   "data-current": ({ group, current }) =>
@@ -472,7 +472,7 @@ const SENTENCES: Wording<Happenings> = {
   ...RECOVERY_SENTENCES,
   ...SERVICE_SENTENCES,
   ...NOTIFY_SENTENCES,
-  ...COPY_SENTENCES,
+  ...REPLICA_MESSAGES,
   ...DROP_IN_SENTENCES,
   "state-folder-lost": ({ dir, message }) =>
     `The state directory ${dir} is unusable: ${message}. The next time the agent has to save its state ` +

@@ -17,7 +17,7 @@ import type {
   Why,
   Whys,
 } from "../cluster/reasons/why.ts";
-import type { CopyState } from "../cluster/copies/copy.ts";
+import type { ReplicaState } from "../cluster/copies/copy.ts";
 import { TIE_BREAKER_VOTE, WITNESS_VOTE } from "../cluster/votes/vote_names.ts";
 import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
@@ -359,7 +359,7 @@ const CLAUSES: Wording<Whys> = {
 };
 
 /** The states of a replica, as the end of a sentence. */
-const COPIES: Readonly<Record<CopyState, string>> = {
+const REPLICAS: Readonly<Record<ReplicaState, string>> = {
   "up-to-date": "has an up-to-date replica",
   "outdated": "has an outdated replica",
   "inconsistent": "has an inconsistent replica",
@@ -407,7 +407,7 @@ const CONDITIONS: Wording<Conditions> = {
     `heartbeats from newer releases. Upgrade ${to}, or stop the agent there`,
   "not-ready": () => "is not ready",
   "copy-unseen": () => "has not checked its mirror replica yet",
-  "copy": ({ state }) => COPIES[state],
+  "copy": ({ state }) => REPLICAS[state],
   "copy-behind": ({ current, epoch, replaced, since }) =>
     `${replaced ? "has a replaced mirror volume" : "has an outdated replica"}: ${list(current)} continued writing ` +
     `${current.length === 1 ? "alone " : ""}${since === undefined ? "" : `since ${since} `}(epoch ${epoch})`,

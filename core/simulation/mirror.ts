@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Copy, CopyState } from "../cluster/copies/copy.ts";
+import type { Replica, ReplicaState } from "../cluster/copies/copy.ts";
 import type { Random } from "./random.ts";
 import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
@@ -37,7 +37,7 @@ export class Mirror {
   /** When the pending connect or disconnect takes effect; null if there is none. */
   #changesMs: number | null = null;
   /** The end and the direction of the running resync; null if there is none. */
-  #copying: { untilMs: number; from: string; to: string } | null = null;
+  #resync: { untilMs: number; from: string; to: string } | null = null;
   /** The server whose writes an operator has discarded. */
   #discarded: string | null = null;
 
@@ -61,12 +61,12 @@ export class Mirror {
     if (!disk || !machine.engine) return;
     const look = ++disk.looks;
     const { life } = machine;
-    const copy = this.#seen(machine.name, disk);
+    const replica = this.#seen(machine.name, disk);
     machine.after(this.#random.between(...LOOK_MS), () => {
       if (life !== machine.life || look !== disk.looks) return;
       const before = disk.heard;
-      disk.heard = { life, state: copy.state };
-      if (!machine.deliver({ type: "copy", group: this.group, copy }) || copy.state !== "diskless") return;
+      disk.heard = { life, state: replica.state };
+      if (!machine.deliver({ type: "copy", group: this.group, copy: replica }) || replica.state !== "diskless") return;
       if (before?.life === life && before.state === "up-to-date") disk.noticed = life;
     });
   }
@@ -143,7 +143,7 @@ export class Mirror {
     if (failed) disk.wasHalf = disk.state === "inconsistent";
     disk.state = failed ? "diskless" : disk.wasHalf ? "inconsistent" : "up-to-date";
     Object.assign(disk, { noticed: null, remembered: false, hasFailed: failed || disk.hasFailed });
-    if (this.#copying?.from === server || this.#copying?.to === server) this.#copying = null;
+    if (this.#resync?.from === server || this.#resync?.to === server) this.#resync = null;
     // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect();
     if (failed) {
@@ -195,7 +195,7 @@ export class Mirror {
     return this.#confirmed.filter((write) => !has.has(write)).length;
   }
 
-  #newDisk(state: CopyState, generation: number): MirroredDisk {
+  #newDisk(state: ReplicaState, generation: number): MirroredDisk {
     return newDisk(`volume ${++this.#volumes}`, state, generation);
   }
 
@@ -207,7 +207,7 @@ export class Mirror {
     return this.world.machines.find(({ name }) => name === server);
   }
 
-  #seen(server: string, { volume, state, held }: MirroredDisk): Copy {
+  #seen(server: string, { volume, state, held }: MirroredDisk): Replica {
     const together = this.#connected
       ? this.servers.filter((other) => other !== server && this.#disk(other)?.state === "up-to-date")
       : [];
@@ -244,7 +244,7 @@ export class Mirror {
       this.#confirmed = [...new Set(this.#confirmed).difference(new Set(onlyNoted.splice(0)))];
     }
     this.#watchLink();
-    if (this.#copying && this.world.nowMs >= this.#copying.untilMs) this.#copied(this.#copying);
+    if (this.#resync && this.world.nowMs >= this.#resync.untilMs) this.#copied(this.#resync);
     if (this.#primary !== null) this.#write(this.#primary);
   }
 
@@ -281,7 +281,7 @@ export class Mirror {
   #disconnect(): void {
     if (!this.#connected) return;
     this.#connected = false;
-    this.#copying = null;
+    this.#resync = null;
     if (this.#primary !== null) this.#hold(this.#primary);
     this.#lookAll();
   }
@@ -308,7 +308,7 @@ export class Mirror {
     if (this.#disk(source)!.state === "outdated") this.#disk(source)!.state = "up-to-date";
     if (!this.#equal(a, b)) {
       this.#disk(to)!.state = "inconsistent";
-      this.#copying = { untilMs: this.world.nowMs + this.#random.between(...COPY_MS), from: source, to };
+      this.#resync = { untilMs: this.world.nowMs + this.#random.between(...RESYNC_MS), from: source, to };
     } else if (this.servers.some((server) => this.#disk(server)!.state === "up-to-date")) {
       // There is nothing left to discard.
       this.#discarded = null;
@@ -338,7 +338,7 @@ export class Mirror {
   #copied({ from, to }: { from: string; to: string }): void {
     const { writes, generation, former } = this.#disk(from)!;
     Object.assign(this.#disk(to)!, { writes: [...writes], generation, former: [...former], state: "up-to-date" });
-    this.#copying = null;
+    this.#resync = null;
     if (this.#discarded === to) this.#discarded = null;
     this.#lookAll();
   }
@@ -409,7 +409,7 @@ export class Mirror {
 /** The replica on one server. It survives a crash of the server. */
 interface MirroredDisk {
   volume: string;
-  state: CopyState;
+  state: ReplicaState;
   /** All writes, in their order. */
   writes: number[];
   generation: number;
@@ -420,7 +420,7 @@ interface MirroredDisk {
   waiting: number[];
   looks: number;
   /** The state that was last reported to the engine, and the agent run that received it. */
-  heard: { life: number; state: CopyState } | null;
+  heard: { life: number; state: ReplicaState } | null;
   /** The agent run that has noticed the failure of this disk; null if none has. */
   noticed: number | null;
   /** True once the server has persisted that this disk failed. */
@@ -440,7 +440,7 @@ interface MirroredDisk {
 }
 
 /** Returns a disk without data, on a new volume. */
-function newDisk(volume: string, state: CopyState, generation: number): MirroredDisk {
+function newDisk(volume: string, state: ReplicaState, generation: number): MirroredDisk {
   return {
     volume,
     state,
@@ -491,7 +491,7 @@ const STEP_MS = 50;
 /** The time until a lost connection is noticed, the time until the replicas reconnect, and the duration of a resync. */
 const NOTICE_MS: readonly [number, number] = [100, 3_000];
 const MEET_MS: readonly [number, number] = [50, 1_500];
-const COPY_MS: readonly [number, number] = [50, 4_000];
+const RESYNC_MS: readonly [number, number] = [50, 4_000];
 /** The time from the failure of a disk to the end of the connection. */
 const DROP_MS: readonly [number, number] = [0, 900];
 /** The time from the agent's poll of the mirror until the engine gets the result. */

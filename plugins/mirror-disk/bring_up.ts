@@ -172,7 +172,7 @@ export async function look(context: Context): Promise<CopyLook> {
     (state.role !== "Primary" && state.peer.role !== "Primary");
   return {
     volume,
-    state: failed ? "diskless" : copyState(state.disk),
+    state: failed ? "diskless" : replicaState(state.disk),
     together: !failed && certain && isTogether(state)
       ? servers.map(({ name }) => name).filter((name) => name !== server)
       : [],
@@ -203,7 +203,7 @@ export async function areApart(context: Context, state: MirrorState | undefined)
   return false;
 }
 
-function copyState(disk: string): CopyLook["state"] {
+function replicaState(disk: string): CopyLook["state"] {
   switch (disk) {
     case "UpToDate":
     // After a start, DRBD does not know whether the peer has newer data. The voters' record of current replicas
@@ -281,7 +281,7 @@ export async function volumeOf(context: MirrorContext, anew = false): Promise<st
   let certain = true;
   for (const volume of volumes) {
     const serials = await systemOf(context).identify(volume);
-    const id = await systemOf(context).copyId(volume);
+    const id = await systemOf(context).replicaId(volume);
     words.push(...new Set([...id ? [id] : [], ...serials]));
     certain &&= id !== undefined && (serials.length > 0 || id !== null);
   }

@@ -8,7 +8,7 @@ import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
 import { reach, readState } from "./commands.ts";
 import { forget, homeOf } from "./folder.ts";
-import { CREATED_FILE, DISK_FAILED_FILE, newCopyId, TWO_HISTORIES_FILE } from "./metadata.ts";
+import { CREATED_FILE, DISK_FAILED_FILE, newReplicaId, TWO_HISTORIES_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import type { MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
@@ -24,7 +24,7 @@ const NO_ROOM = "the existing data is unchanged. DRBD needs 32 MiB per TiB plus 
  * Turns this server's partition into a replica. Its content is lost, unless `keepData` makes it the data of the mirror.
  * The caller must have run the checks in `guard.ts`.
  */
-export async function constructCopy(context: Context, keepData = false): Promise<void> {
+export async function createReplica(context: Context, keepData = false): Promise<void> {
   const { name, exec, files } = context;
   const { folder } = homeOf(context);
   const volumes = eachVolume(context);
@@ -48,9 +48,9 @@ export async function constructCopy(context: Context, keepData = false): Promise
       throw fault;
     });
   }
-  const id = newCopyId();
+  const id = newReplicaId();
   for (const [index, volume] of volumes.entries()) {
-    await systemOf(context).nameCopy(volume, id);
+    await systemOf(context).writeReplicaId(volume, id);
     // Sets a data generation and the flags "consistent" and "up to date", so that a blank peer gets a full resync.
     if (keepData) await drbdadm(["--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi"], named(index));
   }
@@ -63,8 +63,8 @@ export async function constructCopy(context: Context, keepData = false): Promise
  * Initializes the mirror from two new replicas, with an empty file system. Refuses if either has valid data. This is
  * the only place that forces a replica to become the current one.
  */
-export async function joinCopies(context: Context): Promise<void> {
-  const { name, options: { initialCopy }, exec } = context;
+export async function initializeMirror(context: Context): Promise<void> {
+  const { name, options: { initialCopy: initialReplica }, exec } = context;
   const state = await readState(context);
   if (state === undefined || !isNew(state)) {
     const now = state === undefined
@@ -80,10 +80,10 @@ export async function joinCopies(context: Context): Promise<void> {
     );
   }
   // Skips the initial resynchronization. This command needs the volume number after the name.
-  for (const { options: { volume } } of initialCopy ? [] : eachVolume(context)) {
+  for (const { options: { volume } } of initialReplica ? [] : eachVolume(context)) {
     await exec(["drbdadm", "new-current-uuid", "--clear-bitmap", `${name}/${volume}`]);
   }
-  await reach(context, initialCopy ? ["primary", "--force"] : ["primary"], ({ role }) => role === "Primary");
+  await reach(context, initialReplica ? ["primary", "--force"] : ["primary"], ({ role }) => role === "Primary");
   try {
     for (const volume of eachVolume(context)) await systemOf(context).format(volume);
   } finally {

@@ -49,7 +49,7 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
       "if this is the right partition, stop the service that uses it, unmount it, and remove it from /etc/fstab",
     );
   }
-  if (metadata?.isUsed) await guardCopy(disks, consent);
+  if (metadata?.isUsed) await guardReplica(disks, consent);
   if (consent.keepData) guardKept(context, disks);
   const lost = consent.keepData ? all.slice(1) : all;
   const filled = lost.find(({ signatures }) => signatures.length > 0);
@@ -80,7 +80,7 @@ async function guardVolume(context: VolumeContext, consent: Consent): Promise<st
 }
 
 /** Checks before an existing replica is overwritten: it may be the only one with the latest writes. */
-async function guardCopy({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
+async function guardReplica({ data, metadata }: Disks, { keepData, overwrite, otherHasAll }: Consent): Promise<void> {
   const has = `${described(data)} already contains a mirror ` +
     `replica${metadata?.version ? `, in the format of DRBD ${metadata.version}` : ""}`;
   const milder = "you can keep the existing replica instead. If its disk had failed, run `baton mirror recover` " +

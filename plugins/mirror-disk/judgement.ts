@@ -4,20 +4,20 @@
  *
  * @module
  */
-import { isCopying, type MirrorState } from "./state.ts";
+import { isResyncing, type MirrorState } from "./state.ts";
 
 /** The overall status of a mirror. */
 export type MirrorStatus = "normal" | "recovering" | "suspended" | "abnormal" | "unknown" | "not constructed";
 
 /** The state of one replica. Green: current; yellow: resynchronizing; red: outdated or broken; gray: unknown. */
-export type CopyColour = "green" | "yellow" | "red" | "gray";
+export type ReplicaColour = "green" | "yellow" | "red" | "gray";
 
 /** The health of a mirror, as one server sees it. */
 export interface Judgement {
   status: MirrorStatus;
   /** This server's replica, as far as this server knows: the other one may have newer writes. */
-  own: CopyColour;
-  other: CopyColour;
+  own: ReplicaColour;
+  other: ReplicaColour;
   /** Explains the status, as a clause without a full stop. */
   message: string;
   /** The amount that remains to be resynchronized. */
@@ -34,10 +34,10 @@ export function judge(state: MirrorState | undefined, twoHistories = false): Jud
   }
   const { sizeKiB, peer: { differingKiB } } = state;
   const samePercent = sizeKiB > 0 ? Math.floor(1_000 * Math.max(0, 1 - differingKiB / sizeKiB)) / 10 : 0;
-  const other = colourOf(state.peer.disk, isCopying(state));
+  const other = colourOf(state.peer.disk, isResyncing(state));
   const [status, message] = twoHistories ? TWO_HISTORIES : saidOf(state);
   return {
-    own: colourOf(state.disk, isCopying(state)),
+    own: colourOf(state.disk, isResyncing(state)),
     other,
     status,
     message,
@@ -59,7 +59,7 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   if (disk === "Diskless" || disk === "Failed" || disk === "Detaching") {
     return ["abnormal", "this server's mirror disk has failed or was detached"];
   }
-  if (isCopying(state)) {
+  if (isResyncing(state)) {
     const whose = disk === "UpToDate" ? "the other server's replica" : "this server's replica";
     return peer.paused
       ? ["suspended", `the resynchronization of ${whose} is paused; ${missing}`]
@@ -98,7 +98,7 @@ function saidOf(state: MirrorState): [MirrorStatus, string] {
   return ["normal", "both replicas are in sync"];
 }
 
-function colourOf(disk: string, copying: boolean): CopyColour {
+function colourOf(disk: string, copying: boolean): ReplicaColour {
   if (disk === "UpToDate") return "green";
   if (disk === "Inconsistent" && copying) return "yellow";
   return disk === "DUnknown" || disk === "Consistent" || disk === "Attaching" || disk === "Negotiating"

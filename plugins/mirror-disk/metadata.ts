@@ -13,7 +13,7 @@ export interface Metadata {
   /** False from its creation until the replica has data, or starts to receive some. */
   isUsed: boolean;
   /** The ID that `baton mirror create` gave this replica; undefined if Baton 0.1.0 or another tool created it. */
-  copyId: string | undefined;
+  replicaId: string | undefined;
   /** The DRBD node ID. Version 9 writes it when it first uses the disk, and then accepts no other. */
   nodeId?: number;
 }
@@ -25,7 +25,7 @@ const AT = { generation: 8, deviceId: { 8: 40, 9: 48 }, magic: 60, nodeId: 92 } 
 /** The data generation (UUID) of new metadata. Its lowest bit is the role. */
 const JUST_CREATED = 4n;
 /** DRBD stores a random ID for each device. Baton's replica IDs have this prefix. */
-const COPY_ID = "ba70ba";
+const REPLICA_ID_PREFIX = "ba70ba";
 
 /** Parses a superblock. Returns null if the bytes are not one. */
 export function metadataIn(bytes: Uint8Array): Metadata | null {
@@ -38,13 +38,13 @@ export function metadataIn(bytes: Uint8Array): Metadata | null {
     ...nodeId === 0 || nodeId === 1 ? { nodeId } : {},
     version,
     isUsed: view.getBigUint64(AT.generation) > JUST_CREATED + 1n,
-    copyId: id.length === 16 && id.startsWith(COPY_ID) ? id : undefined,
+    replicaId: id.length === 16 && id.startsWith(REPLICA_ID_PREFIX) ? id : undefined,
   };
 }
 
 /** Returns the ID for a new replica. */
-export function newCopyId(): string {
-  return COPY_ID + crypto.getRandomValues(new Uint8Array(5)).toHex();
+export function newReplicaId(): string {
+  return REPLICA_ID_PREFIX + crypto.getRandomValues(new Uint8Array(5)).toHex();
 }
 
 // The marker files in a mirror's directory.
@@ -66,4 +66,4 @@ export const PARTITION_FILE = "partition";
 export const volumeFile = (volume: number): string => volume > 0 ? `volume.${volume}` : "volume";
 
 /** The markers that describe the replica itself, and so follow it when its mirror is renamed. */
-export const COPY_MARKS = [CREATED_FILE, DISK_FAILED_FILE, TWO_HISTORIES_FILE] as const;
+export const REPLICA_MARKERS = [CREATED_FILE, DISK_FAILED_FILE, TWO_HISTORIES_FILE] as const;

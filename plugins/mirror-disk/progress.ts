@@ -6,7 +6,7 @@
 import { pause } from "../../core/base/deadline.ts";
 import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import { readState, type Running } from "./commands.ts";
-import { isCopying, type MirrorState } from "./state.ts";
+import { isResyncing, type MirrorState } from "./state.ts";
 
 /** The longest wait for the peer. DRBD tries to connect about every 2 s, and at least every 10 s. */
 const MEET_MS = 15_000;
@@ -51,14 +51,14 @@ export async function follow(running: Running, seen: (state: MirrorState) => voi
 }
 
 function isBusy(state: MirrorState): boolean {
-  return (isCopying(state) && !state.peer.paused) || state.peer.replication.startsWith("Verify");
+  return (isResyncing(state) && !state.peer.paused) || state.peer.replication.startsWith("Verify");
 }
 
 /** Returns for how many milliseconds a resynchronization has made no progress; 0 if none is running. */
 export function stalledMs(memory: PluginMemory, name: string, state: MirrorState | undefined, nowMs: number): number {
   const moved = memory.get(MOVED) as Map<string, { missingKiB: number; atMs: number }> | undefined ?? new Map();
   memory.set(MOVED, moved);
-  if (state === undefined || !isCopying(state) || state.peer.paused) {
+  if (state === undefined || !isResyncing(state) || state.peer.paused) {
     moved.delete(name);
     return 0;
   }

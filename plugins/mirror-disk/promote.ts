@@ -16,7 +16,7 @@ import { reach, readState } from "./commands.ts";
 import { isMarked } from "./folder.ts";
 import { TWO_HISTORIES_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
-import { isCopying, type MirrorState } from "./state.ts";
+import { isResyncing, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
@@ -117,8 +117,8 @@ function refuseBad(state: MirrorState, name: string): void {
   const missing = `it is missing ${peer.differingKiB} KiB`;
   const [symptom, why] = disk === "Outdated" ? ["copy-old", "it is outdated"] as const : disk === "Inconsistent"
     ? [
-      isCopying(state) ? "copying" : "copy-old",
-      isCopying(state) ? `it is still being synchronized, and ${missing}` : missing,
+      isResyncing(state) ? "copying" : "copy-old",
+      isResyncing(state) ? `it is still being synchronized, and ${missing}` : missing,
     ] as const
     : ["disk-failed", `its disk is ${disk}`] as const;
   throw new Fault(FAULT_CODES.mirror, `this server's replica of the mirror "${name}" can't be used: ${why}`, {

@@ -143,7 +143,7 @@ function parseVolume(lines: readonly string[]): MirrorState | undefined {
 }
 
 /** Returns whether one replica is being resynchronized from the other, or is about to be. */
-export function isCopying({ peer: { replication } }: MirrorState): boolean {
+export function isResyncing({ peer: { replication } }: MirrorState): boolean {
   return /^(?:Paused)?Sync|^WF(?:BitMap|SyncUUID)|^StartingSync/.test(replication);
 }
 

@@ -72,7 +72,7 @@ export interface DrbdSystem {
    */
   identify(context: VolumeContext): Promise<string[]>;
   /** Returns the id that `writeReplicaId` has written; null if there is none, undefined if the disk can't be read. */
-  copyId(context: VolumeContext): Promise<string | null | undefined>;
+  replicaId(context: VolumeContext): Promise<string | null | undefined>;
   /** Returns the node ID that DRBD 9 has written into the metadata, on systems that can read it. */
   nodeId(context: VolumeContext): Promise<number | undefined>;
   /** Returns the size of the data partition, or 0 if the system does not report it. */
@@ -82,7 +82,7 @@ export interface DrbdSystem {
   /** Removes the signatures from the partitions, so that nothing takes them for data. */
   erase(context: VolumeContext): Promise<void>;
   /** Writes the id of a new replica into its metadata, on systems that can read it back. */
-  nameCopy(context: VolumeContext, id: string): Promise<void>;
+  writeReplicaId(context: VolumeContext, id: string): Promise<void>;
   /** Makes an empty file system on the promoted mirror. */
   format(context: VolumeContext): Promise<void>;
   /** Returns where the data is mounted, or undefined. */

@@ -8,13 +8,13 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext } from "../../core/plugin/contract.ts";
 import { bringUp, writeFiles } from "./bring_up.ts";
 import { procText, reach, readState } from "./commands.ts";
-import { constructCopy, isNew, joinCopies } from "./create.ts";
+import { createReplica, initializeMirror, isNew } from "./create.ts";
 import { forget, homeOf } from "./folder.ts";
 import { type Consent, guard } from "./guard.ts";
 import { DISK_FAILED_FILE, TWO_HISTORIES_FILE } from "./metadata.ts";
 import type { MirrorDiskOptions } from "./options.ts";
 import { connectedState, isTurnedAway } from "./progress.ts";
-import { isCopying, type MirrorState } from "./state.ts";
+import { isResyncing, type MirrorState } from "./state.ts";
 import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
@@ -33,33 +33,33 @@ export const MIRROR_TASKS: Readonly<
 > = {
   create: {
     async will(context, consent) {
-      if (await makesCopy(context, consent)) return await guard(context, consent);
+      if (await mustCreateReplica(context, consent)) return await guard(context, consent);
       return "Baton keeps this server's existing replica. Baton creates an empty file system " +
         `(${context.options.fileSystem}) on the mirror only if neither server's replica holds usable data.`;
     },
     async run(context, consent = {}) {
-      if (await makesCopy(context, consent)) {
+      if (await mustCreateReplica(context, consent)) {
         await guard(context, consent);
         // Detect a missing program before any data is erased.
         if (!consent.keepData) await systemOf(context).checkFormat(context);
-        await constructCopy(context, consent.keepData);
+        await createReplica(context, consent.keepData);
       }
       if (consent.keepData) {
         return "this replica contains the existing data; now run baton mirror create --yes on the other server";
       }
       const state = await connectedState(context);
-      if (state && (isCopying(state) || state.peer.disk === "UpToDate")) {
+      if (state && (isResyncing(state) || state.peer.disk === "UpToDate")) {
         return "this replica is being synchronized from the other server";
       }
       if (state && state.disk !== "Inconsistent") {
         return `this server already has a replica (${state.disk}), which is kept`;
       }
       if (!state || !isNew(state)) return "this replica is ready; now run the same command on the other server";
-      await refuseHalfCopy(context);
+      await assertNoPartialReplica(context);
       // This marker keeps the agent away from the replica, which it could otherwise mount before it has a file system.
       await context.files.write(`${homeOf(context).folder}/${DISK_FAILED_FILE}`, "");
       try {
-        await joinCopies(context);
+        await initializeMirror(context);
       } finally {
         await forget(context, DISK_FAILED_FILE);
       }
@@ -93,7 +93,7 @@ export const MIRROR_TASKS: Readonly<
     will: () => "Baton will pause resynchronizing the mirror. New writes will still go to both servers.",
     async run(context) {
       const state = await reach(context, ["pause-sync"], ({ peer }) => peer.paused);
-      return isCopying(state) ? "the resynchronization is paused" : "future resynchronizations are paused";
+      return isResyncing(state) ? "the resynchronization is paused" : "future resynchronizations are paused";
     },
   },
   resume: {
@@ -163,7 +163,7 @@ export async function discard(context: Context, victim: string): Promise<string>
 
 /** Returns whether a verification has found blocks that differ. DRBD does not copy them by itself. */
 function differs(state: MirrorState): boolean {
-  return state.peer.connection === "Connected" && state.peer.differingKiB > 0 && !isCopying(state);
+  return state.peer.connection === "Connected" && state.peer.differingKiB > 0 && !isResyncing(state);
 }
 
 async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<void> {
@@ -187,7 +187,7 @@ async function meetAnew(context: Context, { role, peer }: MirrorState): Promise<
 }
 
 /** Returns whether `create` has to create this server's replica. Throws if it may not, because the data is in use. */
-async function makesCopy(context: Context, { keepData, overwrite }: Consent): Promise<boolean> {
+async function mustCreateReplica(context: Context, { keepData, overwrite }: Consent): Promise<boolean> {
   const state = await readState(context);
   if (state?.role === "Primary" && (keepData || overwrite || state.disk === "Diskless")) {
     throw new Fault(FAULT_CODES.mirror, "nothing was changed: this server is using the mirror", {
@@ -202,7 +202,7 @@ async function makesCopy(context: Context, { keepData, overwrite }: Consent): Pr
 }
 
 /** Throws if a partition has data. A partly synchronized replica looks like a new one, but may still be salvageable. */
-async function refuseHalfCopy(context: Context): Promise<void> {
+async function assertNoPartialReplica(context: Context): Promise<void> {
   // WinDRBD's tools can't read the metadata of a running mirror.
   if (context.os.name === "windows") return;
   for (const volume of eachVolume(context)) {

@@ -91,7 +91,7 @@ export class Fingerprints {
     for (const { name, life, boots } of world.servers) {
       this.#lives.set(name, life);
       this.#lives.set(bootsOf(name), boots);
-      if (world.mirror) this.#lives.set(volumesOf(name), world.mirror.copies[name]!.volume);
+      if (world.mirror) this.#lives.set(volumesOf(name), world.mirror.replicas[name]!.volume);
     }
     this.#lives.set(PAGE, world.page.version);
     for (const server of world.servers) this.#server(server, world);
@@ -122,12 +122,12 @@ export class Fingerprints {
     for (const places of this.#pinned.values()) this.#relate(places);
   }
 
-  #mirror({ cut, connected, primary, promoting, copying, discarded, copies }: SmallMirror, world: SmallWorld): void {
+  #mirror({ cut, connected, primary, promoting, copying, discarded, replicas }: SmallMirror, world: SmallWorld): void {
     this.#path = "mirror";
     this.#add((cut ? 1 : 0) + (connected ? 2 : 0));
     this.#add(word(`${primary} ${promoting} ${copying} ${discarded}`));
     for (const server of world.servers) {
-      const { state, failed, alone, lacks, held } = copies[server.name]!;
+      const { state, failed, alone, lacks, held } = replicas[server.name]!;
       this.#add(word(`${state} ${failed} ${alone} ${lacks}`));
       const known = server.engine?.state().copies;
       // For hold IDs, only equality matters.

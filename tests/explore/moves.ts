@@ -208,7 +208,7 @@ function mirrorMoves(servers: readonly string[], of: Of): Move[] {
     possible: ({ mirror }) => mirror !== null && mirror.cut !== cut,
     act: ({ mirror }) => void (mirror!.cut = cut),
   });
-  const failed = ({ name }: Server, { mirror }: SmallWorld) => mirror!.copies[name]!.failed;
+  const failed = ({ name }: Server, { mirror }: SmallWorld) => mirror!.replicas[name]!.failed;
   const settled = (world: SmallWorld, act: () => void) => {
     act();
     world.settle();

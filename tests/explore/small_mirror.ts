@@ -3,17 +3,17 @@
  * write, or it lacks some. `core/simulation/mirror.ts` is the same with individual writes and random times. Here the
  * service writes all the time, and the mirror notices every change at the next instant.
  */
-import type { Copy, CopyState } from "../../core/cluster/copies/copy.ts";
+import type { Replica, ReplicaState } from "../../core/cluster/copies/copy.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import { GROUP } from "./clusters.ts";
 import type { Server } from "./server.ts";
 
 /** The replica on one server. It is replaced, never mutated. */
-export interface SmallCopy {
+export interface SmallReplica {
   /** Counts the volumes of this server. */
   volume: number;
   /** Its state when its disk works. */
-  state: Exclude<CopyState, "diskless" | "unknown">;
+  state: Exclude<ReplicaState, "diskless" | "unknown">;
   failed: boolean;
   /** True if it has continued without the other replica since they were last equal. */
   alone: boolean;
@@ -30,7 +30,7 @@ export interface SmallCopy {
 export interface MirrorWorld {
   readonly servers: readonly Server[];
   /** Reports the state of a server's replica to its agent. */
-  look(server: Server, copy: Copy): void;
+  look(server: Server, replica: Replica): void;
   /** Called when a server has become primary. */
   promoted(server: Server): void;
 }
@@ -52,17 +52,17 @@ export class SmallMirror {
   copying: string | null = null;
   /** The server whose writes an operator has discarded. */
   discarded: string | null = null;
-  copies: Readonly<Record<string, SmallCopy>>;
+  replicas: Readonly<Record<string, SmallReplica>>;
   #holds = 0;
 
   constructor(from: readonly string[] | SmallMirror) {
     if (from instanceof SmallMirror) {
-      this.copies = from.copies;
+      this.replicas = from.replicas;
       Object.assign(this, from);
       this.#holds = from.#holds;
       return;
     }
-    const whole: SmallCopy = {
+    const whole: SmallReplica = {
       volume: 1,
       state: "up-to-date",
       failed: false,
@@ -70,7 +70,7 @@ export class SmallMirror {
       lacks: "nothing",
       held: null,
     };
-    this.copies = Object.fromEntries(from.map((server) => [server, whole]));
+    this.replicas = Object.fromEntries(from.map((server) => [server, whole]));
   }
 
   fork(): SmallMirror {
@@ -88,7 +88,7 @@ export class SmallMirror {
       const recorded = disk?.forgot[GROUP] ? disk.data[GROUP]?.current[other] : undefined;
       return recorded !== undefined && recorded !== `${volumesOf(other)}-${this.#of(other).volume}`;
     });
-    return !isUnknown && !this.cut && Object.values(this.copies).every(({ failed }) => !failed);
+    return !isUnknown && !this.cut && Object.values(this.replicas).every(({ failed }) => !failed);
   }
 
   /** Polls the replica of a server for its agent. */
@@ -156,7 +156,7 @@ export class SmallMirror {
 
   /** Records that an operator accepts losing the writes that only one replica has now. */
   giveUp(): void {
-    for (const [server, { lacks }] of Object.entries(this.copies)) {
+    for (const [server, { lacks }] of Object.entries(this.replicas)) {
       if (lacks === "confirmed") this.#set(server, { lacks: "given-up" });
     }
   }
@@ -190,25 +190,25 @@ export class SmallMirror {
     this.demote(world);
     this.#write(world);
     const isInReach = this.#isInReach(world);
-    const isWhole = Object.values(this.copies).every(({ failed }) => !failed);
+    const isWhole = Object.values(this.replicas).every(({ failed }) => !failed);
     if (this.connected && !(isInReach && isWhole)) this.#disconnect(world);
     else if (this.copying !== null) this.#copied(world, this.copying);
     else if (!this.connected && isInReach && isWhole) this.#meet(world);
   }
 
-  #of(server: string): SmallCopy {
-    return this.copies[server]!;
+  #of(server: string): SmallReplica {
+    return this.replicas[server]!;
   }
 
-  #set(server: string, news: Partial<SmallCopy>): void {
-    this.copies = { ...this.copies, [server]: { ...this.#of(server), ...news } };
+  #set(server: string, news: Partial<SmallReplica>): void {
+    this.replicas = { ...this.replicas, [server]: { ...this.#of(server), ...news } };
   }
 
   #other(server: string): string {
-    return Object.keys(this.copies).find((one) => one !== server)!;
+    return Object.keys(this.replicas).find((one) => one !== server)!;
   }
 
-  #state(server: string): CopyState {
+  #state(server: string): ReplicaState {
     const { failed, state } = this.#of(server);
     return failed ? "diskless" : state;
   }
@@ -262,7 +262,7 @@ export class SmallMirror {
 
   /** Reconnects the replicas, and determines which is older. */
   #meet(world: MirrorWorld): void {
-    const [a, b] = Object.keys(this.copies) as [string, string];
+    const [a, b] = Object.keys(this.replicas) as [string, string];
     const source = this.#source(a, b);
     const to = this.#other(source);
     const isEqual = [a, b].every((server) => {

@@ -9,7 +9,7 @@ import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { emptyDurableState } from "../../core/cluster/votes/durable.ts";
 import { sentenceOf } from "../../core/sentences/reason.ts";
 import { Violation } from "../../core/simulation/trace.ts";
-import type { Copy } from "../../core/cluster/copies/copy.ts";
+import type { Replica } from "../../core/cluster/copies/copy.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";
 import { Freezes } from "./freezes.ts";
 import { Server } from "./server.ts";
@@ -245,7 +245,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Reports the state of a server's replica to its engine, if it has changed. */
-  look(server: Server, copy: Copy): void {
+  look(server: Server, copy: Replica): void {
     const text = JSON.stringify(copy);
     if (!server.engine || text === server.reported) return;
     server.reported = text;

@@ -3,7 +3,7 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { metadataIn, newCopyId } from "../../plugins/mirror-disk/metadata.ts";
+import { metadataIn, newReplicaId } from "../../plugins/mirror-disk/metadata.ts";
 import { resourceFile } from "../../plugins/mirror-disk/resource_file.ts";
 import { lacks, succeeds } from "../needs.ts";
 import { inFolder } from "../unit/agent/helpers.ts";
@@ -36,13 +36,13 @@ Deno.test(
         /invalidate-remote md 0 1 --reset-bitmap=no/,
       );
 
-      const id = newCopyId();
+      const id = newReplicaId();
       await Deno.writeFile(disks[1]!, new Uint8Array(8 * 2 ** 20));
       const read = async () => metadataIn((await Deno.readFile(disks[1]!)).slice(-4_096));
       const meta = (...args: string[]) => run("drbdmeta", "--force", "-", "v09", disks[1]!, "internal", ...args);
       await meta("create-md", "1");
       await meta("write-dev-uuid", id);
-      assert.deepEqual(await read(), { version: 9, isUsed: false, copyId: id });
+      assert.deepEqual(await read(), { version: 9, isUsed: false, replicaId: id });
       const [, ...setting] = (await would("--", "--force", `${id.slice(0, -1)}0:0:0:0:1:1`, "set-gi", "md/1")).trim()
         .split(" ");
       await meta(...setting.slice(setting.indexOf("internal") + 1));

@@ -8,7 +8,7 @@ import type { PluginMemory } from "../../core/plugin/helpers.ts";
 import type { MirrorHome } from "../../core/plugin/mirrored.ts";
 import { parseOptions } from "../../core/plugin/option_values.ts";
 import { readState } from "../../plugins/mirror-disk/commands.ts";
-import { constructCopy, joinCopies } from "../../plugins/mirror-disk/create.ts";
+import { createReplica, initializeMirror } from "../../plugins/mirror-disk/create.ts";
 import type { MirrorDiskOptions } from "../../plugins/mirror-disk/options.ts";
 import { MIRROR_TASKS } from "../../plugins/mirror-disk/tasks.ts";
 import mirrorDisk from "../../plugins/mirror-disk/resource.ts";
@@ -99,11 +99,11 @@ Deno.test("mirror disk: no replica is used that lacks an acknowledged write", as
     for (const guest of [one, two]) {
       await guest.run(`mkdir -p ${FOLDER} /data; modprobe dm-mod
         DM_DISABLE_UDEV=1 dmsetup create disk --table "0 $(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"`);
-      await constructCopy(contextOf(guest));
+      await createReplica(contextOf(guest));
     }
     // DRBD says "Connected" before it knows the other replica.
     await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
-    await joinCopies(contextOf(one));
+    await initializeMirror(contextOf(one));
     await together(one);
     await activate(one);
     await activate(one);
@@ -245,10 +245,10 @@ Deno.test("mirror disk: the shutdown unit disconnects only a standby, and writes
   for (const memory of MEMORIES) (memory as Map<unknown, unknown>).clear();
   for (const guest of [one, two]) {
     await guest.run(`mkdir -p ${FOLDER} /data /dev/mapper; ln -s /dev/ubdb ${DISK}`);
-    await constructCopy(contextOf(guest));
+    await createReplica(contextOf(guest));
   }
   await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
-  await joinCopies(contextOf(one));
+  await initializeMirror(contextOf(one));
   await together(one);
   await activate(one);
   const shutDown = async (guest: Guest) => {
@@ -276,10 +276,10 @@ Deno.test("mirror disk: without a file system it moves a raw device, also one th
   assert.deepEqual(mirrorDisk.validate!(raw(one).options), []);
   for (const guest of [one, two]) {
     await guest.run(`mkdir -p ${FOLDER}`);
-    await constructCopy(raw(guest));
+    await createReplica(raw(guest));
   }
   await one.up("drbdadm dstate md | grep -qx Inconsistent/Inconsistent");
-  await joinCopies(raw(one));
+  await initializeMirror(raw(one));
   await mirrorDisk.activate(activateContext(raw(one), "start", 1));
   assert.equal((await mirrorDisk.check!(raw(one))).message, "/dev/drbd0 is writable");
   await one.run("echo kept | dd of=/dev/drbd0 conv=fsync 2>&1; setsid sleep 600 3<>/dev/drbd0 >/dev/null 2>&1 &");

@@ -9,7 +9,7 @@ import { UNDERSTANDING } from "./mutants_understanding.ts";
 import { MUTANTS_OF_ADMINISTRATION } from "./mutants_of_administration.ts";
 import { MUTANTS_OF_BLOCKS } from "./mutants_of_blocks.ts";
 import { MUTANTS_OF_CHANGES } from "./mutants_of_changes.ts";
-import { MUTANTS_OF_COPIES } from "./mutants_of_copies.ts";
+import { MUTANTS_OF_REPLICAS } from "./mutants_of_copies.ts";
 import { MUTANTS_OF_FREEZES } from "./mutants_of_freezes.ts";
 import { MUTANTS_OF_HISTORIES } from "./mutants_of_histories.ts";
 import { MUTANTS_OF_LOAD } from "./mutants_of_load.ts";
@@ -41,7 +41,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MUTANTS_OF_HISTORIES,
   ...MUTANTS_OF_FREEZES,
   ...MUTANTS_OF_CHANGES,
-  ...MUTANTS_OF_COPIES,
+  ...MUTANTS_OF_REPLICAS,
   ...MUTANTS_OF_BLOCKS,
   ...MUTANTS_OF_RESTARTS,
   ...MUTANTS_OF_PAUSES,

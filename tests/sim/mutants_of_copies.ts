@@ -1,7 +1,7 @@
 import type { Mutant } from "./mutant.ts";
 
 /** Deliberate faults in the rules of mirrored data (`core/cluster/copies/copies.ts`). */
-export const MUTANTS_OF_COPIES: readonly Mutant[] = [
+export const MUTANTS_OF_REPLICAS: readonly Mutant[] = [
   {
     name: "writes go on before a majority knows that a copy is old",
     within: 300,

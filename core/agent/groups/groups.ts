@@ -67,16 +67,16 @@ export interface GroupsParts extends ReleaseParts {
 }
 
 /** An order that concerns this server's replica of a group's mirror disk. */
-export type CopyOrder = Extract<Command, { do: "resume-writes" | "outdate" }>;
+export type ReplicaOrder = Extract<Command, { do: "resume-writes" | "outdate" }>;
 
 /** Manages this server's replicas. It is notified of every group, with or without mirrored data. */
-export interface Copies {
+export interface Replicas {
   add(group: GroupConfig): void;
   run(group: string): void;
   change(group: GroupConfig): void;
   /** Called when self-fencing of the group has ended. */
   selfFenced(group: string): void;
-  execute(order: CopyOrder): Promise<void>;
+  execute(order: ReplicaOrder): Promise<void>;
 }
 
 /** All groups of one agent. */
@@ -84,7 +84,7 @@ export class Groups {
   /** The orders of each group, by its name. */
   readonly orders = new Map<string, GroupOrders>();
 
-  #copies: Copies | undefined;
+  #replicas: Replicas | undefined;
   readonly #switches: SwitchPidFiles;
   /** For each group, the controller that aborts its startup. */
   readonly #startUps = new Map<string, AbortController>();
@@ -109,14 +109,14 @@ export class Groups {
   }
 
   /** Sets the manager of the mirrored groups' replicas. Call it before the first startup. */
-  mirrorWith(copies: Copies): void {
-    this.#copies = copies;
-    for (const group of this.parts.config.groups) copies.add(group);
+  mirrorWith(replicas: Replicas): void {
+    this.#replicas = replicas;
+    for (const group of this.parts.config.groups) replicas.add(group);
   }
 
   /** Executes an order about a group's replica. */
-  async orderCopy(order: CopyOrder): Promise<void> {
-    await this.#copies?.execute(order);
+  async orderReplica(order: ReplicaOrder): Promise<void> {
+    await this.#replicas?.execute(order);
   }
 
   /** Adds a group, whose orders can be executed from now on. */
@@ -124,7 +124,7 @@ export class Groups {
     const { config, server, contexts, watchdog, handle, record } = this.parts;
     const answer = (event: Event): void => {
       handle(event);
-      if (event.type === "emergency-stopped") this.#copies?.selfFenced(group.name);
+      if (event.type === "emergency-stopped") this.#replicas?.selfFenced(group.name);
     };
     this.orders.set(
       group.name,
@@ -147,7 +147,7 @@ export class Groups {
         ...(watchdog === undefined ? {} : { watchdog }),
       }),
     );
-    this.#copies?.add(group);
+    this.#replicas?.add(group);
   }
 
   /** Called after each step of the engine. `expected`: the groups that another server is handing over to this one. */
@@ -167,7 +167,7 @@ export class Groups {
 
   /** Inherits or cleans up what the previous agent left of a group, and preloads what its resources need. */
   startUp(name: string): void {
-    this.#copies?.run(name);
+    this.#replicas?.run(name);
     if (this.#deferred.delete(name)) this.#prepareOnly(name);
     else if (!this.#inherit(name)) this.#sweep(name);
   }
@@ -286,7 +286,7 @@ export class Groups {
   change(group: GroupConfig): void {
     const orders = this.orders.get(group.name)!;
     orders.change(group);
-    this.#copies?.change(group);
+    this.#replicas?.change(group);
     const reportUnprepared = (failed: Unprepared) =>
       this.parts.record([warning({ kind: "not-prepared", about: "file", group: group.name, ...failed })]);
     this.parts.background.spawn(orders.prepare(this.parts.signal, reportUnprepared));

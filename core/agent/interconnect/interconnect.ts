@@ -369,7 +369,7 @@ export class Interconnect {
       return why === null ? undefined : this.#refuse({ kind: why }, address);
     }
     if (guest.number === UNNUMBERED) return this.#released(guest);
-    if (guest.from !== undefined && guest.copy) {
+    if (guest.from !== undefined && guest.isDuplicate) {
       this.#door.admit(guest);
       this.#heard.set(`${guest.from} ${path}`, performance.now());
       return;
@@ -489,7 +489,7 @@ export async function readAll(
 }
 
 /** The maximum number of times that one heartbeat is sent, including the first. */
-export const COPIES = 4;
+export const MAX_TRANSMISSIONS = 4;
 /** A healthy peer acknowledges a heartbeat within an interval plus the round trip. In intervals. */
 const LATE = 1.5;
 /** After this much silence a server gets no retransmissions, because it is down rather than flooded. In intervals. */
@@ -498,7 +498,7 @@ const GONE = 20;
 interface Sent {
   packet: Uint8Array;
   sentMs: number;
-  copies: number;
+  transmissions: number;
 }
 
 /**
@@ -514,7 +514,7 @@ export class Repeats {
 
   /** Notes a heartbeat to `server`, sent at `sentMs` (on the clock of the heartbeats). */
   sent(server: string, packet: Uint8Array, sentMs: number): void {
-    this.#sent.set(server, { packet, sentMs, copies: 1 });
+    this.#sent.set(server, { packet, sentMs, transmissions: 1 });
   }
 
   /**
@@ -528,7 +528,7 @@ export class Repeats {
   nextInMs(nowMs: number): number {
     let inMs = Infinity;
     for (const [server, sent] of this.#sent) inMs = Math.min(inMs, this.#dueMs(server, sent, nowMs) - nowMs);
-    return Math.max(inMs, this.intervalMs / COPIES);
+    return Math.max(inMs, this.intervalMs / MAX_TRANSMISSIONS);
   }
 
   /** Returns the packets to send once more at `nowMs`. */
@@ -536,7 +536,7 @@ export class Repeats {
     const due: { server: string; packet: Uint8Array }[] = [];
     for (const [server, sent] of this.#sent) {
       if (nowMs <= this.#dueMs(server, sent, nowMs)) continue;
-      sent.copies += 1;
+      sent.transmissions += 1;
       due.push({ server, packet: sent.packet });
     }
     return due;
@@ -545,7 +545,9 @@ export class Repeats {
   /** Returns the time after which `server` gets a retransmission, unless its heartbeat arrives first. */
   #dueMs(server: string, sent: Sent, nowMs: number): number {
     const heard = this.#heard.get(server);
-    if (!heard || nowMs - heard.atMs > GONE * this.intervalMs || sent.copies >= COPIES) return Infinity;
+    if (!heard || nowMs - heard.atMs > GONE * this.intervalMs || sent.transmissions >= MAX_TRANSMISSIONS) {
+      return Infinity;
+    }
     return sent.sentMs - heard.acknowledgedMs > LATE * this.intervalMs
       ? -Infinity
       : heard.atMs + LATE * this.intervalMs;

@@ -171,7 +171,7 @@ export interface Guest {
   key: Uint8Array;
   body: Uint8Array;
   /** True if the packet has already come over another path. */
-  copy: boolean;
+  isDuplicate: boolean;
   /** True if the sender is known to be alive. */
   proven: boolean;
   life: string;
@@ -253,8 +253,8 @@ export class PacketFilter {
     if (key === undefined) return "key";
     if (!proven && !(known ? known.trials.takeTurn(life, nowMs) : this.#unknown.take(nowMs))) return "crowded";
     if (number === UNNUMBERED && !known?.unnumbered.take(nowMs)) return "crowded";
-    const copy = proven && known.seen.has(number);
-    return { from: known?.name, key, body: bytes.subarray(HEAD_BYTES), copy, proven, life, number, path };
+    const isDuplicate = proven && known.seen.has(number);
+    return { from: known?.name, key, body: bytes.subarray(HEAD_BYTES), isDuplicate, proven, life, number, path };
   }
 
   /**

@@ -13,7 +13,7 @@
  * @module
  */
 import type { Peers } from "../protocol/peers.ts";
-import type { Copy } from "./copy.ts";
+import type { Replica } from "./copy.ts";
 import type { DataRecord } from "./data_record.ts";
 
 /** Returns the volume that a peer reports in its heartbeats; undefined if the peer is unreachable. */
@@ -24,13 +24,13 @@ export function volumeOf(server: string, group: string, peers: Peers): string | 
 /** Returns whether the local replica is connected to that of `server`, whose volume does not contradict `record`. */
 export function hasMet(
   server: string,
-  { group, copy, record, peers }: {
+  { group, copy: replica, record, peers }: {
     group: string;
-    copy: Copy;
+    copy: Replica;
     record: DataRecord | undefined;
     peers: Peers;
   },
 ): boolean {
-  const volume = copy.together.includes(server) ? volumeOf(server, group, peers) : undefined;
+  const volume = replica.together.includes(server) ? volumeOf(server, group, peers) : undefined;
   return volume !== undefined && (record?.current[server] ?? volume) === volume;
 }

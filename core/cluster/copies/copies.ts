@@ -54,8 +54,8 @@ import { isWon } from "../votes/lease_record.ts";
 import type { TieBreaker } from "../votes/tie_breaker.ts";
 import { TIE_BREAKER_VOTE } from "../votes/vote_names.ts";
 import type { WrittenVotes } from "../votes/written_votes.ts";
-import type { Copy } from "./copy.ts";
-import type { DataRecord, Moment, OwnCopy } from "./data_record.ts";
+import type { Replica } from "./copy.ts";
+import type { DataRecord, Moment, OwnReplica } from "./data_record.ts";
 import { hasMet, volumeOf } from "./connected_copies.ts";
 
 /** An operator's decision to discard the writes that only `server` has, so that this server can run the group. */
@@ -66,9 +66,9 @@ interface Discard extends Moment {
 }
 
 /** The in-memory state of this server's replicas. */
-export interface CopiesState {
+export interface ReplicasState {
   /** Group -> the mirror's latest report on the local replica. */
-  seen: Map<string, Copy>;
+  seen: Map<string, Replica>;
   /** Group -> the number of the latest replica loss (`held`) after which the mirror was ordered to resume writes. */
   resumed: Map<string, number>;
   discards: Map<string, Discard>;
@@ -85,7 +85,7 @@ export interface CopiesState {
 }
 
 /** Returns the state before the mirror's first report. */
-export function newCopies(): CopiesState {
+export function newReplicas(): ReplicasState {
   return {
     seen: new Map(),
     resumed: new Map(),
@@ -98,9 +98,9 @@ export function newCopies(): CopiesState {
 }
 
 /** Maintains the data records of the groups that run on this server, and controls their mirrors. */
-export class Copies {
+export class Replicas {
   constructor(
-    private readonly state: CopiesState,
+    private readonly state: ReplicasState,
     private readonly local: Local,
     private readonly peers: Peers,
     private readonly tieBreaker: TieBreaker,
@@ -108,24 +108,24 @@ export class Copies {
   ) {}
 
   /** Stores the mirror's report on the local replica, and persists the fact if the replica has failed. */
-  observe({ group, copy }: Extract<Event, { type: "copy" }>): void {
+  observe({ group, copy: replica }: Extract<Event, { type: "copy" }>): void {
     const before = this.state.seen.get(group);
-    this.state.seen.set(group, copy);
+    this.state.seen.set(group, replica);
     this.state.outdated.delete(group);
     const { me, durable } = this.local;
     const record = this.local.data.of(group);
     // A mirror that is starting has no disk yet, which is not a failure.
-    if (copy.state === "up-to-date" || copy.state === "unknown" || before?.state !== "up-to-date") return;
+    if (replica.state === "up-to-date" || replica.state === "unknown" || before?.state !== "up-to-date") return;
     // A record that lists this replica may still be in flight. Only a failed disk can return looking up to date.
-    if (record?.current[me] !== copy.volume && copy.state !== "diskless") return;
+    if (record?.current[me] !== replica.volume && replica.state !== "diskless") return;
     // If this is the only replica, no other server can have acknowledged writes meanwhile.
     const others = Object.keys(record?.current ?? {}).filter((server) => server !== me);
-    if (others.length + copy.together.length === 0) return;
+    if (others.length + replica.together.length === 0) return;
     // If writes from an earlier failure are still missing, only the volumes connected at both failures are complete.
     const earlier = this.local.data.lacks(group) ? durable.lacking[group] : undefined;
     const failures = Math.max(durable.failures[group] ?? 0, record?.failures?.[me] ?? 0) + 1;
     if (hasNext(failures)) durable.failures[group] = failures;
-    const had = copy.together.map((server) => [server, this.peers.news(server, group)?.copy?.volume] as const);
+    const had = replica.together.map((server) => [server, this.peers.news(server, group)?.copy?.volume] as const);
     durable.lacking[group] = Object.fromEntries(
       had.filter((one): one is [string, string] =>
         one[1] !== undefined && (earlier === undefined || earlier[one[0]] === one[1])
@@ -135,14 +135,14 @@ export class Copies {
   }
 
   /** Returns the local replica's state for the heartbeat; undefined before the mirror's first report. */
-  news(group: string): OwnCopy | undefined {
-    const copy = this.state.seen.get(group);
-    if (copy === undefined) return undefined;
+  news(group: string): OwnReplica | undefined {
+    const replica = this.state.seen.get(group);
+    if (replica === undefined) return undefined;
     const discards = this.state.discards.get(group);
     const { lacking, failures } = this.local.durable;
-    const isBack = lacking[group] && copy.state === "up-to-date";
+    const isBack = lacking[group] && replica.state === "up-to-date";
     return {
-      volume: copy.volume,
+      volume: replica.volume,
       ...(discards === undefined ? {} : { discards: { epoch: discards.epoch, generation: discards.generation } }),
       ...(isBack ? { failures: failures[group]! } : {}),
     };
@@ -153,24 +153,24 @@ export class Copies {
    */
   watch(groups: readonly GroupRun[], leases: Leases, written: WrittenVotes): void {
     for (const run of groups) {
-      const copy = run.spec.mirrored ? this.state.seen.get(run.name) : undefined;
-      if (copy === undefined) continue;
-      this.#complete(run.name, copy);
+      const replica = run.spec.mirrored ? this.state.seen.get(run.name) : undefined;
+      if (replica === undefined) continue;
+      this.#complete(run.name, replica);
       if (run.frozen || (run.lease && isWon(run.lease) && leases.untilMs(run.lease) > this.local.nowMs)) {
         this.state.carriedMs.set(run.name, this.local.nowMs);
         // A restarted agent that is only cleaning up has not verified its replica, so it can't vouch for others.
-        const onlyCleansUp = run.phase === "sweeping" && copy.held === undefined;
+        const onlyCleansUp = run.phase === "sweeping" && replica.held === undefined;
         if (onlyCleansUp || this.#mayBeOvertaken(run)) continue;
-        this.#record(run, copy);
+        this.#record(run, replica);
         const { current = {} } = this.local.data.of(run.name) ?? {};
         const whole = run.spec.servers.every((server) => current[server] !== undefined);
         if (whole && run.phase === "online") this.local.data.trust(run.name);
-        this.#resume(run, copy, written);
-        this.#tell(run, copy);
+        this.#resume(run, replica, written);
+        this.#tell(run, replica);
       } else if (run.phase === "offline") {
         this.state.chosen.delete(run.name);
         this.state.untold.delete(run.name);
-        this.#outdate(run.name, copy);
+        this.#outdate(run.name, replica);
       }
     }
   }
@@ -190,13 +190,15 @@ export class Copies {
    * record lists other replicas, one of them is complete. Otherwise the missing writes went to the replicas that were
    * connected when this one failed, and these prove nothing if their volume has been replaced.
    */
-  #complete(group: string, copy: Copy): void {
+  #complete(group: string, replica: Replica): void {
     const { me, durable: { lacking } } = this.local;
     const record = this.local.data.of(group);
-    if (lacking[group] === undefined || copy.state !== "up-to-date" || record?.current[me] !== copy.volume) return;
+    if (lacking[group] === undefined || replica.state !== "up-to-date" || record?.current[me] !== replica.volume) {
+      return;
+    }
     const others = Object.keys(record.current).filter((server) => server !== me);
     const { peers } = this;
-    const isMet = (server: string) => hasMet(server, { group, copy, record, peers });
+    const isMet = (server: string) => hasMet(server, { group, copy: replica, record, peers });
     const had = Object.entries(lacking[group]);
     const isWhole = others.length > 0
       ? others.every(isMet)
@@ -207,18 +209,18 @@ export class Copies {
   }
 
   /** Creates a new data record if the present one is out of date. */
-  #record(run: GroupRun, copy: Copy): void {
+  #record(run: GroupRun, replica: Replica): void {
     const { name: group, epoch } = run;
     const record = this.local.data.of(group);
-    const current = this.#current(run, copy, record);
-    const failures = this.#failures(run, copy, record, current);
-    if (this.#isChosen(run, copy)) this.state.chosen.add(group);
+    const current = this.#current(run, replica, record);
+    const failures = this.#failures(run, replica, record, current);
+    if (this.#isChosen(run, replica)) this.state.chosen.add(group);
     const isSame = record !== undefined && areSame(record.current, current);
     const isOwn = record !== undefined && record.epoch >= epoch;
     if (isSame && isOwn && areSame(record.failures ?? {}, failures)) return;
     const generation = (record?.generation ?? 0) + 1;
     if (!hasNext(generation)) return;
-    const since = isSame ? record.since : copy.lostAt;
+    const since = isSame ? record.since : replica.lostAt;
     // With a tie-breaker, the current epoch can be lower than a past one.
     this.local.data.write(group, {
       epoch: Math.max(epoch, record?.epoch ?? 0),
@@ -232,7 +234,7 @@ export class Copies {
   }
 
   /** Logs a new record, but not while writes are held: until then it is a proposal that may never reach a majority. */
-  #tell(run: GroupRun, { held }: Copy): void {
+  #tell(run: GroupRun, { held }: Replica): void {
     const { name: group, epoch } = run;
     if ((held !== undefined && this.state.resumed.get(group) !== held) || !this.state.untold.delete(group)) return;
     const { current = {} } = this.local.data.of(group) ?? {};
@@ -245,26 +247,26 @@ export class Copies {
    * Returns whether an operator has chosen this replica and discarded the other replicas' additional writes. The choice
    * applies only once per activation of the group here, because the others may get ahead again later.
    */
-  #isChosen({ name, discards }: GroupRun, { state, held }: Copy): boolean {
+  #isChosen({ name, discards }: GroupRun, { state, held }: Replica): boolean {
     return discards.length > 0 && !this.state.chosen.has(name) && state !== "diskless" && held !== undefined;
   }
 
   /** Returns the replicas that have every acknowledged write right now, as server -> volume. */
-  #current(run: GroupRun, copy: Copy, record: DataRecord | undefined): Readonly<Record<string, string>> {
+  #current(run: GroupRun, replica: Replica, record: DataRecord | undefined): Readonly<Record<string, string>> {
     const { name: group, phase } = run;
     const { me } = this.local;
     const known = record?.current ?? {};
-    if (copy.state === "unknown") return known;
-    if (!this.#isCurrent(group, copy, record)) {
-      if (this.#isChosen(run, copy)) return { [me]: copy.volume };
+    if (replica.state === "unknown") return known;
+    if (!this.#isCurrent(group, replica, record)) {
+      if (this.#isChosen(run, replica)) return { [me]: replica.volume };
       // The other replicas have the data now. If there are none, no better replica than this one is known.
       const { [me]: _mine, ...others } = known;
       return Object.keys(others).length > 0 ? others : known;
     }
-    const current: Record<string, string> = { [me]: copy.volume };
+    const current: Record<string, string> = { [me]: replica.volume };
     // Until the mirror is in use here, the other replicas stay current even if they are not connected.
-    if (phase !== "online" && copy.held === undefined && known[me] === copy.volume) Object.assign(current, known);
-    for (const server of copy.together) {
+    if (phase !== "online" && replica.held === undefined && known[me] === replica.volume) Object.assign(current, known);
+    for (const server of replica.together) {
       // The mirror may be connected although the peer's agent is unreachable.
       const volume = volumeOf(server, group, this.peers) ?? known[server];
       if (volume !== undefined) current[server] = volume;
@@ -273,7 +275,7 @@ export class Copies {
   }
 
   /** Returns whether the local replica is current: it has missed no write, or it is connected to a current replica. */
-  #isCurrent(group: string, { state, volume, together }: Copy, record: DataRecord | undefined): boolean {
+  #isCurrent(group: string, { state, volume, together }: Replica, record: DataRecord | undefined): boolean {
     if (state !== "up-to-date") return false;
     if (record === undefined) return true;
     const isNamed = (server: string) => {
@@ -287,16 +289,16 @@ export class Copies {
   /** Returns, for each replica in `current`, how many of its failures it is known to have recovered from. */
   #failures(
     run: GroupRun,
-    copy: Copy,
+    replica: Replica,
     record: DataRecord | undefined,
     current: DataRecord["current"],
   ): Record<string, number> {
     const { name: group } = run;
     const { me, durable } = this.local;
-    const isWhole = this.#isCurrent(group, copy, record);
+    const isWhole = this.#isCurrent(group, replica, record);
     const counted = (server: string) => {
-      if (server === me) return isWhole || this.#isChosen(run, copy) ? durable.failures[group] : undefined;
-      return isWhole && copy.together.includes(server) ? this.peers.news(server, group)?.copy?.failures : undefined;
+      if (server === me) return isWhole || this.#isChosen(run, replica) ? durable.failures[group] : undefined;
+      return isWhole && replica.together.includes(server) ? this.peers.news(server, group)?.copy?.failures : undefined;
     };
     const all = Object.keys(current).map((server) =>
       [server, Math.max(counted(server) ?? 0, record?.failures?.[server] ?? 0)] as const
@@ -305,11 +307,11 @@ export class Copies {
   }
 
   /** Lets the mirror resume writes without the lost replicas, once a majority has persisted that they are stale. */
-  #resume(run: GroupRun, copy: Copy, written: WrittenVotes): void {
+  #resume(run: GroupRun, replica: Replica, written: WrittenVotes): void {
     const { name: group } = run;
     const record = this.local.data.of(group);
-    if (copy.held === undefined || this.state.resumed.get(group) === copy.held || !record) return;
-    if (!this.#isCurrent(group, copy, record)) return;
+    if (replica.held === undefined || this.state.resumed.get(group) === replica.held || !record) return;
+    if (!this.#isCurrent(group, replica, record)) return;
     const { votes, servers } = written.of(
       run,
       ({ data }) => data?.epoch === record.epoch && data.generation === record.generation,
@@ -320,8 +322,8 @@ export class Copies {
     // No other server gets a frozen group unless this server is confirmed off, and that server then doubts its own
     // data.
     if (all.size < (run.frozen ? 1 : this.local.majority)) return;
-    this.state.resumed.set(group, copy.held);
-    this.local.order({ do: "resume-writes", group, held: copy.held });
+    this.state.resumed.set(group, replica.held);
+    this.local.order({ do: "resume-writes", group, held: replica.held });
     const without = run.spec.servers.filter((server) => record.current[server] === undefined);
     this.local.say(warning({ kind: "goes-on-without", group, epoch: run.epoch, without, votes: [...all] }));
   }
@@ -339,12 +341,13 @@ export class Copies {
    * Marks a stale local replica as outdated, so that it stays unused even without Baton. This requires that a server
    * with a current replica is reachable; otherwise a later record may exist that lists the local replica.
    */
-  #outdate(group: string, copy: Copy): void {
+  #outdate(group: string, replica: Replica): void {
     const { current = {} } = this.local.data.of(group) ?? {};
     const behind = this.local.data.behind(group, this.local.me, this.news(group)) !== undefined;
     const heard = this.local.others.some((server) => current[server] !== undefined && this.peers.mutual(server));
     if (
-      !behind || !heard || copy.state !== "up-to-date" || copy.together.length > 0 || this.state.outdated.has(group)
+      !behind || !heard || replica.state !== "up-to-date" || replica.together.length > 0 ||
+      this.state.outdated.has(group)
     ) return;
     this.state.outdated.add(group);
     this.local.order({ do: "outdate", group });

@@ -5,7 +5,7 @@
  */
 
 /** The state of a replica, in DRBD's terms. */
-export type CopyState =
+export type ReplicaState =
   /** It has every write, as far as this replica knows. */
   | "up-to-date"
   /** It is consistent, but other replicas have later writes. */
@@ -18,10 +18,10 @@ export type CopyState =
   | "unknown";
 
 /** One report of the mirror on the local replica of a group's data. */
-export interface Copy {
+export interface Replica {
   /** Identifies the volume. The value changes when the volume is replaced or restored from a snapshot. */
   volume: string;
-  state: CopyState;
+  state: ReplicaState;
   /** The other servers whose replicas were connected and up to date at the time of the report. */
   together: readonly string[];
   /**

@@ -36,7 +36,7 @@ import { WITNESS_VOTE } from "../votes/vote_names.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
 import { hasMet, volumeOf } from "./connected_copies.ts";
-import type { CopiesState } from "./copies.ts";
+import type { ReplicasState } from "./copies.ts";
 
 /**
  * Returns whether the tie-breaker allows two majorities that share no vote with a data record. Two majorities that
@@ -47,9 +47,9 @@ export function forgetsRecords({ spec, majority }: Pick<Local, "spec" | "majorit
 }
 
 /** Decides whether this server's replicas allow it to run their groups. */
-export class CopyFitness {
+export class ReplicaFitness {
   constructor(
-    private readonly state: Pick<CopiesState, "seen" | "discards" | "carriedMs">,
+    private readonly state: Pick<ReplicasState, "seen" | "discards" | "carriedMs">,
     private readonly local: Local,
     private readonly peers: Peers,
     private readonly tieBreaker: TieBreaker,
@@ -63,20 +63,20 @@ export class CopyFitness {
    */
   unready({ name, spec }: GroupRun): Condition | undefined {
     if (!spec.mirrored) return undefined;
-    const copy = this.state.seen.get(name);
-    if (copy === undefined) return { kind: "copy-unseen" };
+    const replica = this.state.seen.get(name);
+    if (replica === undefined) return { kind: "copy-unseen" };
     if (this.state.discards.has(name)) {
-      return copy.state === "diskless" ? { kind: "copy", state: copy.state } : undefined;
+      return replica.state === "diskless" ? { kind: "copy", state: replica.state } : undefined;
     }
-    if (copy.state !== "up-to-date") return { kind: "copy", state: copy.state };
+    if (replica.state !== "up-to-date") return { kind: "copy", state: replica.state };
     const record = this.local.data.of(name);
     const others = spec.servers.filter((server) => server !== this.local.me);
-    const unmet = others.find((server) => !hasMet(server, { group: name, copy, record, peers: this.peers }));
+    const unmet = others.find((server) => !hasMet(server, { group: name, copy: replica, record, peers: this.peers }));
     if (record === undefined || Object.keys(record.current).length === 0) {
       if (unmet === undefined) return undefined;
-      return copy.together.includes(unmet) ? { kind: "copy-unsure", peer: unmet } : { kind: "copies-apart" };
+      return replica.together.includes(unmet) ? { kind: "copy-unsure", peer: unmet } : { kind: "copies-apart" };
     }
-    const behind = this.local.data.behind(name, this.local.me, { volume: copy.volume });
+    const behind = this.local.data.behind(name, this.local.me, { volume: replica.volume });
     if (behind !== undefined) return behind;
     if (this.local.data.lacks(name)) return { kind: "copy-lacks" };
     if (unmet === undefined && !others.some((server) => this.#isRebuilt(server, name))) return undefined;
@@ -92,14 +92,14 @@ export class CopyFitness {
 
   /** Returns why the data of a group that is active here has become unusable; undefined if it is usable. */
   broken({ name }: GroupRun): Condition | undefined {
-    const copy = this.state.seen.get(name);
-    if (copy === undefined) return undefined;
-    if (copy.state === "diskless") return { kind: "copy", state: copy.state };
+    const replica = this.state.seen.get(name);
+    if (replica === undefined) return undefined;
+    if (replica.state === "diskless") return { kind: "copy", state: replica.state };
     // If the mirror holds writes, the local disk has failed and returned without the writes that the others have by
     // now. The mirror does not resynchronize data that is in use.
-    if (copy.held === undefined && !this.#isGone(name)) return undefined;
+    if (replica.held === undefined && !this.#isGone(name)) return undefined;
     const lacks = this.local.data.lacks(name) ? { kind: "copy-lacks" } as const : undefined;
-    return this.local.data.behind(name, this.local.me, copy) ?? lacks;
+    return this.local.data.behind(name, this.local.me, replica) ?? lacks;
   }
 
   /** Returns whether a peer has lost both its state and its volume, and with them any sign that it continued alone. */

@@ -26,7 +26,7 @@ export interface DataRecord extends Moment {
 }
 
 /** The state of its own replica that a server sends when it claims a group. */
-export interface OwnCopy {
+export interface OwnReplica {
   /** Identifies its volume. */
   volume: string;
   /**

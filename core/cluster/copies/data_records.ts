@@ -10,7 +10,7 @@ import type { AdmittedHeartbeat } from "../protocol/message.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { DurableState } from "../votes/durable.ts";
-import { type DataRecord, isLater, latest, type OwnCopy } from "./data_record.ts";
+import { type DataRecord, isLater, latest, type OwnReplica } from "./data_record.ts";
 
 /** The part of `Local` that `DataRecords` needs. */
 export interface DataOwner {
@@ -92,13 +92,13 @@ export class DataRecords {
   }
 
   /** Returns why the replica on `server` is known to lack acknowledged writes; undefined if it is not. */
-  behind(group: string, server: string, copy: OwnCopy | undefined): Condition | undefined {
+  behind(group: string, server: string, replica: OwnReplica | undefined): Condition | undefined {
     const record = this.of(group);
     // An empty record is treated like no record: the replicas must then connect first (`copy_fitness.ts`).
     if (record === undefined || Object.keys(record.current).length === 0) return undefined;
-    if (copy?.discards !== undefined && !isLater(record, copy.discards)) return undefined;
+    if (replica?.discards !== undefined && !isLater(record, replica.discards)) return undefined;
     const volume = record.current[server];
-    if (volume !== undefined && volume === copy?.volume) return undefined;
+    if (volume !== undefined && volume === replica?.volume) return undefined;
     const { epoch, current, since } = record;
     return {
       kind: "copy-behind",

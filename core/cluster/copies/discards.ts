@@ -22,14 +22,14 @@ import { warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
 import type { Fencing } from "../stopping/fencing.ts";
 import type { Votes } from "../votes/votes.ts";
-import type { CopiesState } from "./copies.ts";
+import type { ReplicasState } from "./copies.ts";
 import { isLater } from "./data_record.ts";
 import { lacksData } from "./copy_fitness.ts";
 
 /** The pending requests to discard writes on this server. */
 export class Discards {
   constructor(
-    private readonly state: Pick<CopiesState, "discards">,
+    private readonly state: Pick<ReplicasState, "discards">,
     private readonly local: Local,
     private readonly peers: Peers,
     private readonly presence: Presence,

@@ -12,7 +12,7 @@
  */
 import { assert } from "../assert.ts";
 import type { Discards } from "../copies/discards.ts";
-import type { CopyFitness } from "../copies/copy_fitness.ts";
+import type { ReplicaFitness } from "../copies/copy_fitness.ts";
 import type { Editions } from "../files/editions.ts";
 import type { Regrouping } from "../files/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";
@@ -49,7 +49,7 @@ export class Claims {
     private readonly succession: Succession,
     private readonly intents: Intents,
     private readonly starts: Starts,
-    private readonly copies: CopyFitness,
+    private readonly replicas: ReplicaFitness,
     private readonly discards: Discards,
     private readonly editions: Editions,
     private readonly regrouping: Regrouping,
@@ -65,7 +65,7 @@ export class Claims {
       const { lease } = run;
       if (run.phase !== "claiming" || !lease) continue;
       const clears = this.clears(run);
-      const unfit = this.editions.unready(run.name) ?? (clears ? undefined : this.copies.unready(run));
+      const unfit = this.editions.unready(run.name) ?? (clears ? undefined : this.replicas.unready(run));
       const held = clears ? undefined : this.regrouping.waitsFor(run.name);
       if (!this.ballot.stands(run)) {
         this.lose(run, { kind: "outvoted" });

@@ -12,7 +12,7 @@ import type { Regrouping } from "../files/regrouping.ts";
 import type { Candidates } from "./candidates.ts";
 import type { Claims } from "./claims.ts";
 import type { Dependencies } from "./dependencies.ts";
-import type { CopyFitness } from "../copies/copy_fitness.ts";
+import type { ReplicaFitness } from "../copies/copy_fitness.ts";
 import type { Failover } from "../recovery/escalation.ts";
 import { groupOf } from "../recovery/grace.ts";
 import type { MonitorState } from "../recovery/monitor_run.ts";
@@ -64,7 +64,7 @@ export class Decisions {
     private readonly intents: Intents,
     private readonly dependencies: Dependencies,
     private readonly claims: Claims,
-    private readonly copies: CopyFitness,
+    private readonly replicas: ReplicaFitness,
     private readonly editions: Editions,
     private readonly regrouping: Regrouping,
     private readonly monitors: readonly MonitorState[],
@@ -95,7 +95,7 @@ export class Decisions {
     if (run.phase === "activating") {
       // If an operator has discarded other servers' writes, that overrides earlier data records until this server has
       // written its first one.
-      const is = run.discards.length === 0 ? this.copies.broken(run) : undefined;
+      const is = run.discards.length === 0 ? this.replicas.broken(run) : undefined;
       if (!wanted) run.stop("stop", { kind: "stopped", by });
       else if (is !== undefined && is.kind !== "copy") {
         run.stop("failover", { kind: "server", server: this.local.me, is });
@@ -125,7 +125,7 @@ export class Decisions {
     const server = last?.server ?? this.candidates.place(run).server;
     // The servers may disagree about which one is chosen, so the chosen one only gets a head start.
     const isAnybodys = server === undefined || nowMs - sinceMs >= timing.detectionMs;
-    const isMine = server === me || (isAnybodys && !this.copies.isBehind(run));
+    const isMine = server === me || (isAnybodys && !this.replicas.isBehind(run));
     return isMine && this.claims.waitsFor(run) === undefined;
   }
 
@@ -191,7 +191,7 @@ export class Decisions {
   #reconsider(run: GroupRun): void {
     const intent = this.intents.of(run.name);
     if (!intent.run) return this.#stop(run, intent.by);
-    const is = this.copies.broken(run);
+    const is = this.replicas.broken(run);
     // A server whose own disk has failed can continue on the remote replica.
     if (is !== undefined && (is.kind !== "copy" || this.#isAbleElsewhere(run))) {
       return run.stop("failover", { kind: "server", server: this.local.me, is });

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { CopyFitness } from "../copies/copy_fitness.ts";
+import type { ReplicaFitness } from "../copies/copy_fitness.ts";
 import type { Editions } from "../files/editions.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
@@ -41,7 +41,7 @@ export class Fitness {
     private readonly lateness: Lateness,
     private readonly votes: Votes,
     private readonly restraints: Restraints,
-    private readonly copies: CopyFitness,
+    private readonly replicas: ReplicaFitness,
     private readonly editions: Editions,
     private readonly monitors: readonly MonitorState[],
     private readonly leave: { readonly evacuationEndsMs: number | null },
@@ -91,8 +91,8 @@ export class Fitness {
     if (this.local.nowMs < run.coolUntilMs) {
       return { kind: "cools-down", forMs: Math.ceil(run.coolUntilMs - this.local.nowMs) };
     }
-    const copy = run.active ? undefined : this.copies.unready(run);
-    if (copy !== undefined) return copy;
+    const replicaProblem = run.active ? undefined : this.replicas.unready(run);
+    if (replicaProblem !== undefined) return replicaProblem;
     const { forbidden } = this.restraints.of(run);
     if (forbidden !== undefined && !run.active) return forbidden;
     if (run.spec.healthy?.otherwise === "none" && !run.active) {

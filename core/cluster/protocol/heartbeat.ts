@@ -60,7 +60,7 @@ function statusOf({ local, leases }: Parts, run: GroupRun): GroupStatus {
 }
 
 function newsOf(parts: Parts, run: GroupRun): GroupNews {
-  const { voter, disk, voteTransfer, fitness, ballot, intents, reminders, copies } = parts;
+  const { voter, disk, voteTransfer, fitness, ballot, intents, reminders, copies: replicas } = parts;
   const memory = voter.voteRecord(run.name);
   const voteRecord = disk.voteRecord(run.name);
   const news: GroupNews = {
@@ -83,8 +83,8 @@ function newsOf(parts: Parts, run: GroupRun): GroupNews {
   const data = disk.data(run.name);
   if (data !== undefined) news.data = data;
   if (disk.written.forgot[run.name] || parts.local.durable.forgot[run.name]) news.forgot = true;
-  const copy = copies.news(run.name);
-  if (copy !== undefined) news.copy = copy;
+  const replica = replicas.news(run.name);
+  if (replica !== undefined) news.copy = replica;
   parts.waits.tell(run, news);
   const incidents = parts.monitors.incidents(run);
   if (incidents.length > 0) news.incidents = incidents;

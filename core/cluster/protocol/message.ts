@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { DataRecord, OwnCopy } from "../copies/data_record.ts";
+import type { DataRecord, OwnReplica } from "../copies/data_record.ts";
 import type { FailedChange, UndoBar } from "../reasons/file.ts";
 import type { EditionRecord } from "../files/edition.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
@@ -199,7 +199,7 @@ export interface GroupNews {
   /** True if the sender may have lost a data record of the group. */
   forgot?: true;
   /** The sender's replica. Absent if the group is not mirrored, or the sender has not seen its replica yet. */
-  copy?: OwnCopy;
+  copy?: OwnReplica;
   /** How long voters must wait for the sender as a silent holder (`group_waits.ts`). Default: the detection time. */
   needsMs?: number;
   /** How long the sender waits for a silent holder, as persisted. Default: its detection time. */

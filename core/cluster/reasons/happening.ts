@@ -185,7 +185,7 @@ interface FreezeHappenings {
   "pin-ended": { group: string; peer: string; by: string };
 }
 
-interface CopyHappenings {
+interface ReplicaJournalEvents {
   /** From now on, only the replicas on the servers in `current` have every acknowledged write. */
   "data-current": OfGroup & { epoch: number; current: readonly string[] };
   /** A majority has persisted that the replicas on the servers in `without` are stale, so writes resume. */
@@ -254,7 +254,7 @@ interface EngineHappenings
     GroupHappenings,
     EditionHappenings,
     FreezeHappenings,
-    CopyHappenings,
+    ReplicaJournalEvents,
     MonitorHappenings,
     FinalHappenings {}
 

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { CopyState } from "../copies/copy.ts";
+import type { ReplicaState } from "../copies/copy.ts";
 import type { Obstacle } from "../protocol/obstacle.ts";
 import type { FailedStopWhys } from "./failed_stop.ts";
 import type { Said, Union } from "./kinds.ts";
@@ -75,7 +75,7 @@ export interface Conditions {
 
   // About the server's replica of the group's mirrored data.
   "copy-unseen": unknown;
-  "copy": { state: CopyState };
+  "copy": { state: ReplicaState };
   /**
    * Only the replicas on the servers in `current` have every write, as an active server recorded under `epoch`.
    * `replaced`: the server is among them, but with a different volume.

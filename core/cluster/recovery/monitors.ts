@@ -11,7 +11,7 @@ import type { FinalActions } from "./final_actions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
-import type { CopiesState } from "../copies/copies.ts";
+import type { ReplicasState } from "../copies/copies.ts";
 import type { IncidentNews } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { isConclusive } from "./evidence.ts";
@@ -40,7 +40,7 @@ export class Monitors implements RecoveryHands {
     private readonly finalActions: FinalActions,
     private readonly starts: Pick<Starts, "isLate">,
     private readonly peers: Peers,
-    private readonly copies: Pick<CopiesState, "seen">,
+    private readonly replicas: Pick<ReplicasState, "seen">,
   ) {
     this.#byName = new Map(groups.map((run) => [run.name, run]));
     // There is one state for each monitor, in the same order (`state.ts`).
@@ -145,12 +145,12 @@ export class Monitors implements RecoveryHands {
    * mirror reports it.
    */
   #watchMirror({ spec, state }: MonitorRun): void {
-    const copy = state.running ? this.copies.seen.get(groupOf(spec) ?? "") : undefined;
-    if (!copy) return;
+    const replica = state.running ? this.replicas.seen.get(groupOf(spec) ?? "") : undefined;
+    if (!replica) return;
     const { nowMs, spec: { timing: { intervalMs, detectionMs } } } = this.local;
     const isOverdue = (server: string): boolean =>
       this.peers.quietMs(server) > 2 * intervalMs && this.peers.quietMs(server) < detectionMs;
-    if (copy.held !== undefined || copy.together.some(isOverdue)) state.mirrorWaitedMs = nowMs;
+    if (replica.held !== undefined || replica.together.some(isOverdue)) state.mirrorWaitedMs = nowMs;
   }
 
   #watchProbation({ state }: MonitorRun): void {

@@ -36,7 +36,7 @@
  *
  * @module
  */
-import type { CopyFitness } from "../copies/copy_fitness.ts";
+import type { ReplicaFitness } from "../copies/copy_fitness.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import { isUpOrStarting } from "../groups/status.ts";
@@ -63,7 +63,7 @@ export class Pauses {
     private readonly leases: Leases,
     private readonly ballot: Ballot,
     private readonly intents: Intents,
-    private readonly copies: CopyFitness,
+    private readonly replicas: ReplicaFitness,
     private readonly alternatives: Alternatives,
   ) {}
 
@@ -94,7 +94,7 @@ export class Pauses {
     const epoch = this.ballot.latestEpoch(run.name);
     if (epoch > knownEpoch || !this.ballot.stands(run)) return { kind: "claimed-elsewhere", epoch };
     // A server whose own disk has failed can continue through the mirror.
-    const is = this.copies.broken(run);
+    const is = this.replicas.broken(run);
     if (is !== undefined && is.kind !== "copy") return { kind: "server", server: me, is };
     // With quorum, a group that is to stop resumes first, so that it stops gracefully.
     const { run: wanted, by } = this.intents.of(run.name);

@@ -4,7 +4,7 @@ import { Section, State, type Tone } from "../words.tsx";
 import { ActButton, type Offer, Table } from "./table.tsx";
 
 /** The label and tone for each state of a replica. The states are named after EXPRESSCLUSTER's colours. */
-const COPIES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
+const REPLICA_STATES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
   green: ["current", "good"],
   yellow: ["synchronizing", "warn"],
   red: ["outdated or broken", "bad"],
@@ -14,7 +14,7 @@ const COPIES: Readonly<Record<Colour, [word: string, tone: Tone]>> = {
 /** The table of mirror disks, with the state of both replicas. */
 export function Mirrors({ summary: { monitors, server }, act }: { summary: Summary; act: Offer }) {
   const mirrors = monitors.flatMap(({ name, group, mirror }) => mirror ? [{ name, group, ...mirror }] : []);
-  const copy = (colour: Colour) => <State word={COPIES[colour][0]} tone={COPIES[colour][1]} />;
+  const replicaState = (colour: Colour) => <State word={REPLICA_STATES[colour][0]} tone={REPLICA_STATES[colour][1]} />;
   return mirrors.length === 0 ? null : (
     <Section title="Mirrors">
       <Table
@@ -22,8 +22,8 @@ export function Mirrors({ summary: { monitors, server }, act }: { summary: Summa
         rows={mirrors.map(({ name, group, here, there, samePercent, remainingKiB }) => [
           name,
           group,
-          copy(here),
-          copy(there),
+          replicaState(here),
+          replicaState(there),
           here === "gray" || there === "gray"
             ? "unknown"
             : here === "red" || there === "red"

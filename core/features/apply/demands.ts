@@ -68,8 +68,8 @@ export function demands(
       change.givers.includes(name)
     )
   ) {
-    const hasNoCopy = activeServer === null && servers.every(({ why }) => why !== null && lacksData(why));
-    if (hasNoCopy) found.push({ kind: "no-valid-copy", group });
+    const hasNoReplica = activeServer === null && servers.every(({ why }) => why !== null && lacksData(why));
+    if (hasNoReplica) found.push({ kind: "no-valid-copy", group });
   }
   const groups = interrupted(view, change).filter(({ server }) => of === undefined || server === of);
   const restart = groups.some(({ server }) => restartsOn(view, change, server));

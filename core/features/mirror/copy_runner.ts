@@ -8,7 +8,7 @@
  *
  * @module
  */
-import type { Copy } from "../../cluster/copies/copy.ts";
+import type { Replica } from "../../cluster/copies/copy.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Said } from "../../cluster/reasons/kinds.ts";
 import type { ResourceConfig } from "../../config/config.ts";
@@ -34,7 +34,7 @@ const ENDED_MS = 5_000;
 type Mirror = MirroredData<PluginContext>;
 
 /** What a runner needs from the agent. */
-export interface CopyRunnerParts {
+export interface ReplicaRunnerParts {
   resource: ResourceConfig;
   questions: Questions;
   /** Returns the context of a call of the resource. */
@@ -55,7 +55,7 @@ interface Hold {
 }
 
 /** Runs the mirror of one group. */
-export class CopyRunner {
+export class ReplicaRunner {
   #resource: ResourceConfig;
   #hold: Hold | undefined;
   /** The number of holds so far. */
@@ -69,7 +69,7 @@ export class CopyRunner {
   #soon = new AbortController();
   #bringUpSoon = new AbortController();
 
-  constructor(private readonly parts: CopyRunnerParts) {
+  constructor(private readonly parts: ReplicaRunnerParts) {
     this.#resource = parts.resource;
   }
 
@@ -174,16 +174,16 @@ export class CopyRunner {
     // No poll has succeeded yet. Peers reject a heartbeat without a volume name, and would take a made-up one for a new
     // volume.
     if (this.#volume === "") return;
-    const copy: Copy = {
+    const replica: Replica = {
       volume: this.#volume,
       state: look?.state ?? "unknown",
       together: this.#hold ? [] : look?.together ?? [],
       ...(this.#hold ? { held: this.#hold.number, lostAt: this.#hold.lostAt } : {}),
     };
-    const text = JSON.stringify(copy);
+    const text = JSON.stringify(replica);
     if (text === this.#reported) return;
     this.#reported = text;
-    this.parts.handle({ type: "copy", group: this.#resource.group, copy });
+    this.parts.handle({ type: "copy", group: this.#resource.group, copy: replica });
   }
 
   /** Calls the mirror. Returns undefined if that fails, and reports a new failure. */

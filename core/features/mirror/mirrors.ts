@@ -8,7 +8,7 @@ import { join } from "node:path";
 import type { Background } from "../../agent/background.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { saidOf } from "../../agent/fault_text.ts";
-import type { Copies, CopyOrder } from "../../agent/groups/groups.ts";
+import type { ReplicaOrder, Replicas } from "../../agent/groups/groups.ts";
 import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { bounded, elapsed } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
@@ -18,7 +18,7 @@ import type { ClusterConfig, GroupConfig } from "../../config/config.ts";
 import type { ExecResult } from "../../os/exec_result.ts";
 import { REMOVAL_BATCH, REMOVAL_FILE } from "../../plugin/mirrored.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
-import { CopyRunner } from "./copy_runner.ts";
+import { ReplicaRunner } from "./copy_runner.ts";
 import { Questions } from "./questions.ts";
 
 /** What the mirrors need from the agent. */
@@ -35,8 +35,8 @@ export interface MirrorsParts {
 }
 
 /** All mirrors of one agent. */
-export class Mirrors implements Copies {
-  readonly #runners = new Map<string, CopyRunner>();
+export class Mirrors implements Replicas {
+  readonly #runners = new Map<string, ReplicaRunner>();
   readonly #cleared = Promise.withResolvers<void>();
   #clears = false;
 
@@ -49,7 +49,7 @@ export class Mirrors implements Copies {
     if (resource === undefined || !group.servers.includes(server)) return;
     const home = mirrorHome(config, () => keys.accepted[0]!, group, resource);
     contexts.mirrors.set(resource.name, home);
-    const runner = new CopyRunner({
+    const runner = new ReplicaRunner({
       resource,
       questions: new Questions(home.folder),
       context: ({ name, options }, within) =>
@@ -99,7 +99,7 @@ export class Mirrors implements Copies {
   }
 
   /** Executes an order of the engine. */
-  async execute(order: CopyOrder): Promise<void> {
+  async execute(order: ReplicaOrder): Promise<void> {
     const runner = this.#runners.get(order.group);
     const { signal } = this.parts;
     if (order.do === "outdate") await runner?.outdate(signal);

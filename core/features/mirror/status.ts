@@ -8,7 +8,7 @@ import { readState } from "../../../plugins/mirror-disk/commands.ts";
 import { judge } from "../../../plugins/mirror-disk/judgement.ts";
 import type { MirrorDiskOptions } from "../../../plugins/mirror-disk/options.ts";
 import { follow } from "../../../plugins/mirror-disk/progress.ts";
-import { isCopying } from "../../../plugins/mirror-disk/state.ts";
+import { isResyncing } from "../../../plugins/mirror-disk/state.ts";
 import { localTime } from "../../base/local_time.ts";
 import type { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
@@ -36,7 +36,7 @@ export async function showProgress(context: Context, say: (line: string) => void
     saidMs = performance.now();
     const { samePercent, remainingKiB } = judge(state);
     say(
-      isCopying(state)
+      isResyncing(state)
         ? `Synchronizing: ${samePercent} % in sync, ${remainingKiB} KiB remaining.`
         : `Verifying: ${remainingKiB} KiB differ so far.`,
     );

@@ -121,7 +121,7 @@ export class LinuxVolumes implements Volumes {
     const unsure = [...this.#unsure.values()].includes(name)
       ? ["an earlier mount attempt that is stuck in the kernel"]
       : [];
-    const found = [...unsure, ...await this.#processes(listCopies(number), signal)];
+    const found = [...unsure, ...await this.#processes(listHiddenUsers(number), signal)];
     if (found.length > 0 || !await this.#isAtWork(basename(name))) return found;
     return ["the kernel, which is still flushing writes"];
   }
@@ -187,7 +187,7 @@ export class LinuxVolumes implements Volumes {
   }
 
   endCopiesCommands({ number }: BlockDevice, how: "ask" | "force"): CommandLine[] {
-    return [endCopies(number, how === "ask" ? "TERM" : "KILL")];
+    return [endHiddenUsers(number, how === "ask" ? "TERM" : "KILL")];
   }
 
   /** Returns the block device that a path leads to, if it is here. */
@@ -244,12 +244,12 @@ function unmountForGood(path: string): CommandLine {
 /**
  * Returns the command line that prints, one per line, the processes that have the disk mounted in another namespace.
  */
-function listCopies(number: string): CommandLine {
+function listHiddenUsers(number: string): CommandLine {
   return ["sh", "-c", COPIES, "mount-copies", number, String(Deno.pid), ""];
 }
 
 /** Returns the command line that sends them a signal. */
-function endCopies(number: string, signal: "TERM" | "KILL"): CommandLine {
+function endHiddenUsers(number: string, signal: "TERM" | "KILL"): CommandLine {
   return ["sh", "-c", COPIES, "mount-copies", number, String(Deno.pid), signal];
 }
 

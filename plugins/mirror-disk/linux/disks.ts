@@ -70,7 +70,7 @@ export async function erase(context: VolumeContext): Promise<void> {
 }
 
 /** Writes the replica ID into new metadata. `create-md` would keep the ID of the previous replica. */
-export async function nameCopy(context: VolumeContext, id: string): Promise<void> {
+export async function writeReplicaId(context: VolumeContext, id: string): Promise<void> {
   const { options, options: { dataPartition, clusterPartition } } = context;
   const where = clusterPartition ? [clusterPartition, "flex-external"] : [dataPartition, "internal"];
   const format = `v0${(await readMetadata(context))?.version}`;

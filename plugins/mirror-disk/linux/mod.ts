@@ -10,7 +10,7 @@ import { doubtful, type Finding } from "../../../core/plugin/finding.ts";
 import { REMOVAL_FILE } from "../../../core/plugin/mirrored.ts";
 import { said } from "../commands.ts";
 import { homeOf, keepFile } from "../folder.ts";
-import { COPY_MARKS, PARTITION_FILE } from "../metadata.ts";
+import { PARTITION_FILE, REPLICA_MARKERS } from "../metadata.ts";
 import { isInside, isRaw, type MirrorDiskOptions, volumesIn } from "../options.ts";
 import { WRITTEN_BY_BATON } from "../resource_file.ts";
 import { type DrbdSystem, eachVolume, type Installation, type MirrorContext } from "../system.ts";
@@ -21,12 +21,12 @@ import {
   inspect,
   mount,
   mountedAt,
-  nameCopy,
   otherUsers,
   readMetadata,
   serialsOf,
   sizeKiB,
   unreadable,
+  writeReplicaId,
 } from "./disks.ts";
 import { ABANDON_FILE, HANDLER, HANDLER_FILE, handlerIn } from "./handler.ts";
 import { installShutdownUnit } from "./shutdown.ts";
@@ -50,14 +50,15 @@ export const LINUX: DrbdSystem = {
     return { data, cluster, metadata };
   },
   identify: (context) => serialsOf(context, context.options.dataPartition),
-  copyId: (context) => readMetadata(context).then((read) => read === undefined ? undefined : read?.copyId ?? null),
+  replicaId: (context) =>
+    readMetadata(context).then((read) => read === undefined ? undefined : read?.replicaId ?? null),
   nodeId: async (context) => (await readMetadata(context))?.nodeId,
   partitionKiB: (context) => sizeKiB(context, context.options.dataPartition),
   async checkFormat({ exec, options }) {
     if (!isRaw(options)) await exec([`mkfs.${options.fileSystem}`, "-V"]);
   },
   erase,
-  nameCopy,
+  writeReplicaId,
   format,
   mountedAt,
   mount,
@@ -229,6 +230,8 @@ done
  */
 export async function writeRemoval(context: PluginContext<MirrorDiskOptions>): Promise<void> {
   const isNew = await keepFile(context, PARTITION_FILE, String(context.options.dataPartition)) === null;
-  if (isNew) await context.exec(["/bin/sh", "-c", TAKE_OVER, "baton-marks", homeOf(context).folder, ...COPY_MARKS]);
+  if (isNew) {
+    await context.exec(["/bin/sh", "-c", TAKE_OVER, "baton-marks", homeOf(context).folder, ...REPLICA_MARKERS]);
+  }
   await keepFile(context, REMOVAL_FILE, REMOVAL);
 }

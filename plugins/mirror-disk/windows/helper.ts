@@ -9,7 +9,7 @@ import { dirname, join } from "node:path";
 import { pause } from "../../../core/base/deadline.ts";
 import { REMOVAL_BATCH } from "../../../core/plugin/mirrored.ts";
 import { readState } from "../commands.ts";
-import { COPY_MARKS, DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, TWO_HISTORIES_FILE } from "../metadata.ts";
+import { DISK_FAILED_FILE, LEAVING_FILE, PARTITION_FILE, REPLICA_MARKERS, TWO_HISTORIES_FILE } from "../metadata.ts";
 import { isOurs } from "../resource_file.ts";
 import { GO_ON, HANDLER_BATCH } from "./batch.ts";
 import { leave, type Mirror } from "./demote.ts";
@@ -89,7 +89,7 @@ async function adoptMarks({ files, folder }: HelperParts): Promise<void> {
     const other = join(dirname(folder), name);
     if (!isDirectory || other === folder || await files.stat(join(other, REMOVAL_BATCH))) continue;
     if (await files.read(join(other, PARTITION_FILE)) !== partition) continue;
-    for (const mark of COPY_MARKS) {
+    for (const mark of REPLICA_MARKERS) {
       if (await files.stat(join(other, mark)) === null) continue;
       await files.write(join(folder, mark), "");
       await Deno.remove(join(other, mark));

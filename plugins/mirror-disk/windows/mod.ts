@@ -66,11 +66,11 @@ export const WINDOWS: DrbdSystem = {
   partitionKiB: async (context) => (await volumeNamed(context, await backingOf(context)))?.sizeKiB ?? 0,
   // Every Windows Server can create the file systems that the options allow.
   checkFormat: () => Promise.resolve(),
-  copyId: () => Promise.resolve(null),
+  replicaId: () => Promise.resolve(null),
   nodeId: () => Promise.resolve(undefined),
   // Nothing to erase: on Windows, `../guard.ts` accepts only partitions without a file system.
   erase: () => Promise.resolve(),
-  nameCopy: () => Promise.resolve(),
+  writeReplicaId: () => Promise.resolve(),
   format,
   mountedAt,
   mount,

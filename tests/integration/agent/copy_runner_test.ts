@@ -3,9 +3,9 @@
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { CopyRunner } from "../../../core/features/mirror/copy_runner.ts";
+import { ReplicaRunner } from "../../../core/features/mirror/copy_runner.ts";
 import { Questions } from "../../../core/features/mirror/questions.ts";
-import type { Copy } from "../../../core/cluster/copies/copy.ts";
+import type { Replica } from "../../../core/cluster/copies/copy.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../../core/plugin/mirrored.ts";
@@ -21,8 +21,8 @@ class Played implements AsyncDisposable {
   /** The effect of a command to mark the replica as outdated. */
   outdated: Partial<CopyLook> = {};
   readonly calls: string[] = [];
-  readonly heard: Copy[] = [];
-  readonly runner: CopyRunner;
+  readonly heard: Replica[] = [];
+  readonly runner: ReplicaRunner;
   readonly #stop = new AbortController();
   readonly signal = this.#stop.signal;
   #running: Promise<void> | undefined;
@@ -49,7 +49,7 @@ class Played implements AsyncDisposable {
       describeTimes: () => [],
       listensAt: () => ({ path: 0, port: 7788 }),
     };
-    this.runner = new CopyRunner({
+    this.runner = new ReplicaRunner({
       resource: { name: "md", group: "failover1", plugin: { mirrored } } as unknown as ResourceConfig,
       questions: new Questions(folder),
       context: () => ({}) as PluginContext,

@@ -5,10 +5,10 @@ import * as z from "zod/mini";
 import { handler, type Question } from "../../../core/agent/channel/question.ts";
 import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import {
-  COPIES,
   Interconnect,
   InterconnectError,
   type InterconnectSettings,
+  MAX_TRANSMISSIONS,
 } from "../../../core/agent/interconnect/interconnect.ts";
 import { pack } from "../../../core/agent/interconnect/packet.ts";
 import type { Heartbeat } from "../../../core/cluster/protocol/message.ts";
@@ -225,14 +225,14 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
     two.wire.send(heartbeatOf("server2", 1, { sentMs: 7, acks: ack("server1", 100) }));
     await eventually("the acknowledgement", () => one.heard.length === 1 && packets === 1);
     one.wire.send(heartbeatOf("server1", 2, { sentMs: 1_000, acks: ack("server2", 7) }));
-    await eventually("its copies", () => packets === 1 + COPIES);
+    await eventually("its copies", () => packets === 1 + MAX_TRANSMISSIONS);
     assert.deepEqual(two.heard.map(({ sequence }) => sequence), [1, 2], "a copy is no news");
 
     overloaded = true;
     one.wire.send(heartbeatOf("server1", 3, { sentMs: 1_200, acks: ack("server2", 7) }));
-    await eventually("the third heartbeat", () => packets > 1 + COPIES);
+    await eventually("the third heartbeat", () => packets > 1 + MAX_TRANSMISSIONS);
     await sleep(2 * settings.intervalMs);
-    assert.equal(packets, 2 + COPIES);
+    assert.equal(packets, 2 + MAX_TRANSMISSIONS);
   } finally {
     tap.close();
     await one.wire.close();

@@ -59,10 +59,10 @@ Deno.test("packet filter: a packet is accepted once per network path, in any ord
   const order = [...packets.keys()].sort((a, b) => (a * 7919) % 200 - (b * 7919) % 200);
   for (const index of order) {
     const guest = letIn(at, packets[index]!);
-    assert.deepEqual([guest.copy, guest.proven], [false, true]);
+    assert.deepEqual([guest.isDuplicate, guest.proven], [false, true]);
     at.admit(guest);
     const copy = letIn(at, packets[index]!, 1);
-    assert.equal(copy.copy, true);
+    assert.equal(copy.isDuplicate, true);
     at.admit(copy);
   }
   for (const packet of packets) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { COPIES, Repeats } from "../../../core/agent/interconnect/interconnect.ts";
+import { MAX_TRANSMISSIONS, Repeats } from "../../../core/agent/interconnect/interconnect.ts";
 
 const PACKET = new Uint8Array(1);
 
@@ -7,10 +7,10 @@ const PACKET = new Uint8Array(1);
  * Sends a heartbeat every 100 ms for a second, and returns the number of retransmissions. `answer` returns what the
  * peer has acknowledged at a given time.
  */
-function copies(answer: (nowMs: number) => number | undefined): number {
+function retransmissions(answer: (nowMs: number) => number | undefined): number {
   const repeats = new Repeats(100);
   let count = 0;
-  for (let nowMs = 0; nowMs < 1_000; nowMs += 100 / COPIES) {
+  for (let nowMs = 0; nowMs < 1_000; nowMs += 100 / MAX_TRANSMISSIONS) {
     const acknowledgedMs = answer(nowMs);
     if (acknowledgedMs !== undefined) repeats.heard("server2", acknowledgedMs, nowMs);
     if (nowMs % 100 === 0) repeats.sent("server2", PACKET, nowMs);
@@ -20,12 +20,12 @@ function copies(answer: (nowMs: number) => number | undefined): number {
 }
 
 Deno.test("repeats: a heartbeat is retransmitted only if it is not acknowledged within an interval, and until it is", () => {
-  assert.equal(copies((nowMs) => nowMs - 100), 0);
-  assert.equal(copies((nowMs) => nowMs < 500 ? nowMs - 300 : nowMs - 100), 5 * (COPIES - 1));
+  assert.equal(retransmissions((nowMs) => nowMs - 100), 0);
+  assert.equal(retransmissions((nowMs) => nowMs < 500 ? nowMs - 300 : nowMs - 100), 5 * (MAX_TRANSMISSIONS - 1));
 });
 
 Deno.test("repeats: a peer that was never seen gets no retransmissions, and one that went silent only for a while", () => {
-  assert.equal(copies(() => undefined), 0);
+  assert.equal(retransmissions(() => undefined), 0);
   const repeats = new Repeats(100);
   repeats.heard("server2", 0, 0);
   let latestMs = 0;

@@ -4,7 +4,7 @@ import { look, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { guard } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
-import { isCopying, isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
+import { isResyncing, isTogether, parseState } from "../../../../plugins/mirror-disk/state.ts";
 import { Played } from "./played.ts";
 
 const TWO = { dataPartition: ["/dev/vdb", "/dev/vdc"], mountPoint: ["/data", "/data/log"] };
@@ -32,7 +32,7 @@ Deno.test("volumes: a replica is as good as its worst volume, in any position", 
   for (const [volume, disk] of bad) {
     for (const state of [stateOf(WELL, volume), stateOf(volume, WELL)]) {
       assert.deepEqual([state.disk, isTogether(state), state.sizeKiB], [disk, false, 200]);
-      assert.equal(isCopying(state), /Sync|WF/.test(volume[1]));
+      assert.equal(isResyncing(state), /Sync|WF/.test(volume[1]));
     }
   }
 });
