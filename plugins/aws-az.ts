@@ -9,7 +9,7 @@ import { FAULT_CODES } from "../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../core/plugin/verdict.ts";
 import { findingOfVerdict } from "../core/plugin/finding.ts";
 import { everywhere } from "../core/plugin/permission.ts";
-import { look } from "./lib/aws_findings.ts";
+import { runCheck } from "./lib/aws_findings.ts";
 
 /** Options of `aws-az`. */
 export interface AwsAzOptions {
@@ -31,7 +31,7 @@ const awsAz: MonitorPlugin<AwsAzOptions> = {
   defaults: { intervalMs: 30_000, timeoutMs: 30_000, retries: 1, startDelayMs: 0, timing: "always" },
 
   preflight: ({ name, options, signal, imds, ...context }) =>
-    look(name, async () => {
+    runCheck(name, async () => {
       const zone = options.zone ?? await imds.availabilityZone({ signal });
       return [findingOfVerdict(name, zoneVerdict(await (await context.ec2()).availabilityZone(zone, { signal })))];
     }),

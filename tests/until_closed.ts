@@ -5,8 +5,8 @@ import { portsInUse } from "../sandbox/demo/ports.ts";
  * socket for a moment, and the kernel accepts connections for it.
  */
 export async function untilClosed(port: number): Promise<void> {
-  for (let looks = 0; Deno.build.os === "linux" && portsInUse(/^0A$/).has(port); looks++) {
-    if (looks === 1_000) throw new Error(`somebody still listens on port ${port}`);
+  for (let attempts = 0; Deno.build.os === "linux" && portsInUse(/^0A$/).has(port); attempts++) {
+    if (attempts === 1_000) throw new Error(`somebody still listens on port ${port}`);
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
 }

@@ -101,8 +101,8 @@ async function measure({ sandbox }: Ground, executable: string, shape: Shape, wh
   await sleep(startedMs + WARM_MS - Date.now());
   const since = all.flatMap((agent) => onlineSince(agent.journal()));
   // In a cluster that is too much for the machine, agents exit or don't respond. That is a result too.
-  const looks = await Promise.allSettled(all.map(({ pid }) => usageDuring([pid], WATCH_MS)));
-  const used = looks.flatMap((look) => look.status === "fulfilled" ? [look.value] : []);
+  const samples = await Promise.allSettled(all.map(({ pid }) => usageDuring([pid], WATCH_MS)));
+  const used = samples.flatMap((sample) => sample.status === "fulfilled" ? [sample.value] : []);
   const failures = await Promise.all(all.map((agent) => agent.failure()));
   for (const [index, why] of failures.entries()) if (why) console.log(`${who}: ${names[index]}: ${why}`);
   return {

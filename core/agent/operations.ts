@@ -36,7 +36,7 @@ const ANSWER_MS = 4_000;
 const RECHECK_MS = 3_000;
 
 /** The interval between checks of whether a forwarded request has reached this server by heartbeat. */
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 const SCHEMAS: Readonly<Record<Field["kind"], z.ZodMiniType>> = {
   name,
@@ -204,7 +204,7 @@ export class Operations {
   async #awaitHeard(request: PassedRequest): Promise<void> {
     const signal = AbortSignal.timeout(ANSWER_MS);
     const isHeard = () => OPERATIONS[request.op]?.isHeard?.(request as Values, this.engine.view()) ?? true;
-    while (!signal.aborted && !isHeard()) await elapsed(LOOK_MS, signal);
+    while (!signal.aborted && !isHeard()) await elapsed(POLL_INTERVAL_MS, signal);
   }
 
   /**

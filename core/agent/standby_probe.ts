@@ -15,7 +15,7 @@ import type { GroupState } from "../cluster/groups/group_state.ts";
 import type { Stray, Trouble } from "../cluster/protocol/trouble.ts";
 import { error, type Reason } from "../cluster/reasons.ts";
 import type { ClusterConfig, MonitorConfig, ResourceConfig } from "../config/config.ts";
-import { lookersOf } from "../config/lookers.ts";
+import { monitorsOfResource } from "../config/lookers.ts";
 import type { Contexts } from "./contexts.ts";
 import { traitsOf } from "../plugin/stop_plan.ts";
 import type { Watcher } from "./watchers/watcher.ts";
@@ -25,7 +25,7 @@ const ROUND_MS = 5_000;
 const QUIET_MS = 2_000;
 /** The delay before a finding is confirmed, and the timeout of a probe. */
 const AGAIN_MS = 1_000;
-const LOOK_MS = 20_000;
+const PROBE_TIMEOUT_MS = 20_000;
 /** A resource is probed once in this many rounds: if the probe queries the system, and if it runs a program. */
 const SYSTEM_ROUNDS = 3;
 const PROGRAM_ROUNDS = 12;
@@ -46,7 +46,7 @@ export interface StandbyProbeParts {
 }
 
 /** How to probe one resource. */
-interface Look {
+interface ProbeMethod {
   /** What the resource is on this system. Absent if the probe runs a user's program. */
   is?: Stray;
   rounds: number;
@@ -66,7 +66,7 @@ export class StandbyProbe implements Watcher {
   readonly #known = new Map<string, Known>();
   /** The resources whose program has at some time reported "not running". */
   readonly #believed = new Set<string>();
-  #looking: { group: string; stop: AbortController } | undefined;
+  #inFlight: { group: string; stop: AbortController } | undefined;
   #spentMs = 0;
 
   constructor(private readonly parts: StandbyProbeParts) {}
@@ -78,7 +78,7 @@ export class StandbyProbe implements Watcher {
 
   /** Called after each step of the engine. Aborts a probe when its group begins to start. */
   stepped(): void {
-    if (this.#looking && !this.#isOffline(this.#looking.group)) this.#looking.stop.abort();
+    if (this.#inFlight && !this.#isOffline(this.#inFlight.group)) this.#inFlight.stop.abort();
   }
 
   /** Probes until `signal` aborts. */
@@ -99,33 +99,35 @@ export class StandbyProbe implements Watcher {
     const known = this.#known.get(name) ?? { group, dueRound: round };
     this.#known.set(name, known);
     if (round < known.dueRound) return;
-    const look = this.#lookOf(resource);
-    known.dueRound = round + (look?.rounds ?? PROGRAM_ROUNDS);
-    let runs = look && await this.#ask(group, look, signal);
+    const method = this.#methodFor(resource);
+    known.dueRound = round + (method?.rounds ?? PROGRAM_ROUNDS);
+    let runs = method && await this.#ask(group, method, signal);
     if (runs === false) this.#believed.add(name);
-    if (!look || !runs || (look.is === undefined && !this.#believed.has(name))) return void delete known.stray;
-    if (known.stray === undefined) runs = await elapsed(AGAIN_MS, signal) && await this.#ask(group, look, signal);
+    if (!method || !runs || (method.is === undefined && !this.#believed.has(name))) return void delete known.stray;
+    if (known.stray === undefined) runs = await elapsed(AGAIN_MS, signal) && await this.#ask(group, method, signal);
     if (!runs) return;
     // Probe in every round now, so that the status clears soon after an operator stops the resource.
     known.dueRound = round + 1;
     if (known.stray !== undefined) return;
-    const is = defined({ is: look.is });
+    const is = defined({ is: method.is });
     known.stray = { kind: "stray", group, name, ...is };
     this.parts.record([error({ kind: "stray", group, resource: name, me: this.parts.contexts.server, ...is })]);
   }
 
-  async #ask(group: string, look: Look, signal: AbortSignal): Promise<boolean | undefined> {
+  async #ask(group: string, method: ProbeMethod, signal: AbortSignal): Promise<boolean | undefined> {
     if (!this.#isQuiet(group)) return undefined;
-    const { stop } = this.#looking = { group, stop: new AbortController() };
+    const { stop } = this.#inFlight = { group, stop: new AbortController() };
     const startedMs = this.parts.nowMs();
-    const runs = await bounded(AbortSignal.any([signal, stop.signal]), LOOK_MS, look.runs).catch(() => undefined);
-    this.#looking = undefined;
+    const runs = await bounded(AbortSignal.any([signal, stop.signal]), PROBE_TIMEOUT_MS, method.runs).catch(() =>
+      undefined
+    );
+    this.#inFlight = undefined;
     // A program that hangs costs no processor.
     this.#spentMs += Math.min(AGAIN_MS, this.parts.nowMs() - startedMs);
     return stop.signal.aborted ? undefined : runs;
   }
 
-  #lookOf(resource: ResourceConfig): Look | undefined {
+  #methodFor(resource: ResourceConfig): ProbeMethod | undefined {
     const { contexts } = this.parts;
     const { type, plugin, group } = resource;
     const options = resource.options.get(contexts.server) ?? {};
@@ -148,7 +150,7 @@ export class StandbyProbe implements Watcher {
       }
     }
     if (!monitorsItself) return undefined;
-    const own = lookersOf(resource, this.parts.config().monitors).find((monitor) => {
+    const own = monitorsOfResource(resource, this.parts.config().monitors).find((monitor) => {
       const theirs = monitor.options.get(contexts.server) ?? {};
       return monitor.type === type && !this.parts.suspended(monitor.name) &&
         Object.entries(options).every(([key, value]) => JSON.stringify(theirs[key]) === JSON.stringify(value));

@@ -32,11 +32,11 @@ export interface AgesView {
 }
 
 /** The polling interval. A shorter one gives more exact times for groups on other servers; a longer one costs less. */
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** Polling takes at most this share of the time, so the interval grows in a very large cluster. */
 const MAX_SHARE = 0.003;
 /** The longest interval to which the cost of polling can lead. */
-const MAX_LOOK_MS = 5_000;
+const MAX_POLL_INTERVAL_MS = 5_000;
 
 /**
  * This long after the latest change, only the passing of time can cause a problem. It is also the polling interval from
@@ -66,14 +66,16 @@ export class StatusAges<View extends Seen> {
   ) {}
 
   /** Starts polling. */
-  start(afterMs = LOOK_MS): void {
+  start(afterMs = POLL_INTERVAL_MS): void {
     this.#timer = later("the check for problems", afterMs, () => {
-      if (this.agent.isStarved) return this.start(MAX_LOOK_MS);
+      if (this.agent.isStarved) return this.start(MAX_POLL_INTERVAL_MS);
       const startedMs = performance.now();
       this.view();
       this.#costMs = Math.min(1.5 * this.#costMs, performance.now() - startedMs);
       this.#rests = startedMs - this.#changedMs > REST_MS;
-      this.start(this.#rests ? REST_MS : Math.min(MAX_LOOK_MS, Math.max(LOOK_MS, this.#costMs / MAX_SHARE)));
+      this.start(
+        this.#rests ? REST_MS : Math.min(MAX_POLL_INTERVAL_MS, Math.max(POLL_INTERVAL_MS, this.#costMs / MAX_SHARE)),
+      );
     });
   }
 
@@ -82,7 +84,7 @@ export class StatusAges<View extends Seen> {
     this.#changedMs = performance.now();
     if (!this.#rests) return;
     this.close();
-    this.start(LOOK_MS / 2);
+    this.start(POLL_INTERVAL_MS / 2);
   }
 
   close(): void {
@@ -94,7 +96,7 @@ export class StatusAges<View extends Seen> {
   view(): View & { lasting: AgesView } {
     const view = this.agent.view();
     const nowMs = this.nowMs();
-    this.#look(view, nowMs);
+    this.#update(view, nowMs);
     const lasted = ({ ms, seen }: Since): Age => ({ forMs: Math.round(nowMs - ms), seen });
     return {
       ...view,
@@ -106,7 +108,7 @@ export class StatusAges<View extends Seen> {
     };
   }
 
-  #look(view: Seen, nowMs: number): void {
+  #update(view: Seen, nowMs: number): void {
     const problems = problemsOf(view);
     const is = verdictOf(problems);
     if (this.#verdict?.is !== is) this.#verdict = { is, ms: nowMs, seen: this.#verdict !== null };

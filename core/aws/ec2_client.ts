@@ -28,7 +28,7 @@ import { Ec2Calls } from "./ec2_calls.ts";
 import type { Ec2Sdk } from "./ec2_sdk.ts";
 import { classify } from "./failure.ts";
 import { instanceStateOf, type SpotKind, stateName, stopAccepted, stopRefusal } from "./instances.ts";
-import { requireFence, withLastLook } from "./lease.ts";
+import { requireFence, withFinalLeaseCheck } from "./lease.ts";
 import { readPages } from "./pages.ts";
 import { learntRoutes } from "./route_servers.ts";
 import {
@@ -141,7 +141,9 @@ class BoundEc2 implements Ec2 {
       call,
       signal,
       ({ client, commands }, abortSignal, leaseCheck) =>
-        client.send(withLastLook(new commands.ReplaceRouteCommand(routeInput(route)), leaseCheck), { abortSignal }),
+        client.send(withFinalLeaseCheck(new commands.ReplaceRouteCommand(routeInput(route)), leaseCheck), {
+          abortSignal,
+        }),
     );
   }
 
@@ -154,7 +156,9 @@ class BoundEc2 implements Ec2 {
       call,
       signal,
       ({ client, commands }, abortSignal, leaseCheck) =>
-        client.send(withLastLook(new commands.CreateRouteCommand(routeInput(route)), leaseCheck), { abortSignal }),
+        client.send(withFinalLeaseCheck(new commands.CreateRouteCommand(routeInput(route)), leaseCheck), {
+          abortSignal,
+        }),
     );
   }
 
@@ -194,7 +198,7 @@ class BoundEc2 implements Ec2 {
       call,
       signal,
       ({ client, commands }, abortSignal, leaseCheck) =>
-        client.send(withLastLook(new commands.ModifyNetworkInterfaceAttributeCommand(input), leaseCheck), {
+        client.send(withFinalLeaseCheck(new commands.ModifyNetworkInterfaceAttributeCommand(input), leaseCheck), {
           abortSignal,
         }),
     );
@@ -236,7 +240,7 @@ class BoundEc2 implements Ec2 {
       call,
       signal,
       ({ client, commands }, abortSignal, leaseCheck) =>
-        client.send(withLastLook(new commands.AssociateAddressCommand(input), leaseCheck), { abortSignal }),
+        client.send(withFinalLeaseCheck(new commands.AssociateAddressCommand(input), leaseCheck), { abortSignal }),
     );
     if (!answer.AssociationId) throw awsFault(new Error("the response contains no association ID"), call);
     return answer.AssociationId;
@@ -250,7 +254,7 @@ class BoundEc2 implements Ec2 {
         call,
         signal,
         ({ client, commands }, abortSignal, leaseCheck) =>
-          client.send(withLastLook(new commands.DisassociateAddressCommand(input), leaseCheck), { abortSignal }),
+          client.send(withFinalLeaseCheck(new commands.DisassociateAddressCommand(input), leaseCheck), { abortSignal }),
       );
     } catch (error) {
       // Gone already: an earlier attempt removed it, or another server took the address over.
@@ -443,7 +447,7 @@ export async function assignAddress(
       signal,
       ({ client, commands }, abortSignal, leaseCheck) => {
         const input = { NetworkInterfaceId: eniId, PrivateIpAddresses: [ip], AllowReassignment: true };
-        return client.send(withLastLook(new commands.AssignPrivateIpAddressesCommand(input), leaseCheck), {
+        return client.send(withFinalLeaseCheck(new commands.AssignPrivateIpAddressesCommand(input), leaseCheck), {
           abortSignal,
         });
       },
@@ -458,7 +462,9 @@ export async function assignAddress(
       signal,
       ({ client, commands }, abortSignal, leaseCheck) => {
         const input = { NetworkInterfaceId: holder.id, Ipv6Addresses: [ip] };
-        return client.send(withLastLook(new commands.UnassignIpv6AddressesCommand(input), leaseCheck), { abortSignal });
+        return client.send(withFinalLeaseCheck(new commands.UnassignIpv6AddressesCommand(input), leaseCheck), {
+          abortSignal,
+        });
       },
     );
   }
@@ -467,7 +473,9 @@ export async function assignAddress(
     signal,
     ({ client, commands }, abortSignal, leaseCheck) => {
       const input = { NetworkInterfaceId: eniId, Ipv6Addresses: [ip] };
-      return client.send(withLastLook(new commands.AssignIpv6AddressesCommand(input), leaseCheck), { abortSignal });
+      return client.send(withFinalLeaseCheck(new commands.AssignIpv6AddressesCommand(input), leaseCheck), {
+        abortSignal,
+      });
     },
   );
 }

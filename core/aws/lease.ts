@@ -70,15 +70,15 @@ export interface LeaseCheck {
  * Makes the command run `leaseCheck` one last time, after the credentials are fetched, the request is signed and its
  * connection is established, when only the write to the socket remains.
  */
-export function withLastLook<Command extends Interceptable>(command: Command, leaseCheck: LeaseCheck): Command {
-  const look = () => {
+export function withFinalLeaseCheck<Command extends Interceptable>(command: Command, leaseCheck: LeaseCheck): Command {
+  const check = () => {
     leaseCheck.check();
     leaseCheck.writing?.();
   };
   const middleware = (next: (input: unknown) => unknown) => (input: unknown) => {
     // Also checked before connecting, in case the later check is not possible.
     leaseCheck.check();
-    return lookedAt(look, () => next(input));
+    return withPreWriteCheck(check, () => next(input));
   };
   command.middlewareStack.add(middleware, { step: "deserialize", priority: "low", name: "batonLease" });
   return command;
@@ -91,15 +91,15 @@ export function withLastLook<Command extends Interceptable>(command: Command, le
 // The check is passed in an `AsyncLocalStorage`, because nothing else from the call reaches the HTTP agent.
 
 /** Throws if the request must no longer be written. */
-type Look = () => void;
+type PreWriteCheck = () => void;
 
-const looks = new AsyncLocalStorage<Look>();
+const preWriteChecks = new AsyncLocalStorage<PreWriteCheck>();
 /** Sockets that are known to have finished connecting. */
 const up = new WeakSet<Socket>();
 
 /** Runs `call`, and runs `check` right before each of its requests is written. */
-export function lookedAt<Result>(look: Look, call: () => Result): Result {
-  return looks.run(look, call);
+export function withPreWriteCheck<Result>(check: PreWriteCheck, call: () => Result): Result {
+  return preWriteChecks.run(check, call);
 }
 
 /** The methods by which a `ClientRequest` receives its socket or an error. Node's types declare them only in part. */
@@ -126,8 +126,8 @@ export function holdBack(request: object): void {
     waiting.onSocket = (socket) => void socket?.destroy();
     return;
   }
-  const look = looks.getStore();
-  if (look === undefined) return;
+  const check = preWriteChecks.getStore();
+  if (check === undefined) return;
   const take = waiting.onSocket.bind(waiting);
   const destroy = waiting.destroy.bind(waiting);
   let coming: Socket | undefined;
@@ -140,7 +140,7 @@ export function holdBack(request: object): void {
       // A request that was aborted in the meantime writes nothing, and releases the socket.
       if (waiting.destroyed) return take(socket);
       try {
-        look();
+        check();
       } catch (fault) {
         socket.destroy();
         return take(null, fault as Error);

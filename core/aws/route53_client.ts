@@ -10,7 +10,7 @@ import type { ResourceRecordSet, Route53Client } from "@aws-sdk/client-route-53"
 import { Fault, FAULT_CODES } from "../base/fault.ts";
 import type { AwsCall } from "./aws_fault.ts";
 import { classify } from "./failure.ts";
-import { requireLease, withLastLook } from "./lease.ts";
+import { requireLease, withFinalLeaseCheck } from "./lease.ts";
 import { withRetries } from "./retry.ts";
 import { type LoadedStore, type StoreParts, StoreSdk, type StoreSettings } from "./store_sdk.ts";
 
@@ -85,7 +85,7 @@ export class Route53Records {
     const answer = await this.#run(call, signal, { budgetMs, mutating: true }, ({ sdk, client }, abortSignal) => {
       leaseCheck.check();
       const command = new sdk.ChangeResourceRecordSetsCommand(change(this.zone, "UPSERT", record));
-      return client.send(withLastLook(command, leaseCheck), { abortSignal });
+      return client.send(withFinalLeaseCheck(command, leaseCheck), { abortSignal });
     });
     const id = answer.ChangeInfo?.Id;
     if (!id) {

@@ -9,7 +9,7 @@ import { awsFault, missingFault } from "./aws_fault.ts";
 import type { EbsVolume } from "./ec2.ts";
 import type { Ec2Calls } from "./ec2_calls.ts";
 import { classify } from "./failure.ts";
-import { withLastLook } from "./lease.ts";
+import { withFinalLeaseCheck } from "./lease.ts";
 
 /** A volume and an instance that it is attached to. */
 export interface Holding {
@@ -51,7 +51,7 @@ export async function attachVolume(calls: Ec2Calls, target: Attachment, signal: 
     { action: "AttachVolume", subject: `${VolumeId} to ${InstanceId}` },
     signal,
     ({ client, commands }, abortSignal, leaseCheck) =>
-      client.send(withLastLook(new commands.AttachVolumeCommand({ VolumeId, InstanceId, Device }), leaseCheck), {
+      client.send(withFinalLeaseCheck(new commands.AttachVolumeCommand({ VolumeId, InstanceId, Device }), leaseCheck), {
         abortSignal,
       }),
   );
@@ -77,7 +77,7 @@ export async function detachVolume(calls: Ec2Calls, target: Taking, signal: Abor
     { action: "DetachVolume", subject: `${VolumeId} from ${InstanceId}` },
     signal,
     ({ client, commands }, abortSignal, leaseCheck) => {
-      const command = withLastLook(new commands.DetachVolumeCommand({ VolumeId, InstanceId }), leaseCheck);
+      const command = withFinalLeaseCheck(new commands.DetachVolumeCommand({ VolumeId, InstanceId }), leaseCheck);
       return unlessGone(client.send(command, { abortSignal }));
     },
   );
@@ -106,7 +106,7 @@ export async function createSnapshot(
     call,
     signal,
     ({ client, commands }, abortSignal, leaseCheck) =>
-      client.send(withLastLook(new commands.CreateSnapshotCommand({ VolumeId, Description }), leaseCheck), {
+      client.send(withFinalLeaseCheck(new commands.CreateSnapshotCommand({ VolumeId, Description }), leaseCheck), {
         abortSignal,
       }),
   );

@@ -182,15 +182,15 @@ export class HttpConnection {
    * Reads everything up to the next `end`, including `end`. Returns undefined when it does not come within `maxBytes`.
    */
   async #until(end: Buffer, maxBytes: number, partBytes: number): Promise<Buffer | undefined> {
-    for (let looked = 0;;) {
-      const at = this.#left.indexOf(end, Math.max(0, looked - end.length));
+    for (let scanned = 0;;) {
+      const at = this.#left.indexOf(end, Math.max(0, scanned - end.length));
       if (at !== -1 && at + end.length <= maxBytes) {
         const taken = this.#left.subarray(0, at);
         this.#left = this.#left.subarray(at + end.length);
         return taken;
       }
-      looked = this.#left.length;
-      if (at !== -1 || looked >= maxBytes || !await this.#read(partBytes)) return undefined;
+      scanned = this.#left.length;
+      if (at !== -1 || scanned >= maxBytes || !await this.#read(partBytes)) return undefined;
     }
   }
 

@@ -18,7 +18,7 @@ import type { PluginLog } from "../plugin/contract.ts";
 import { dropInDirs } from "../plugin/loader.ts";
 import { UsageError } from "./command.ts";
 import { SYSTEM_FILE } from "./options.ts";
-import { lookingWith, trustDropIn } from "./trust.ts";
+import { restrictedLoader, trustDropIn } from "./trust.ts";
 
 /** The default paths of the configuration. */
 export const DEFAULT_PATHS = ["cluster.yaml", SYSTEM_FILE] as const;
@@ -45,7 +45,7 @@ export async function openConfig(
         dropInDirs: dropInDirs(found, executable),
         staged,
         scripts,
-        load: hosts === dropIns ? hosts.load : lookingWith(hosts.load),
+        load: hosts === dropIns ? hosts.load : restrictedLoader(hosts.load),
       }),
     });
   } finally {

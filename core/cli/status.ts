@@ -61,9 +61,12 @@ reflects the cluster's health, use baton health.`,
       return 0;
     }
     const client = await (await import("./agent_client.ts")).AgentClient.find(options, json || watches);
-    const look = async () => await show(await client.status(), style);
-    if (watches) await (await import("./status/watch.ts")).watchStatus(look, json);
-    else print((json ? await look() : await (await import("./last_words.ts")).orLastWords(client, look)).text);
+    const fetchAndRender = async () => await show(await client.status(), style);
+    if (watches) await (await import("./status/watch.ts")).watchStatus(fetchAndRender, json);
+    else {print(
+        (json ? await fetchAndRender() : await (await import("./last_words.ts")).orLastWords(client, fetchAndRender))
+          .text,
+      );}
     return 0;
   },
 };

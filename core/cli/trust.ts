@@ -48,7 +48,7 @@ export async function trustDropIn(type: string, files: readonly string[]): Promi
  * in another user's directory. So a drop-in that other users could modify gets no permissions, whatever the
  * `cluster.yaml` beside it grants.
  */
-export function lookingWith(load: DropInLoader): DropInLoader {
+export function restrictedLoader(load: DropInLoader): DropInLoader {
   return async (type, kind, file, settings) => {
     const theirs = await firstExposed(await importedFiles(file));
     if (theirs === undefined) return await load(type, kind, file, settings);

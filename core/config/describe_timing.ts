@@ -14,7 +14,7 @@ import {
   safeDetectionMs,
   worstConfirmationMs,
 } from "../cluster/timing.ts";
-import { LOOK_MS } from "../plugin/look.ts";
+import { QUICK_CHECK_INTERVAL_MS } from "../plugin/look.ts";
 import type { ClusterConfig, GroupConfig, MonitorConfig } from "./config.ts";
 import { describeGroupTimes, describeRelease } from "./group_times.ts";
 import {
@@ -146,16 +146,16 @@ function attempts({ timeoutMs, retries }: Attempts): string {
 
 function describeMonitor({ name, plugin, intervalMs, timeoutMs, retries, startDelayMs }: MonitorConfig): string {
   const longest = duration((intervalMs + timeoutMs) * (retries + 1));
-  const often = plugin.look !== undefined && intervalMs > LOOK_MS;
-  const look = often
-    ? `; an additional local check, run every ${duration(LOOK_MS)}, detects some failures within ${
-      duration(2 * LOOK_MS * (retries + 1))
+  const often = plugin.look !== undefined && intervalMs > QUICK_CHECK_INTERVAL_MS;
+  const localCheck = often
+    ? `; an additional local check, run every ${duration(QUICK_CHECK_INTERVAL_MS)}, detects some failures within ${
+      duration(2 * QUICK_CHECK_INTERVAL_MS * (retries + 1))
     }`
     : "";
   const start = startDelayMs === 0 ? "" : `, with a start delay of ${duration(startDelayMs)}`;
   return `monitor ${name}: detects a failure within (interval ${duration(intervalMs)} + timeout ${
     duration(timeoutMs)
-  }) * (1 + ${retries} retries) = ${longest}${start}${look}`;
+  }) * (1 + ${retries} retries) = ${longest}${start}${localCheck}`;
 }
 
 // How long EC2 needs to change the routes of all groups, if one server takes them all over at once.

@@ -8,7 +8,7 @@
 import type { GroupConfig, MonitorConfig, ResourceConfig } from "./config.ts";
 
 /** Returns the monitors whose recovery target is the resource itself, and the resource's check. */
-export function lookersOf(
+export function monitorsOfResource(
   { name, group }: Pick<ResourceConfig, "name" | "group">,
   monitors: readonly MonitorConfig[],
 ): MonitorConfig[] {
@@ -24,7 +24,9 @@ export function lookersOf(
 export function unseenIn({ resources, servers }: GroupConfig, monitors: readonly MonitorConfig[]): string | undefined {
   return resources.find((resource) => {
     if (resource.plugin.check) return false;
-    const lookers = lookersOf(resource, monitors);
-    return !servers.every((server) => lookers.some((one) => one.servers === undefined || one.servers.includes(server)));
+    const observers = monitorsOfResource(resource, monitors);
+    return !servers.every((server) =>
+      observers.some((one) => one.servers === undefined || one.servers.includes(server))
+    );
   })?.name;
 }

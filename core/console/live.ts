@@ -9,7 +9,7 @@ import type { Summary } from "../status/summary.ts";
 import { Refused, request } from "./agent.ts";
 
 /** The longest and the shortest interval between two polls, and the timeout of a poll. */
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 const APART_MS = 250;
 const ANSWER_MS = 4_000;
 
@@ -34,8 +34,8 @@ export function useLive(): [Live, () => void] {
 function follow(tell: (news: Partial<Live>) => void): () => void {
   let [ended, asking, dueMs] = [false, false, 0];
   let events: EventSource | undefined;
-  const look = async () => {
-    [asking, dueMs] = [true, performance.now() + LOOK_MS];
+  const poll = async () => {
+    [asking, dueMs] = [true, performance.now() + POLL_INTERVAL_MS];
     const news = await ask();
     asking = false;
     if (ended) return;
@@ -46,8 +46,8 @@ function follow(tell: (news: Partial<Live>) => void): () => void {
     events = new EventSource("/api/v1/events");
     events.onmessage = events.onerror = () => dueMs = 0;
   };
-  const timer = setInterval(() => void (!asking && performance.now() >= dueMs && look()), APART_MS);
-  void look();
+  const timer = setInterval(() => void (!asking && performance.now() >= dueMs && poll()), APART_MS);
+  void poll();
   return () => {
     ended = true;
     clearInterval(timer);

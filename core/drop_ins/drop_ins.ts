@@ -131,13 +131,13 @@ export class DropIns {
   /** Starts to watch the files for new versions. */
   watch(everyMs = WATCH_MS): void {
     this.#timers.push(every("the check for changed drop-in files", everyMs, () => {
-      this.#watching = this.#watching.then(() => this.#versions.look()).catch(() => {});
+      this.#watching = this.#watching.then(() => this.#versions.poll()).catch(() => {});
     }));
   }
 
   /** Loads new versions at once. For use after `baton apply`, which has written the files completely. */
   renew(): Promise<void> {
-    return this.#watching = this.#watching.then(() => this.#versions.look(true)).catch(() => {});
+    return this.#watching = this.#watching.then(() => this.#versions.poll(true)).catch(() => {});
   }
 
   /** Returns the state of every drop-in. */
@@ -443,7 +443,7 @@ export class NewVersions {
   constructor(private readonly parts: NewVersionsParts) {}
 
   /** Checks the files for changes and reloads the changed drop-ins. `isComplete`: no file is still being written. */
-  async look(isWhole = false): Promise<void> {
+  async poll(isWhole = false): Promise<void> {
     for (const dropIn of this.parts.dropIns()) {
       if (this.parts.stop.aborted) return;
       const fingerprint = await fingerprintOf(dropIn.files);

@@ -335,12 +335,12 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
     if (args.length !== kinds.length || !args.every((arg, index) => typeof arg === kinds[index])) {
       throw new TypeError(`${what} expects the arguments (${[...kinds, "signal"].join(", ")})`);
     }
-    if (OS_CHANGES.includes(name)) refuseWhoOnlyLooks(what, context);
+    if (OS_CHANGES.includes(name)) refuseIfReadOnly(what, context);
     return await method(context.os, name)(...args, signal);
   }
   if (room === "imds" && IMDS_CALLS.includes(name)) return await method(context.imds, name)({ signal });
   if (room === "ec2" && Object.hasOwn(EC2_CALLS, name)) {
-    if (EC2_CALLS[name as keyof typeof EC2_CALLS] === "changes") refuseWhoOnlyLooks(what, context);
+    if (EC2_CALLS[name as keyof typeof EC2_CALLS] === "changes") refuseIfReadOnly(what, context);
     const [role, ...given] = args;
     const ec2 = await context.ec2();
     return await method(typeof role === "string" ? ec2.assuming(role) : ec2, name)(...given, { signal });
@@ -352,7 +352,7 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
 }
 
 /** Refuses changes by monitors and tie-breakers: they have neither a lease nor a fence command to limit them. */
-function refuseWhoOnlyLooks(what: string, context: PluginContext): void {
+function refuseIfReadOnly(what: string, context: PluginContext): void {
   if ("reason" in context || "target" in context) return;
   throw new Fault(FAULT_CODES.internal, `a drop-in plugin is not allowed to call ${what} from a read-only function`, {
     symptom: "not-allowed",

@@ -24,13 +24,19 @@ import type { StatusSource } from "./source.ts";
 type Asked = Context<{ Bindings: Caller }>;
 
 /** The values that handlers receive besides the request. */
-type Own = { routes: readonly Route[]; agent: StatusSource; version: string; events: EventFeed; looks: TokenBucket };
+type Own = {
+  routes: readonly Route[];
+  agent: StatusSource;
+  version: string;
+  events: EventFeed;
+  historyQueryLimit: TokenBucket;
+};
 
 /**
  * The rate limit and burst size for history queries by read-only callers. Each query makes all servers read their
  * histories.
  */
-const LOOKS = { perSecond: 0.2, atOnce: 5 } as const;
+const HISTORY_QUERY_RATE = { perSecond: 0.2, atOnce: 5 } as const;
 
 const MAIN_ROUTES = "try / (the status as text), /api/v1/summary, /api/v1/status, /health, /groups/GROUP/active, " +
   "/metrics, /console, or /api for all routes";
@@ -49,7 +55,7 @@ export async function createApp(
     agent,
     version,
     events,
-    looks: new TokenBucket(LOOKS.perSecond, LOOKS.atOnce),
+    historyQueryLimit: new TokenBucket(HISTORY_QUERY_RATE.perSecond, HISTORY_QUERY_RATE.atOnce),
   };
   app.route("/", consoleRoutes({ ...own, sessions, features }));
   addPreviewRoutes(app, agent, version);

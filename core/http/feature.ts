@@ -9,6 +9,6 @@ export interface HttpFeature {
 
 /** Handles a query from a console panel. The caller's right to read is already checked. Throws a `Refused`. */
 export type ConsoleQuery = (
-  call: Pick<Call<never, never, never>, "agent" | "caller" | "looks">,
+  call: Pick<Call<never, never, never>, "agent" | "caller" | "historyQueryLimit">,
   query: Readonly<Record<string, string | undefined>>,
 ) => Promise<unknown>;

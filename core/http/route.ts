@@ -41,7 +41,7 @@ export interface Call<Path extends Fields, Query extends Fields, Body extends Fi
   agent: StatusSource;
   events: EventFeed;
   /** Limits how often read-only callers can make all servers read their histories. */
-  looks: TokenBucket;
+  historyQueryLimit: TokenBucket;
   /** The version of Baton. */
   version: string;
   caller: Caller;

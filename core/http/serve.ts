@@ -213,7 +213,7 @@ function urlOf(protocol: string, { host }: Endpoint, { ports: [port] }: HttpServ
 }
 
 /** The interval between two reads of a watched file, and the timeout of each. */
-const LOOK_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 
 /** A file, or several, that may change while the agent runs. */
 interface Watched<Value> {
@@ -229,13 +229,13 @@ export async function watch<Value>(
   latest: Value,
   { read, onChange, trouble }: Watched<Value>,
   signal: AbortSignal,
-  lookMs = LOOK_MS,
+  intervalMs = POLL_INTERVAL_MS,
 ): Promise<void> {
   let known = JSON.stringify(latest);
   let problem = "";
-  while (await elapsed(lookMs, signal)) {
+  while (await elapsed(intervalMs, signal)) {
     try {
-      const value = await bounded(signal, LOOK_MS, read);
+      const value = await bounded(signal, POLL_INTERVAL_MS, read);
       const text = JSON.stringify(value);
       if (text !== known) await onChange(value);
       known = text;

@@ -68,7 +68,7 @@ const MAX_ROUNDS = 100;
 /** The delay between two rounds. */
 const ROUND_MS = 5;
 /** How often an environment is read while its process is in `execve`. */
-const MAX_LOOKS = 20;
+const MAX_ENVIRON_READS = 20;
 /** PF_KTHREAD among the flags of a process. */
 const KERNEL_THREAD = 0x20_0000;
 
@@ -247,9 +247,9 @@ async function marksOf(pid: number, proc: string): Promise<string[]> {
 
 /** Retries, because the environment reads as empty during `execve`, which a daemon calls just after its start. */
 async function environmentOf(folder: string): Promise<string> {
-  for (let looks = 1;; looks++) {
+  for (let attempt = 1;; attempt++) {
     const environment = await Deno.readTextFile(join(folder, "environ"));
-    if (environment !== "" || looks === MAX_LOOKS) return environment;
+    if (environment !== "" || attempt === MAX_ENVIRON_READS) return environment;
     const stat = await Deno.readTextFile(join(folder, "stat"));
     // Fields 3, 26, 50 and 51 of proc_pid_stat(5). The kernel sets `startcode` last.
     const { 0: state, 23: code, 47: from, 48: to } = stat.slice(stat.lastIndexOf(")") + 2).split(" ");

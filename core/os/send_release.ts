@@ -34,7 +34,7 @@ export interface ReleaseOrder {
 const SEND_COUNT = 3;
 const APART_MS = 20;
 /** How often to check for remaining processes; those that were just killed may not have exited yet. */
-const LOOKS = 10;
+const MAX_PROCESS_CHECKS = 10;
 
 /** Runs the hidden command. Its argument lists commands that must succeed first, as JSON. Returns the exit status. */
 export async function main([checks = "[]"]: readonly string[]): Promise<number> {
@@ -52,8 +52,8 @@ async function succeeds([program, ...args]: CommandLine, signal: AbortSignal): P
 /** Sends the packets, unless something of the group is left. Returns whether it did. */
 async function sendRelease({ addresses, mark, packets }: ReleaseOrder, signal: AbortSignal): Promise<boolean> {
   if (Deno.networkInterfaces().some(({ address }) => addresses.includes(address))) return false;
-  for (let looks = 1; (await marked(mark, signal)).length > 0; looks++) {
-    if (looks === LOOKS) return false;
+  for (let attempt = 1; (await marked(mark, signal)).length > 0; attempt++) {
+    if (attempt === MAX_PROCESS_CHECKS) return false;
     await pause(APART_MS, signal);
   }
   for (let copy = 0; copy < SEND_COUNT; copy++) {

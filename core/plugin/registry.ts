@@ -158,10 +158,10 @@ function unknownType(type: string, kind: PluginKind, sources: PluginSources): Pl
   }
   const meant = nearest(type, known);
   const hint = meant ? `did you mean ${meant}?` : `the built-in types are ${known.join(", ")}`;
-  const looked = sources.dropInDirs.length === 0
+  const searched = sources.dropInDirs.length === 0
     ? ""
     : `; found no drop-in plugin ${type}.ts, .js${
       kind === "monitor" && sources.scripts ? ", .mjs, .sh, .py, .ps1 or .bat" : " or .mjs"
     } in ${sources.dropInDirs.join(", ")}`;
-  return new PluginError(type, `there is no ${kind} type ${type}: ${hint}${looked}`);
+  return new PluginError(type, `there is no ${kind} type ${type}: ${hint}${searched}`);
 }

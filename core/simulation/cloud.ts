@@ -35,7 +35,7 @@ export const PUNCTUAL: CloudManners = {
 };
 
 /** The interval between a monitor's checks. */
-const LOOK_MS = 1_000;
+const POLL_INTERVAL_MS = 1_000;
 /** The error code for a route that was changed. */
 const ROUTE_CHANGED = 8;
 
@@ -100,11 +100,11 @@ export class Cloud extends Reach {
     const { life } = machine;
     const random = this.#random(machine.name);
     const running = () => machine.life === life && machine.monitors.has(monitor.name);
-    const look = () => {
+    const poll = () => {
       if (!running()) return;
       const tookMs = random.between(...this.manners.latencyMs);
       const refused = random.chance(this.manners.throttled) || !this.reachedBy(machine.name);
-      this.world.after(LOOK_MS, look);
+      this.world.after(POLL_INTERVAL_MS, poll);
       this.world.after(tookMs, () => {
         if (!running()) return;
         const verdict = refused
@@ -115,7 +115,7 @@ export class Cloud extends Reach {
         machine.deliver({ type: "verdict", monitor: monitor.name, verdict });
       });
     };
-    this.world.after(random.between(0, LOOK_MS), look);
+    this.world.after(random.between(0, POLL_INTERVAL_MS), poll);
   }
 
   #random(server: string): Random {

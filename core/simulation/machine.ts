@@ -261,7 +261,7 @@ export class Machine implements Server {
     else this.deliver({ type: "tick" });
     if (this.trouble.mistakes.size > 0) this.setMistakes([...this.trouble.mistakes]);
     this.#work.startUp();
-    for (const mirror of this.world.mirrors.values()) mirror.look(this);
+    for (const mirror of this.world.mirrors.values()) mirror.poll(this);
   }
 
   /** Sets the resources that are misconfigured here, and so have never been online. */

@@ -56,14 +56,14 @@ export class Mirror {
   /**
    * Reports the state of its replica to the engine of `machine`. A newer poll supersedes one that is still in flight.
    */
-  look(machine: Server): void {
+  poll(machine: Server): void {
     const disk = this.#disk(machine.name);
     if (!disk || !machine.engine) return;
-    const look = ++disk.looks;
+    const pollId = ++disk.polls;
     const { life } = machine;
     const replica = this.#seen(machine.name, disk);
-    machine.after(this.#random.between(...LOOK_MS), () => {
-      if (life !== machine.life || look !== disk.looks) return;
+    machine.after(this.#random.between(...POLL_LATENCY_MS), () => {
+      if (life !== machine.life || pollId !== disk.polls) return;
       const before = disk.heard;
       disk.heard = { life, state: replica.state };
       if (!machine.deliver({ type: "copy", group: this.group, copy: replica }) || replica.state !== "diskless") return;
@@ -84,7 +84,7 @@ export class Mirror {
       disk.state = "up-to-date";
       // The other replica is overwritten when they reconnect.
       this.#disconnect();
-      this.#lookAll();
+      this.#pollAll();
     }
     if (disk.state !== "up-to-date") return OLD;
     // A promotion cancels a pending request to discard this replica (`cutOff` in plugins/mirror-disk/promote.ts).
@@ -115,14 +115,14 @@ export class Mirror {
     this.#advance(disk);
     this.#confirm(disk);
     if (this.#promotion?.server === machine.name) this.#begin();
-    this.look(machine);
+    this.poll(machine);
   }
 
   /** Marks the replica of `machine` as outdated. */
   outdate(machine: Server): void {
     const disk = this.#disk(machine.name);
     if (disk?.state === "up-to-date" && !this.#connected) disk.state = "outdated";
-    this.look(machine);
+    this.poll(machine);
   }
 
   /** Records that an operator accepts losing the writes that only one replica has now. */
@@ -151,7 +151,7 @@ export class Mirror {
         if (disk.state === "diskless") this.#disconnect();
       });
     }
-    this.#lookAll();
+    this.#pollAll();
   }
 
   /** Replaces the disk of a server with a blank one, unless it is in use or is the only usable disk. */
@@ -166,7 +166,7 @@ export class Mirror {
     }
     this.#disconnect();
     Object.assign(disk, this.#newDisk("inconsistent", 0));
-    this.#lookAll();
+    this.#pollAll();
   }
 
   /**
@@ -214,10 +214,10 @@ export class Mirror {
     return { volume, state, together, ...(held === null ? {} : { held }) };
   }
 
-  #lookAll(): void {
+  #pollAll(): void {
     for (const server of this.servers) {
       const machine = this.#machine(server);
-      if (machine) this.look(machine);
+      if (machine) this.poll(machine);
     }
   }
 
@@ -260,7 +260,7 @@ export class Mirror {
       if (this.#primary === server) this.#primary = null;
       if (this.#deposed === server) this.#deposed = null;
       if (this.#promotion?.server === server) this.#promotion = null;
-      this.#lookAll();
+      this.#pollAll();
     }
   }
 
@@ -283,7 +283,7 @@ export class Mirror {
     this.#connected = false;
     this.#resync = null;
     if (this.#primary !== null) this.#hold(this.#primary);
-    this.#lookAll();
+    this.#pollAll();
   }
 
   /** Acknowledges no write on `server` until the engine allows it to continue. */
@@ -291,7 +291,7 @@ export class Mirror {
     const disk = this.#disk(server)!;
     disk.held = ++this.#holds;
     const machine = this.#machine(server);
-    if (machine) this.look(machine);
+    if (machine) this.poll(machine);
   }
 
   /** Reconnects the replicas, and starts a resync if they differ. */
@@ -321,7 +321,7 @@ export class Mirror {
       this.#confirm(disk);
       if (this.#promotion?.server === server) this.#begin();
     }
-    this.#lookAll();
+    this.#pollAll();
   }
 
   #equal(a: string, b: string): boolean {
@@ -340,7 +340,7 @@ export class Mirror {
     Object.assign(this.#disk(to)!, { writes: [...writes], generation, former: [...former], state: "up-to-date" });
     this.#resync = null;
     if (this.#discarded === to) this.#discarded = null;
-    this.#lookAll();
+    this.#pollAll();
   }
 
   #write(server: string): void {
@@ -418,7 +418,7 @@ interface MirroredDisk {
   held: number | null;
   /** Writes that exist only here and are not acknowledged yet. */
   waiting: number[];
-  looks: number;
+  polls: number;
   /** The state that was last reported to the engine, and the agent run that received it. */
   heard: { life: number; state: ReplicaState } | null;
   /** The agent run that has noticed the failure of this disk; null if none has. */
@@ -449,7 +449,7 @@ function newDisk(volume: string, state: ReplicaState, generation: number): Mirro
     former: [],
     held: null,
     waiting: [],
-    looks: 0,
+    polls: 0,
     heard: null,
     noticed: null,
     remembered: false,
@@ -495,4 +495,4 @@ const RESYNC_MS: readonly [number, number] = [50, 4_000];
 /** The time from the failure of a disk to the end of the connection. */
 const DROP_MS: readonly [number, number] = [0, 900];
 /** The time from the agent's poll of the mirror until the engine gets the result. */
-const LOOK_MS: readonly [number, number] = [1, 60];
+const POLL_LATENCY_MS: readonly [number, number] = [1, 60];

@@ -17,8 +17,8 @@ import type { Scene, Server } from "./scene.ts";
 import { Violation } from "./trace.ts";
 
 /** The time between two checks while a start waits for them, and at other times. */
-const GRACE_LOOK_MS = 100;
-const LOOK_MS = 500;
+const GRACE_CHECK_INTERVAL_MS = 100;
+const CHECK_INTERVAL_MS = 500;
 /** The error code of a failed check. */
 const NO_ANSWER = 6;
 
@@ -127,7 +127,7 @@ export class Services {
     const isLate = () => group === undefined && this.firstVerdictMs[1] > 0;
     const firstMs = isLate() ? this.world.nowMs + this.#random.between(...this.firstVerdictMs) : -Infinity;
     let passes = 0;
-    const look = (): void => {
+    const check = (): void => {
       if (life !== machine.life || this.#runs.get(key) !== run) return;
       const waits = machine.paused || machine.holdsVerdict(name) || (isLate() && this.world.nowMs < firstMs);
       const status = waits ? undefined : this.#check(machine, name, group);
@@ -135,9 +135,9 @@ export class Services {
       const proves = status === "normal" && passes < (monitor.successes ?? 1);
       // A server-level monitor that has passed never fails here, so it needs no further checks.
       const goesOn = !this.verdicts && (group !== undefined || waits);
-      if (run.grace || proves || goesOn) machine.after(run.grace ? GRACE_LOOK_MS : LOOK_MS, look);
+      if (run.grace || proves || goesOn) machine.after(run.grace ? GRACE_CHECK_INTERVAL_MS : CHECK_INTERVAL_MS, check);
     };
-    machine.after(0, look);
+    machine.after(0, check);
   }
 
   #check(machine: Server, monitor: string, group: string | undefined): EngineVerdict["status"] {
@@ -269,7 +269,7 @@ function isWell({ spec }: Server, { passes }: Agent, monitor: string): boolean {
 // An injected service fault: a monitor reports errors for a while, and then passes again.
 
 /** The time between two verdicts, in milliseconds. */
-const FAULT_LOOK_MS = 400;
+const FAULT_CHECK_INTERVAL_MS = 400;
 
 /** The parameters of a service fault. */
 export interface ServiceFault {
@@ -292,13 +292,13 @@ export function failService(
     left > 0
       ? { status, code: NO_ANSWER, message: "the service does not answer" }
       : { status: "normal", message: "the service answers" };
-  const look = (planned: number): void => {
+  const check = (planned: number): void => {
     const left = world.serviceFaults.has(fault) ? planned : 0;
     if (machine.running && machine.monitors.has(monitor)) {
       machine.deliver({ type: "verdict", monitor, verdict: verdictOf(left) });
     }
-    if (left > 0) world.after(FAULT_LOOK_MS, () => look(left - 1));
+    if (left > 0) world.after(FAULT_CHECK_INTERVAL_MS, () => check(left - 1));
     else world.serviceFaults.delete(fault);
   };
-  look(times);
+  check(times);
 }

@@ -50,7 +50,7 @@ export interface WorkScene extends ReleaseScene, TerminationScene {
 }
 
 /** The duration of inspecting a frozen group, and of arming or disarming a dead man's switch. */
-const LOOK_MS: readonly [number, number] = [1, 60];
+const SHORT_TASK_MS: readonly [number, number] = [1, 60];
 /** The duration of a script of a monitor's recovery. */
 const SCRIPT_MS: readonly [number, number] = [10, 90];
 /** The delay before a failed startup cleanup is retried. */
@@ -64,7 +64,7 @@ const JOB_MS: readonly [number, number] = [1, 4_000];
 /** The duration of resuming a paused group. */
 const RESUME_MS: [number, number] = [1, 9];
 /** The delay after a stall before the process checks its lease again. */
-const LOOK_AGAIN_MS = 1;
+const RECHECK_DELAY_MS = 1;
 
 type Answer = Extract<
   Event,
@@ -174,14 +174,14 @@ export class Work {
     machine.deliver({ type: "inherited", group, extension: { sinceMs, fencedMs: waiting.fencedMs } });
     const replace = (): void => {
       if (life !== machine.life) return;
-      if (machine.paused || machine.holdsEvent("inherited")) return machine.after(LOOK_MS[1], replace);
+      if (machine.paused || machine.holdsEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
       if (machine.engine?.queries.sweeps(group)) return this.sweep(group);
       if (this.#waiting.get(group) !== waiting) return;
       this.#waiting.delete(group);
       this.#arm(group);
       if (!this.#of(group).host.isVouchedFor) machine.deliver({ type: "unseen", group });
     };
-    machine.after(this.random.between(...LOOK_MS), replace);
+    machine.after(this.random.between(...SHORT_TASK_MS), replace);
     return true;
   }
 
@@ -207,7 +207,7 @@ export class Work {
       this.sweep(group);
     };
     // An agent that died before the freeze took effect has left an armed switch.
-    this.#of(group).guard.outlive(() => this.machine.after(this.random.between(...LOOK_MS), inspect));
+    this.#of(group).guard.outlive(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
   }
 
   #missing(group: string): string | undefined {
@@ -220,7 +220,7 @@ export class Work {
     if (!armed) this.world.invariants.freezes(this.machine, group);
     const order = ++this.#orderCount;
     this.#guarding.set(group, order);
-    this.machine.after(this.random.between(...LOOK_MS), () => {
+    this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
       if (this.#guarding.get(group) !== order) return;
       this.#guarding.delete(group);
       if (!armed) return void this.#unguarded.add(group);
@@ -238,7 +238,7 @@ export class Work {
   /** Replaces the dead man's switch of a group with one that has the group's current timing. */
   retime({ group, request }: Extract<Command, { do: "retime" }>): void {
     const { life } = this.machine;
-    this.machine.after(this.random.between(...LOOK_MS), () => {
+    this.machine.after(this.random.between(...SHORT_TASK_MS), () => {
       if (life !== this.machine.life) return;
       if (this.machine.engine?.queries.status(group) === "online") this.#arm(group);
       this.machine.deliver({ type: "retimed", group, request });
@@ -281,7 +281,7 @@ export class Work {
   sweep(group: string): void {
     const { life, manners: { sweepMs = 0 } } = this.machine;
     if (this.#waiting.has(group)) {
-      return this.machine.after(LOOK_MS[1], () => void (life === this.machine.life && this.sweep(group)));
+      return this.machine.after(SHORT_TASK_MS[1], () => void (life === this.machine.life && this.sweep(group)));
     }
     const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
@@ -500,7 +500,7 @@ export class Work {
     if (!current()) return;
     const { machine } = this;
     if (machine.paused) {
-      const inMs = machine.pausedUntilMs - this.world.nowMs + LOOK_AGAIN_MS;
+      const inMs = machine.pausedUntilMs - this.world.nowMs + RECHECK_DELAY_MS;
       this.world.after(inMs, () => this.#whenPermitted(group, current, send, refuse));
       return;
     }

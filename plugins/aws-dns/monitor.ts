@@ -10,7 +10,7 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { fine } from "../../core/plugin/finding.ts";
 import type { Endpoint } from "../../core/plugin/options.ts";
-import { look } from "../lib/aws_findings.ts";
+import { runCheck } from "../lib/aws_findings.ts";
 import {
   canonical,
   DNS_RECORD_OPTIONS,
@@ -53,7 +53,7 @@ const awsDns: MonitorPlugin<AwsDnsMonitorOptions> = {
   validate: dnsRecordProblems,
 
   preflight: (context) =>
-    look(context.name, async () => {
+    runCheck(context.name, async () => {
       const { name, type } = wantedRecord(context.options);
       const found = await recordsOf(context).find(name, type, context.signal);
       return [fine(context.name, `${type} ${name} ${found === null ? "does not exist yet" : `is ${found.values}`}`)];

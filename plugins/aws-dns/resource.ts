@@ -10,7 +10,7 @@ import type { ActivateContext, DeactivateContext, PluginContext, ResourcePlugin 
 import { pause, withDeadline } from "../../core/base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { doubtful, fine } from "../../core/plugin/finding.ts";
-import { look } from "../lib/aws_findings.ts";
+import { runCheck } from "../lib/aws_findings.ts";
 import { persist } from "../lib/retry.ts";
 import {
   DNS_RECORD_OPTIONS,
@@ -34,7 +34,7 @@ export interface AwsDnsOptions extends DnsRecordOptions {
 const FIRST_PAUSE_MS = 250;
 const LONGEST_PAUSE_MS = 4_000;
 /** Only bounds the loop; the timeout expires long before. */
-const MAX_LOOKS = 1_000;
+const MAX_POLLS = 1_000;
 /** The time limit for deleting the record during startup cleanup. */
 const QUICK_MS = 5_000;
 
@@ -73,7 +73,7 @@ const awsDns: ResourcePlugin<AwsDnsOptions> = {
   },
 
   preflight: (context) =>
-    look(context.name, async () => {
+    runCheck(context.name, async () => {
       const wanted = wantedRecord(context.options);
       const found = await recordsOf(context).find(wanted.name, wanted.type, context.signal);
       refusePolicy(found, wanted.name);
@@ -168,8 +168,8 @@ async function awaitSync(context: ActivateContext<AwsDnsOptions>, records: Route
   if (options.sync === 0) return;
   try {
     await withDeadline(signal, options.sync, async (both) => {
-      for (let look = 0; look < MAX_LOOKS; look++) {
-        await pause(Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(look, 8)), both);
+      for (let poll = 0; poll < MAX_POLLS; poll++) {
+        await pause(Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** Math.min(poll, 8)), both);
         try {
           if (await records.isInSync(id, both)) {
             return log.info(

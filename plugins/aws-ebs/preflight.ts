@@ -10,7 +10,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { PluginContext, PreflightContext } from "../../core/plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, look } from "../lib/aws_findings.ts";
+import { attemptFinding, runCheck } from "../lib/aws_findings.ts";
 import type { AwsEbsOptions } from "../lib/aws_options.ts";
 import { refuseElsewhere } from "./disk.ts";
 
@@ -21,7 +21,7 @@ export function ebsPreflight(
 ): Promise<Finding[]> {
   const { name, options, signal, everywhere: all } = context;
   const { volume: volumeId, instance: instanceId, device, snapshot } = options;
-  return look(name, async () => {
+  return runCheck(name, async () => {
     const volume = await (await context.ec2()).volume(volumeId, { signal });
     await refuseElsewhere(context, volume);
     const findings = [fine(name, `${volumeId} is in ${volume.availabilityZone}, the same zone as this server`)];

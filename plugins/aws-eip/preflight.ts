@@ -12,7 +12,7 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { canonicalIp, cidrContains } from "../../core/base/ip_address.ts";
 import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, inspectEni, look, ownershipFinding, tableOf, wayOutFinding } from "../lib/aws_findings.ts";
+import { attemptFinding, inspectEni, ownershipFinding, runCheck, tableOf, wayOutFinding } from "../lib/aws_findings.ts";
 import { isStranger } from "../lib/own_eni.ts";
 import { targetOf } from "./plan.ts";
 
@@ -26,7 +26,7 @@ export async function eipPreflight(
 ): Promise<Finding[]> {
   const { name, options, signal } = context;
   const [addresses, interfaces] = await Promise.all([
-    look(name, async () => {
+    runCheck(name, async () => {
       const eip = await (await context.ec2()).elasticIp(options.allocation, { signal });
       const findings = [holderFinding(context, eip)];
       if (changes && eip.associationId !== undefined) {
@@ -35,7 +35,7 @@ export async function eipPreflight(
       }
       return findings;
     }),
-    look(name, async () => {
+    runCheck(name, async () => {
       const eni = await inspectEni(context, options.eni);
       const tables = await (await context.inspect()).tables(eni.vpcId, { signal });
       const out = tableOf(tables, eni.subnetId)?.routes.find(({ destination }) => destination === "0.0.0.0/0");

@@ -10,7 +10,7 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, type Finding, fine } from "../../core/plugin/finding.ts";
 import { cidrContains } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { inspectEni, look, ownershipAndNicFinding } from "../lib/aws_findings.ts";
+import { inspectEni, ownershipAndNicFinding, runCheck } from "../lib/aws_findings.ts";
 import { isStranger } from "../lib/own_eni.ts";
 
 /**
@@ -19,7 +19,7 @@ import { isStranger } from "../lib/own_eni.ts";
  */
 export function secondaryIpPreflight(context: PreflightContext<AwsSecondaryIpOptions>): Promise<Finding[]> {
   const { name, options: { ip, eni: eniId }, signal } = context;
-  return look(name, async () => {
+  return runCheck(name, async () => {
     const eni = await inspectEni(context, eniId);
     const findings = [await ownershipAndNicFinding(context, eni)];
     const cidrs = await (await context.ec2()).subnetCidrs(eni.subnetId, { signal });

@@ -19,13 +19,13 @@ import { type AwsStopOptions, unknownInstance } from "./instances.ts";
 /** A stop that is still in progress after this long is requested again, which completes one that is stuck. */
 const AGAIN_MS = 60_000;
 /** Only bounds the loop; the deadline expires long before. */
-const MAX_LOOKS = 100_000;
+const MAX_POLLS = 100_000;
 
 /** One fencing attempt. */
 export class AwsFence {
   readonly #instance: string;
   readonly #startedMs = performance.now();
-  #looks = 0;
+  #polls = 0;
   /** True when EC2 has accepted a stop. */
   #told = false;
   /** The earliest time for the next stop request. */
@@ -34,7 +34,7 @@ export class AwsFence {
   #stale = false;
   #cannotSkip = false;
   /** True if the instance was already stopped before the request, so that the next read needs no delay. */
-  #lookAtOnce = false;
+  #pollAtOnce = false;
   /** The state in the latest read. */
   #seen = "";
   /** The failure of the latest read. */
@@ -52,22 +52,22 @@ export class AwsFence {
   async confirmed(): Promise<string> {
     const { signal, options } = this.context;
     try {
-      while (this.#looks++ < MAX_LOOKS) {
-        const proof = await this.#lookPatiently();
+      while (this.#polls++ < MAX_POLLS) {
+        const proof = await this.#tryPoll();
         if (proof !== undefined) return proof;
-        if (!this.#lookAtOnce) await pause(options.pollInterval, signal);
-        this.#lookAtOnce = false;
+        if (!this.#pollAtOnce) await pause(options.pollInterval, signal);
+        this.#pollAtOnce = false;
       }
     } catch (error) {
       throw signal.aborted ? this.#tooLate(signal.reason) : error;
     }
-    throw this.#tooLate(new Error(`the limit of ${MAX_LOOKS} status requests to EC2 was reached`));
+    throw this.#tooLate(new Error(`the limit of ${MAX_POLLS} status requests to EC2 was reached`));
   }
 
   /** Polls once. A transient failure costs only this poll, not the whole attempt. */
-  async #lookPatiently(): Promise<string | undefined> {
+  async #tryPoll(): Promise<string | undefined> {
     try {
-      const proof = await this.#look();
+      const proof = await this.#poll();
       this.#trouble = undefined;
       return proof;
     } catch (error) {
@@ -78,7 +78,7 @@ export class AwsFence {
     }
   }
 
-  async #look(): Promise<string | undefined> {
+  async #poll(): Promise<string | undefined> {
     const state = await this.#read();
     await this.#spareWhoIsFenced();
     if (state === null) return undefined;
@@ -155,7 +155,7 @@ export class AwsFence {
     }
     this.#told = true;
     this.#nextTellMs = performance.now() + this.againMs;
-    this.#lookAtOnce = answer.previous === "stopped";
+    this.#pollAtOnce = answer.previous === "stopped";
     const ran = answer.previous === "running" || answer.previous === "pending";
     if (seen.name === "stopped" && ran) this.#stale = true;
     log.info(`${this.#instance} (server ${target}) was ${answer.previous}; EC2 has been asked to stop it`);

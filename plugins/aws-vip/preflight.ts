@@ -11,7 +11,7 @@ import { FAULT_CODES } from "../../core/base/fault.ts";
 import { broken, doubtful, type Finding, fine } from "../../core/plugin/finding.ts";
 import { cidrContains, hostBlock } from "../../core/base/ip_address.ts";
 import { ec2Arn, everywhere, type Permission } from "../../core/plugin/permission.ts";
-import { attemptFinding, inspectEni, look, ownershipAndNicFinding, wayOutFinding } from "../lib/aws_findings.ts";
+import { attemptFinding, inspectEni, ownershipAndNicFinding, runCheck, wayOutFinding } from "../lib/aws_findings.ts";
 import { together } from "../../core/base/deadline.ts";
 import { isStranger } from "../lib/own_eni.ts";
 import { hasRoute, stepOf, type TableStep } from "./plan.ts";
@@ -27,9 +27,9 @@ export async function vipPreflight(
   changes: boolean,
 ): Promise<Finding[]> {
   const [cidrs, things, fixed] = await Promise.all([
-    look(context.name, () => checkCidrs(context)),
-    look(context.name, () => checkCloud(context, changes)),
-    look(context.name, () => checkNics(context)),
+    runCheck(context.name, () => checkCidrs(context)),
+    runCheck(context.name, () => checkCloud(context, changes)),
+    runCheck(context.name, () => checkNics(context)),
   ]);
   return [...cidrs, ...things, ...fixed];
 }
@@ -84,7 +84,7 @@ async function checkCloud(context: PreflightContext<AwsVipOptions>, changes: boo
     ));
   }
   findings.push(wayOutFinding(name, tables, eni), ...routeFindings(context, eni, tables));
-  if (options.assumeRole !== undefined) findings.push(...await look(name, () => roleFindings(context, changes)));
+  if (options.assumeRole !== undefined) findings.push(...await runCheck(name, () => roleFindings(context, changes)));
   if (changes) findings.push(...await rightFindings(context, tables));
   if (changes && eni.sourceDestCheck && options.sourceDestCheck === "disable") {
     findings.push(await attemptFinding(context, { action: "ModifyNetworkInterfaceAttribute", eniId: eni.id }));

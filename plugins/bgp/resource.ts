@@ -9,7 +9,7 @@ import { defined } from "../../core/base/defined.ts";
 import { pause } from "../../core/base/deadline.ts";
 import type { PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
-import { look } from "../lib/aws_findings.ts";
+import { runCheck } from "../lib/aws_findings.ts";
 import { announcedTo, configure, notIncluded, outdatedFiles, sessionsDown, sessionsOf } from "./bird_client.ts";
 import { LOOPBACK } from "./bird_config.ts";
 import { addressProblems, BGP_OPTIONS, type BgpOptions } from "./options.ts";
@@ -17,7 +17,7 @@ import { preflightPermissions, routeServerFindings } from "./route_server_prefli
 import { removeLocalAddress } from "../lib/client_connections.ts";
 
 /** The interval between polls of BIRD doubles from the first value to the maximum. */
-const [FIRST_LOOK_MS, LONGEST_LOOK_MS] = [10, 500];
+const [FIRST_POLL_INTERVAL_MS, MAX_POLL_INTERVAL_MS] = [10, 500];
 
 const bgp: ResourcePlugin<BgpOptions> = {
   kind: "resource",
@@ -49,7 +49,7 @@ const bgp: ResourcePlugin<BgpOptions> = {
     const { name, options: { routeServer }, signal } = context;
     const findings = [
       await readiness(context).catch((thrown) => findingOfThrown(name, thrown)),
-      ...routeServer === undefined ? [] : await look(name, () => routeServerFindings(context, routeServer)),
+      ...routeServer === undefined ? [] : await runCheck(name, () => routeServerFindings(context, routeServer)),
     ];
     signal.throwIfAborted();
     return findings;
@@ -69,7 +69,7 @@ export default bgp;
 async function announced(context: PluginContext<BgpOptions>): Promise<string[]> {
   let sessions = await sessionsOf(context);
   try {
-    for (let pauseMs = FIRST_LOOK_MS;; pauseMs = Math.min(LONGEST_LOOK_MS, 2 * pauseMs)) {
+    for (let pauseMs = FIRST_POLL_INTERVAL_MS;; pauseMs = Math.min(MAX_POLL_INTERVAL_MS, 2 * pauseMs)) {
       const peers = await announcedTo(context, sessions);
       if (peers.length > 0) return peers;
       await pause(pauseMs, context.signal);

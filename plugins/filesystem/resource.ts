@@ -157,13 +157,16 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
 export default filesystem;
 
 /** The part of the context that inspecting the mounts needs. */
-type Looking = Pick<PluginContext<FilesystemOptions>, "options" | "signal">;
+type MountContext = Pick<PluginContext<FilesystemOptions>, "options" | "signal">;
 
 /**
  * Returns the mount that belongs to this resource, and its block device if it has one on this server. Ignores a
  * different file system that is mounted at the same path.
  */
-async function own(volumes: Volumes, { options, signal }: Looking): Promise<{ mount?: Mount; block?: BlockDevice }> {
+async function own(
+  volumes: Volumes,
+  { options, signal }: MountContext,
+): Promise<{ mount?: Mount; block?: BlockDevice }> {
   const { device, path } = options;
   const mount = mountAt(await volumes.mounts(signal), path);
   const block = await findIfHere(volumes, device, signal);
@@ -191,7 +194,7 @@ async function hasLostDisk(volumes: Volumes, { device }: Mount, signal: AbortSig
 }
 
 /** Unmounts the file system. Returns the reason why it is still in use, or undefined if it no longer is. */
-async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | undefined> {
+async function stillUsed(volumes: Volumes, context: MountContext): Promise<Fault | undefined> {
   const { options: { path, device }, signal } = context;
   for (;;) {
     const { mount, block } = await own(volumes, context);
@@ -225,7 +228,7 @@ async function stillUsed(volumes: Volumes, context: Looking): Promise<Fault | un
 async function mountedElsewhere(
   volumes: Volumes,
   block: BlockDevice,
-  { options: { path, device }, signal }: Looking,
+  { options: { path, device }, signal }: MountContext,
 ): Promise<Fault | undefined> {
   const what = `${device} is no longer mounted at ${path}, but`;
   // Queried before the mount table: a pending mount that completes in between then appears in the table.
@@ -270,7 +273,7 @@ function silent({ path, device }: Mount): Fault {
  * Returns the commands that terminate (`ask`) or kill (`force`) the processes that use the file system, or a copy of
  * its mount in a container.
  */
-async function endCommands(volumes: Volumes, { options, signal }: Looking, how: "ask" | "force") {
+async function endCommands(volumes: Volumes, { options, signal }: MountContext, how: "ask" | "force") {
   const block = await volumes.find(options.device, signal).catch(() => null);
   return [volumes.endUsersCommand(options.path, how), ...block === null ? [] : volumes.endCopiesCommands(block, how)];
 }

@@ -25,7 +25,7 @@ function thrownFinding(subject: string, thrown: unknown): Finding {
 type Inspecting = Pick<PreflightContext, "name" | "signal" | "inspect">;
 
 /** Runs one check. An error that it throws becomes a finding. */
-export async function look(subject: string, work: () => Promise<Finding[]>): Promise<Finding[]> {
+export async function runCheck(subject: string, work: () => Promise<Finding[]>): Promise<Finding[]> {
   try {
     return await work();
   } catch (thrown) {

@@ -49,7 +49,7 @@ export function statusProblems(lists: StatusLists): string[] {
  * runs out) has no result, whether it ran directly or in a shell. None of this says anything about the monitored
  * service.
  */
-export function couldNotLook(status: number): boolean {
+export function isInconclusive(status: number): boolean {
   return status === 126 || status === 127 || (status > 128 && status <= 128 + LAST_SIGNAL);
 }
 
@@ -68,7 +68,7 @@ export function programVerdict(
   lineOf: MessageLine = lastLine,
 ): Verdict {
   const listed = LISTS.find((list) => lists[list]?.includes(result.status));
-  const exit = listed ?? (result.status === 0 ? "normal" : couldNotLook(result.status) ? "unknown" : "error");
+  const exit = listed ?? (result.status === 0 ? "normal" : isInconclusive(result.status) ? "unknown" : "error");
   const report = parseReport(result.stdout);
   const status = exit === "normal" ? report?.status ?? exit : exit;
   const message = report?.message ?? lineOf(result) ?? `${program} ${howItEnded(result.status)}`;
@@ -90,12 +90,12 @@ export function programVerdict(
 export function symptomOfStatus(status: number): Symptom {
   if (status === 127) return "program-missing";
   if (status === 126) return "program-not-executable";
-  return couldNotLook(status) ? "command-failed" : "program-failed";
+  return isInconclusive(status) ? "command-failed" : "program-failed";
 }
 
 /** Describes how a program has ended. */
 function howItEnded(status: number): string {
-  return couldNotLook(status) && status > 128
+  return isInconclusive(status) && status > 128
     ? `was killed by signal ${status - 128} (status ${status})`
     : `exited with status ${status}`;
 }

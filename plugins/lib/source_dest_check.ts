@@ -11,8 +11,8 @@ import { Fault } from "../../core/base/fault.ts";
 import { freshInterface } from "./eni_waiting.ts";
 
 /** The number of reads to confirm that the check was switched off. */
-const LOOKS = 5;
-const LOOK_PAUSE_MS = 300;
+const MAX_POLLS = 5;
+const POLL_INTERVAL_MS = 300;
 
 /**
  * Switches the check off if it is on. When EC2 can't be read now, the check may be off already: the routes, which need
@@ -29,7 +29,7 @@ export async function switchOffCheck(ec2: Ec2, context: PluginContext<{ eni: str
     );
   }
   await ec2.setSourceDestCheck(eni, false, { signal });
-  for (let look = 0; look < LOOKS; look++) {
+  for (let poll = 0; poll < MAX_POLLS; poll++) {
     try {
       if (!(await freshInterface(ec2, eni, context)).sourceDestCheck) {
         return log.info(`the source/destination check of ${eni} was on, so Baton turned it off`);
@@ -37,7 +37,7 @@ export async function switchOffCheck(ec2: Ec2, context: PluginContext<{ eni: str
     } catch (error) {
       if (signal.aborted || !(error instanceof Fault && error.uncertain)) throw error;
     }
-    await pause(LOOK_PAUSE_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
   log.warn(`the source/destination check of ${eni} was switched off, but EC2 still shows it as on`);
 }

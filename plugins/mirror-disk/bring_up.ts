@@ -155,7 +155,7 @@ export async function writeFiles(context: Context): Promise<string> {
 }
 
 /** Reads the state of this server's replica. */
-export async function look(context: Context): Promise<CopyLook> {
+export async function readReplicaState(context: Context): Promise<CopyLook> {
   const { options, server } = context;
   const { servers } = homeOf(context);
   const failed = await isMarked(context, DISK_FAILED_FILE);

@@ -10,7 +10,7 @@ import { isResyncing, type MirrorState } from "./state.ts";
 
 /** The longest wait for the peer. DRBD tries to connect about every 2 s, and at least every 10 s. */
 const MEET_MS = 15_000;
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** Memory key. Maps a resource to the amount that was out of sync at the latest check, and when that last changed. */
 const MOVED = {};
@@ -22,7 +22,7 @@ export async function connectedState(running: Running): Promise<MirrorState | un
   // DRBD reports "Connected" before it knows the state of the peer's replica.
   while (state?.peer.replication === "Off" || state?.peer.disk === "DUnknown") {
     if (performance.now() >= untilMs) break;
-    await pause(LOOK_MS, running.signal);
+    await pause(POLL_INTERVAL_MS, running.signal);
     state = await readState(running);
   }
   return state;
@@ -30,7 +30,11 @@ export async function connectedState(running: Running): Promise<MirrorState | un
 
 /** Waits for the outcome of DRBD's attempt to connect. Returns true if it has reached the peer and then given up. */
 export async function isTurnedAway(running: Running): Promise<boolean> {
-  for (const untilMs = performance.now() + MEET_MS; performance.now() < untilMs; await pause(LOOK_MS, running.signal)) {
+  for (
+    const untilMs = performance.now() + MEET_MS;
+    performance.now() < untilMs;
+    await pause(POLL_INTERVAL_MS, running.signal)
+  ) {
     const peer = (await readState(running))?.peer;
     if (peer?.connection === "StandAlone") return true;
     if (peer === undefined || (peer.connection === "Connected" && peer.replication !== "Off")) return false;
@@ -46,7 +50,7 @@ export async function follow(running: Running, seen: (state: MirrorState) => voi
     state = await readState(running)
   ) {
     seen(state);
-    await pause(LOOK_MS, running.signal);
+    await pause(POLL_INTERVAL_MS, running.signal);
   }
 }
 

@@ -21,7 +21,7 @@ import { eachVolume } from "./system.ts";
 import { systemOf } from "./system_of.ts";
 
 /** The interval between polls while the peer is still being demoted. */
-const LOOK_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 /** Promotes this server's replica and mounts it. Idempotent. */
 export async function promote(context: ActivateContext<MirrorDiskOptions>): Promise<void> {
@@ -97,7 +97,7 @@ async function released(context: ActivateContext<MirrorDiskOptions>, before: Mir
     if (context.lostServer !== undefined) {
       return await reach(context, ["disconnect", "--force"], ({ peer }) => peer.connection !== "Connected");
     }
-    await pause(LOOK_MS, context.signal);
+    await pause(POLL_INTERVAL_MS, context.signal);
     state = await readState(context) ?? before;
   }
   return state;

@@ -9,7 +9,7 @@ import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import type { DeactivateContext, PreflightContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { broken, doubtful, type Finding, findingOfThrown, fine } from "../../core/plugin/finding.ts";
 import { normal } from "../../core/plugin/verdict.ts";
-import { bringUp, look, outdate, resumeWrites } from "./bring_up.ts";
+import { bringUp, outdate, readReplicaState, resumeWrites } from "./bring_up.ts";
 import { readState } from "./commands.ts";
 import { excludesSecondWriter } from "./exclusive.ts";
 import { judge } from "./judgement.ts";
@@ -77,7 +77,7 @@ const mirrorDisk: ResourcePlugin<MirrorDiskOptions> = {
   mirrored: {
     copies: 2,
     bringUp,
-    look,
+    look: readReplicaState,
     outdate,
     resumeWrites,
     describeTimes,

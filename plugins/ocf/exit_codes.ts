@@ -6,7 +6,7 @@
 
 import type { Symptom } from "../../core/base/symptom.ts";
 import type { ExecResult } from "../../core/os/exec_result.ts";
-import { couldNotLook, lastLine, symptomOfStatus } from "../lib/program_verdict.ts";
+import { isInconclusive, lastLine, symptomOfStatus } from "../lib/program_verdict.ts";
 
 /** The statuses that the standard names. */
 export const OCF = {
@@ -53,7 +53,7 @@ export function ocfSucceeded(status: number): boolean {
  * signal.
  */
 export function ocfUnable(status: number): boolean {
-  return (status >= 2 && status <= 6) || couldNotLook(status);
+  return (status >= 2 && status <= 6) || isInconclusive(status);
 }
 
 /** Returns the symptom of a status that is not a success. */

@@ -3,7 +3,7 @@ import type { MonitorPlugin } from "../../core/plugin/contract.ts";
 import { FAULT_CODES } from "../../core/base/fault.ts";
 import { normal, unknownVerdict, type Verdict } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { couldNotLook } from "../lib/program_verdict.ts";
+import { isInconclusive } from "../lib/program_verdict.ts";
 import { type OcfAgent, runAction } from "./agent.ts";
 import { OCF, ocfReason, ocfSymptom, ocfWords } from "./exit_codes.ts";
 import { optionsOf } from "./options.ts";
@@ -47,7 +47,7 @@ export function ocfVerdict(name: string, result: ExecResult): Verdict {
   }
   // As in Pacemaker, every other status is a failure: agents also report "not installed" when the disk of the service
   // is gone. The result is unknown only if the agent lacks this action, or was killed by a signal.
-  if (status === OCF.unimplemented || (status > 128 && couldNotLook(status))) {
+  if (status === OCF.unimplemented || (status > 128 && isInconclusive(status))) {
     return { status: "unknown", code: FAULT_CODES.internal, symptom, message };
   }
   const stopped = status === OCF.notRunning;

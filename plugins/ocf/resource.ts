@@ -10,7 +10,7 @@ import type { ExecResult } from "../../core/os/exec_result.ts";
 import type { Claim, PluginContext, ResourcePlugin } from "../../core/plugin/contract.ts";
 import { broken, type Finding, fine, unclear } from "../../core/plugin/finding.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { couldNotLook } from "../lib/program_verdict.ts";
+import { isInconclusive } from "../lib/program_verdict.ts";
 import { actionEnvironment, type OcfAgent, runAction } from "./agent.ts";
 import { OCF, ocfReason, ocfSucceeded, ocfSymptom, ocfUnable, ocfWords } from "./exit_codes.ts";
 import { isSecret, optionsOf, parameterOf } from "./options.ts";
@@ -99,7 +99,7 @@ function validated(subject: PluginContext["name"], { name }: OcfAgent, result: E
     return fine(subject, `the OCF agent ${name} accepts its parameters`);
   }
   const remedy = `run the OCF agent's validate-all action manually, as the user that runs the Baton agent`;
-  if (result.status === OCF.unimplemented || couldNotLook(result.status)) {
+  if (result.status === OCF.unimplemented || isInconclusive(result.status)) {
     return unclear(
       subject,
       FAULT_CODES.internal,

@@ -9,7 +9,7 @@ import type { FenceContext, FencePlugin } from "../../core/plugin/contract.ts";
 import { Fault, FAULT_CODES } from "../../core/base/fault.ts";
 import { normal } from "../../core/plugin/verdict.ts";
 import { programFinding } from "../../core/plugin/program_finding.ts";
-import { couldNotLook, lastLine, symptomOfStatus } from "../lib/program_verdict.ts";
+import { isInconclusive, lastLine, symptomOfStatus } from "../lib/program_verdict.ts";
 import { isRelativePath } from "../../core/base/relative_path.ts";
 
 /** Options of `script`. */
@@ -64,7 +64,7 @@ const script: FencePlugin<ScriptOptions> = {
     if (result.status === 0) return normal(lastLine(result) ?? `${ready[0]} succeeded`);
     const facts = { symptom: symptomOfStatus(result.status), message: failure(ready, result) };
     // The program could not check, so it has not found a problem either.
-    if (couldNotLook(result.status)) {
+    if (isInconclusive(result.status)) {
       return { status: "unknown", code: FAULT_CODES.internal, ...facts };
     }
     return { status: "error", code: FAULT_CODES.program, ...facts };

@@ -13,7 +13,7 @@ import { freePorts } from "../unit/agent/helpers.ts";
 
 const SOURCE = fileURLToPath(new URL("./slow_sync.c", import.meta.url));
 /** The interval between two samples of where the group runs. */
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** An agent comes up within this, on a busy machine too. In milliseconds. */
 const START_MS = 120_000;
 
@@ -101,11 +101,11 @@ export class SlowCluster {
     // Earlier waits for a processor do not count.
     lateness.look(pids);
     const beforeMs = lateness.totalMs;
-    let looks = 0;
+    let samples = 0;
     let down = 0;
     while (performance.now() - startedMs < ms && !(move && seen.movedAfterMs !== null)) {
       const activeServers = this.activeServers();
-      looks += 1;
+      samples += 1;
       if (activeServers.length === 0) down += 1;
       if (activeServers.length > 1) this.overlaps += 1;
       seen.activeServer = activeServers[0] ?? null;
@@ -113,9 +113,9 @@ export class SlowCluster {
         seen.movedAfterMs ??= Math.round(performance.now() - startedMs);
       }
       lateness.look(pids);
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
-    return { ...seen, downShare: down / looks, lateMs: Math.round(lateness.totalMs - beforeMs) };
+    return { ...seen, downShare: down / samples, lateMs: Math.round(lateness.totalMs - beforeMs) };
   }
 
   /**
@@ -193,7 +193,7 @@ monitors:
       if (performance.now() - startedMs > withinMs) {
         assert.fail(`not within ${withinMs} ms: ${what}\n${await this.story()}`);
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
   }
 }

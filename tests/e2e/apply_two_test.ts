@@ -9,7 +9,7 @@ import { assertContains } from "./facts.ts";
 /** Polls the status of failover1 continuously. `end` returns the longest time in which it was online nowhere. */
 function watch(cluster: ApplyCluster): { end(): Promise<{ longestMs: number; lateMs: number }> } {
   let ended = false;
-  const looking = (async () => {
+  const polling = (async () => {
     let [onlineMs, longestMs, lateMs] = [performance.now(), 0, 0];
     while (!ended) {
       const askedMs = performance.now();
@@ -23,7 +23,7 @@ function watch(cluster: ApplyCluster): { end(): Promise<{ longestMs: number; lat
     }
     return { longestMs: Math.round(longestMs), lateMs: Math.round(lateMs) };
   })();
-  return { end: () => (ended = true, looking) };
+  return { end: () => (ended = true, polling) };
 }
 
 Deno.test("apply: with two servers and a tie-breaker, the active server moves its group away before it restarts, and the group stays there", () =>

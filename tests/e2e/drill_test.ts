@@ -44,7 +44,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
   );
   const probe = ["--probe", `http://127.0.0.1:${client.addr.port}/`];
   const lateness = new Lateness();
-  const looking = setInterval(() => lateness.look(cluster.machines.flatMap(({ pids }) => pids)), 20);
+  const polling = setInterval(() => lateness.look(cluster.machines.flatMap(({ pids }) => pids)), 20);
   const measured = async (machine: Machine, ...args: string[]): Promise<Result> => {
     const beforeMs = lateness.totalMs;
     const { status, text } = await drill(machine, ...probe, "--json", ...args);
@@ -115,7 +115,7 @@ Deno.test("baton drill: for a move, a killed agent and an isolation, the servers
     assertContains(journal, { kind: "isolation-ended", me: "server1" });
     assert.equal(observer.overlaps, 0);
   } finally {
-    clearInterval(looking);
+    clearInterval(polling);
     await client.shutdown();
     await cluster.close();
     await removeFolder(folder);

@@ -118,16 +118,16 @@ export class DropInAgent {
 export async function latenessDuring(work: () => Promise<void>): Promise<number> {
   let latestMs = 0;
   let sinceLast = new Stopwatch();
-  const look = () => {
+  const measure = () => {
     // The time that this process waited for a processor is due to the machine, and does not count.
     latestMs = Math.max(latestMs, sinceLast.ownMs - HEARTBEAT_MS);
     sinceLast = new Stopwatch();
   };
-  const timer = setInterval(look, HEARTBEAT_MS);
+  const timer = setInterval(measure, HEARTBEAT_MS);
   try {
     await work();
     // The one that is due now counts too.
-    look();
+    measure();
     return latestMs;
   } finally {
     clearInterval(timer);

@@ -11,13 +11,13 @@ import type { Observer } from "../../sandbox/demo/observer.ts";
 /** The default timeout, which is generous even for a busy machine. */
 const PATIENCE_MS = 240_000;
 /** The default polling interval. */
-const LOOK_PAUSE_MS = 25;
+const POLL_INTERVAL_MS = 25;
 
 /** How many journal and log lines of an agent are shown when a wait fails. */
 const SHOWN = { reasons: 8, logLines: 8 };
 
 /** The servers that this test file has queried. A wait that fails shows their state. */
-const lookedAt = new Set<Machine>();
+const queriedMachines = new Set<Machine>();
 
 /** The options of a wait. */
 export interface Patience {
@@ -33,14 +33,14 @@ export interface Patience {
 export async function until(
   what: string,
   met: () => boolean | Promise<boolean>,
-  { withinMs = PATIENCE_MS, everyMs = LOOK_PAUSE_MS, told }: Patience = {},
+  { withinMs = PATIENCE_MS, everyMs = POLL_INTERVAL_MS, told }: Patience = {},
 ): Promise<number> {
   const startedMs = performance.now();
   while (performance.now() - startedMs < withinMs) {
     if (await met()) return performance.now() - startedMs;
     await new Promise((resolve) => setTimeout(resolve, everyMs));
   }
-  const details = told ? await told() : (await Promise.all([...lookedAt].map(describe))).join("\n");
+  const details = told ? await told() : (await Promise.all([...queriedMachines].map(describe))).join("\n");
   assert.fail(`not within ${withinMs} ms: ${what}\n${details}`);
 }
 
@@ -61,14 +61,14 @@ async function describe(machine: Machine): Promise<string> {
 /** Returns the status from a machine's agent, and retries if a busy machine does not respond in time. */
 export async function answerOf(machine: Machine): Promise<SeenStatus> {
   let status: SeenStatus | null = null;
-  lookedAt.add(machine);
+  queriedMachines.add(machine);
   await until(`${machine.name} answers`, async () => (status = await machine.status()) !== null);
   return status!;
 }
 
 /** Returns the status of the first group on this server; undefined if its agent does not respond. */
 export async function statusOf(machine: Machine): Promise<string | undefined> {
-  lookedAt.add(machine);
+  queriedMachines.add(machine);
   return (await machine.status())?.view.groups[0]?.status;
 }
 

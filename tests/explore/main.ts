@@ -116,7 +116,9 @@ for (let budget = 1; budget <= most; budget++) {
     const nowMs = performance.now();
     const endsMs = nowMs + (untilMs - nowMs) / (left.length - index);
     const goesOn = () => !interrupted && performance.now() < endsMs;
-    if (await look({ small, only, budget, haste: args["at-rest"] ? AT_REST : 1 }, goesOn)) finished.set(small, budget);
+    if (await runSearch({ small, only, budget, haste: args["at-rest"] ? AT_REST : 1 }, goesOn)) {
+      finished.set(small, budget);
+    }
   }
 }
 const unfinished = [...finished].filter(([, budget]) => budget < needed).map(([small]) => small);
@@ -125,7 +127,7 @@ if (unfinished.length > 0) console.log(`NOT FINISHED within a budget of ${needed
 Deno.exit(unfinished.length > 0 ? 3 : 0);
 
 /** Runs one search and prints its results. Returns whether it finished. Exits the program on a violation. */
-async function look(bounds: Bounds, goesOn: () => boolean): Promise<boolean> {
+async function runSearch(bounds: Bounds, goesOn: () => boolean): Promise<boolean> {
   const path = args.save === undefined ? undefined : `${args.save}.${bounds.small}.${bounds.budget}`;
   const exploration = (path && await load(path)) || beginning(bounds, Seen.withRoomFor(number("room", ROOM)));
   if (JSON.stringify(exploration.bounds) !== JSON.stringify(bounds)) wrong(`${path} is of a search with other bounds`);

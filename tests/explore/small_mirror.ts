@@ -30,7 +30,7 @@ export interface SmallReplica {
 export interface MirrorWorld {
   readonly servers: readonly Server[];
   /** Reports the state of a server's replica to its agent. */
-  look(server: Server, replica: Replica): void;
+  poll(server: Server, replica: Replica): void;
   /** Called when a server has become primary. */
   promoted(server: Server): void;
 }
@@ -92,11 +92,11 @@ export class SmallMirror {
   }
 
   /** Polls the replica of a server for its agent. */
-  look(world: MirrorWorld, server: Server): void {
+  poll(world: MirrorWorld, server: Server): void {
     const { volume, held } = this.#of(server.name);
     const other = this.#other(server.name);
     const together = this.connected && this.#state(other) === "up-to-date" ? [other] : [];
-    world.look(server, {
+    world.poll(server, {
       volume: `${volumesOf(server.name)}-${volume}`,
       state: this.#state(server.name),
       together,
@@ -114,7 +114,7 @@ export class SmallMirror {
       const { lacks } = this.#of(name);
       this.#set(name, { state: "up-to-date", lacks: lacks === "given-up" ? "nothing" : lacks });
       this.#disconnect(world);
-      this.#lookAll(world);
+      this.#pollAll(world);
     }
     if (this.#state(name) !== "up-to-date") return "it needs access to data that is up to date";
     if (this.primary === name) {
@@ -135,7 +135,7 @@ export class SmallMirror {
       this.#set(name, { held: null });
       if (this.primary === name) this.primary = null;
       if (this.promoting === name) this.promoting = null;
-      this.#lookAll(world);
+      this.#pollAll(world);
     }
   }
 
@@ -145,13 +145,13 @@ export class SmallMirror {
     this.#set(server.name, { held: null, alone: true });
     if (this.promoting === server.name) this.#begin(world, server.name);
     this.#write(world);
-    this.look(world, server);
+    this.poll(world, server);
   }
 
   /** Marks a replica as outdated. */
   outdate(world: MirrorWorld, server: Server): void {
     if (this.#state(server.name) === "up-to-date" && !this.connected) this.#set(server.name, { state: "outdated" });
-    this.look(world, server);
+    this.poll(world, server);
   }
 
   /** Records that an operator accepts losing the writes that only one replica has now. */
@@ -167,7 +167,7 @@ export class SmallMirror {
     this.copying = null;
     // It finds out what it has missed when the replicas reconnect.
     if (!failed) this.#disconnect(world);
-    this.#lookAll(world);
+    this.#pollAll(world);
   }
 
   /** Whether a server's disk could be replaced with a blank one without losing data. */
@@ -182,7 +182,7 @@ export class SmallMirror {
     this.#disconnect(world);
     const volume = this.#of(server).volume + 1;
     this.#set(server, { volume, state: "inconsistent", failed: false, alone: false, lacks: "confirmed" });
-    this.#lookAll(world);
+    this.#pollAll(world);
   }
 
   /** One interval has passed. */
@@ -217,8 +217,8 @@ export class SmallMirror {
     return !this.cut && servers.every(({ powered }) => powered);
   }
 
-  #lookAll(world: MirrorWorld): void {
-    for (const server of world.servers) this.look(world, server);
+  #pollAll(world: MirrorWorld): void {
+    for (const server of world.servers) this.poll(world, server);
   }
 
   #disconnect(world: MirrorWorld): void {
@@ -226,12 +226,12 @@ export class SmallMirror {
     this.connected = false;
     this.copying = null;
     if (this.primary !== null) this.#hold(world, this.primary);
-    this.#lookAll(world);
+    this.#pollAll(world);
   }
 
   #hold(world: MirrorWorld, name: string): void {
     this.#set(name, { held: ++this.#holds });
-    this.look(world, world.servers.find((server) => server.name === name)!);
+    this.poll(world, world.servers.find((server) => server.name === name)!);
   }
 
   #begin(world: MirrorWorld, name: string): void {
@@ -283,7 +283,7 @@ export class SmallMirror {
       this.#set(server, { held: null });
       if (this.promoting === server) this.#begin(world, server);
     }
-    this.#lookAll(world);
+    this.#pollAll(world);
   }
 
   /** Returns the server with the newer replica. */
@@ -306,6 +306,6 @@ export class SmallMirror {
     this.#set(to, { state: "up-to-date", alone: false, lacks: this.#of(from).lacks });
     this.copying = null;
     if (this.discarded === to) this.discarded = null;
-    this.#lookAll(world);
+    this.#pollAll(world);
   }
 }

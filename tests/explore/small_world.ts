@@ -99,8 +99,8 @@ export class SmallWorld implements MirrorWorld {
       boot: `${bootsOf(server.name)}-${server.boots}`,
     });
     this.deliver(server, { type: "tick" });
-    this.#lookForGroup(server);
-    this.mirror?.look(this, server);
+    this.#startUp(server);
+    this.mirror?.poll(this, server);
     this.settle();
   }
 
@@ -205,7 +205,7 @@ export class SmallWorld implements MirrorWorld {
       }
       this.settle();
     }
-    this.#lookAtIdleness();
+    this.#checkLiveness();
   }
 
   /** Passes an event to an engine and executes the resulting commands. */
@@ -245,7 +245,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Reports the state of a server's replica to its engine, if it has changed. */
-  look(server: Server, copy: Replica): void {
+  poll(server: Server, copy: Replica): void {
     const text = JSON.stringify(copy);
     if (!server.engine || text === server.reported) return;
     server.reported = text;
@@ -269,7 +269,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** A starting agent adopts a frozen group that still runs, and otherwise cleans up what is left of the group. */
-  #lookForGroup(server: Server): void {
+  #startUp(server: Server): void {
     if (server.engine?.queries.adopts(GROUP)) {
       if (server.active) return this.deliver(server, { type: "adopted", group: GROUP });
       this.deliver(server, {
@@ -459,7 +459,7 @@ export class SmallWorld implements MirrorWorld {
   }
 
   /** Liveness: without faults, a group that should be up has to be up after a while. */
-  #lookAtIdleness(): void {
+  #checkLiveness(): void {
     const well = this.cut.length === 0 && this.reach.length === this.servers.length && this.unanswered.length === 0 &&
       this.late === null && this.freezes.holder === null && this.mirror?.isWell(this.servers) !== false &&
       this.servers.every(({ engine, disk, hanging, waiting, fenced }) => {

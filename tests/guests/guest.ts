@@ -92,10 +92,10 @@ export abstract class Guest {
     const endsAt = performance.now() + withinMs;
     let last = "no answer";
     // The guest polls by itself, because sending it a command costs more than most conditions.
-    const looking = `until { ${condition}; } >/run/lab.seen 2>&1; do ${pauseIn(0.5)}; done`;
+    const polling = `until { ${condition}; } >/run/lab.seen 2>&1; do ${pauseIn(0.5)}; done`;
     while (performance.now() < endsAt) {
       try {
-        if ((await this.try(looking, endsAt - performance.now())).status === 0) return;
+        if ((await this.try(polling, endsAt - performance.now())).status === 0) return;
         last = await this.run("cat /run/lab.seen");
       } catch (error) {
         last = (error as Error).message;

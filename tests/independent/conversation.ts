@@ -28,9 +28,9 @@ export interface Difference {
 /** Deadline of a request, in milliseconds. */
 const REQUEST_MS = 10_000;
 /** The greatest number of attempts of a polled request. */
-const LOOKS = 200;
+const MAX_POLLS = 200;
 /** The interval between two attempts. */
-const LOOK_PAUSE_MS = 25;
+const POLL_INTERVAL_MS = 25;
 
 /** A conversation. Problems are collected, so that one run shows them all. */
 export class Conversation {
@@ -116,10 +116,10 @@ export class Conversation {
     difference?: Difference,
   ): Promise<void> {
     const wanted = this.#wanted(expected, difference);
-    for (let look = 1; look < LOOKS; look++) {
+    for (let attempt = 1; attempt < MAX_POLLS; attempt++) {
       const seen = await request().then(see, () => undefined);
       if (isDeepStrictEqual(this.plain(seen), wanted)) break;
-      await new Promise((resolve) => setTimeout(resolve, LOOK_PAUSE_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
     await this.ask(title, request(), see, expected, difference);
   }

@@ -17,7 +17,7 @@ export interface EtcdTls {
 /** The startup timeout. It takes about 1 s on an idle machine. */
 const START_MS = 60_000;
 /** The polling interval during the start. */
-const LOOK_PAUSE_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** Another process may take a free port before etcd binds it, but hardly three times. */
 const STARTS = 3;
 
@@ -121,7 +121,7 @@ export class Etcd implements AsyncDisposable {
         // With authentication on, it answers that there is no user.
         if (error instanceof Error && /user name is empty/.test(error.message)) return true;
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_PAUSE_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
     if (ended) await status;
     return false;

@@ -20,7 +20,7 @@ export const REGION = "ap-northeast-1";
 /** The startup timeout. It takes about 2 s on an idle machine. */
 const START_MS = 60_000;
 /** The polling interval during the start. */
-const LOOK_PAUSE_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** Another process may take a free port before moto binds it, but hardly three times. */
 const STARTS = 3;
 const SERVER = fileURLToPath(new URL("./moto_server.py", import.meta.url));
@@ -73,7 +73,7 @@ class MotoProcess implements Moto {
       } catch {
         // Not yet.
       }
-      await new Promise((resolve) => setTimeout(resolve, LOOK_PAUSE_MS));
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
     }
     return false;
   }

@@ -16,7 +16,7 @@ import { buildNetwork, type Network } from "./network.ts";
 const NAT = "10.50.1.4";
 export const VIP = "10.9.0.20";
 /** The interval between two samples of where the group really runs. */
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 /** The two servers. */
 export class MotoCluster implements AsyncDisposable {
@@ -34,7 +34,7 @@ export class MotoCluster implements AsyncDisposable {
     this.#timer = setInterval(() => {
       this.looks += 1;
       if (this.activeServers().length > 1) this.overlaps += 1;
-    }, LOOK_MS);
+    }, POLL_INTERVAL_MS);
   }
 
   /** Builds the network and lays the servers out; no agent runs yet. */

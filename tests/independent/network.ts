@@ -34,8 +34,8 @@ export interface Network {
 }
 
 /** The number of polls for an object that was just created, and their interval: EC2 is eventually consistent. */
-const LOOKS = 200;
-const LOOK_PAUSE_MS = 25;
+const MAX_POLLS = 200;
+const POLL_INTERVAL_MS = 25;
 
 /** Builds it. Both tables route the VIP to the first server, as the guide has it before the first start. */
 export async function buildNetwork(client: aws.EC2Client, vip = VIP_BLOCK): Promise<Network> {
@@ -109,12 +109,12 @@ async function buildServer(client: aws.EC2Client, vpc: string, zone: string, ind
 }
 
 async function awaitRunning(client: aws.EC2Client, instance: string): Promise<void> {
-  for (let look = 0; look < LOOKS; look++) {
+  for (let attempt = 0; attempt < MAX_POLLS; attempt++) {
     const { Reservations } = await client.send(new aws.DescribeInstancesCommand({ InstanceIds: [instance] }));
     if (Reservations?.[0]?.Instances?.[0]?.State?.Name === "running") return;
-    await pause(LOOK_PAUSE_MS);
+    await pause(POLL_INTERVAL_MS);
   }
-  throw new Error(`${instance} is not running after ${LOOKS * LOOK_PAUSE_MS} ms`);
+  throw new Error(`${instance} is not running after ${MAX_POLLS * POLL_INTERVAL_MS} ms`);
 }
 
 function idOf(text: string | undefined): string {

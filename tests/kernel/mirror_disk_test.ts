@@ -27,7 +27,7 @@ const OPTIONS = parseOptions(mirrorDisk.options, WRITTEN, { baseDir: "/" }).valu
 /** The longest wait for a state of the mirror, in milliseconds. */
 const WAIT_MS = 120_000;
 /** The polling interval. Each poll takes the guest's only processor from DRBD. */
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 
 /** A fake agent: it resumes blocked writes unless the file `/root/no` exists. */
 const AGENT = `read -r line </proc/$$/stat
@@ -76,7 +76,7 @@ function deactivate(guest: Guest, reason: DeactivationReason): Promise<void> {
 
 async function reaches(guest: Guest, what: string, seen: (copy: Awaited<ReturnType<typeof look>>) => boolean) {
   let last = {};
-  const came = await until(WAIT_MS, async () => seen(last = await look(contextOf(guest)) as never), LOOK_MS);
+  const came = await until(WAIT_MS, async () => seen(last = await look(contextOf(guest)) as never), POLL_INTERVAL_MS);
   assert.ok(came, `${guest.name} is not ${what}: ${JSON.stringify(last)}`);
 }
 

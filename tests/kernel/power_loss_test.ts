@@ -57,9 +57,9 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
   const scratch = await Deno.makeTempDir();
   const known = new Map<string, { number: number; remembers: boolean }>();
   let confirmed = 0;
-  let looks = 0;
+  let checks = 0;
   const look = async (now: Uint8Array) => {
-    looks += 1;
+    checks += 1;
     const folder = await stateOn(now, scratch);
     const content = await contentOf(folder);
     if (!known.has(content)) {
@@ -72,7 +72,7 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
     }
     await Deno.remove(join(folder, ".."), { recursive: true });
     const { number, remembers } = known.get(content)!;
-    const said = `write ${looks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
+    const said = `write ${checks}: ${number} is remembered (${remembers}), ${confirmed} was confirmed`;
     assert.ok(number === confirmed || number === confirmed + 1, said);
     // Before the first state was acknowledged there may be none, and the agent has to know that.
     assert.equal(remembers, number > 0, said);
@@ -91,7 +91,7 @@ Deno.test("power loss: after every prefix of the writes, the state is the latest
       await look(disk);
     }
     assert.equal(confirmed, FIRST + SECOND);
-    console.log(`figure: ${looks} losses of power, ${known.size} different folders`);
+    console.log(`figure: ${checks} losses of power, ${known.size} different folders`);
   } finally {
     await Deno.remove(scratch, { recursive: true });
   }

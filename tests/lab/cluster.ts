@@ -115,12 +115,12 @@ export class LabCluster {
    * Waits until it is {@linkcode settled} in `samples` consecutive polls, because "ready" does not cover the warm-up
    * after a start.
    */
-  async settle(looks = 40): Promise<LabServer> {
+  async settle(samples = 40): Promise<LabServer> {
     let calm = 0;
     const came = await until(SETTLE_MS, async () => {
       await this.revive();
       calm = nowMs() - this.#wholeMs > TRUSTED_MS && await this.settled() ? calm + 1 : 0;
-      return calm >= looks;
+      return calm >= samples;
     });
     if (!came) throw new Error(`the cluster did not settle within ${SETTLE_MS} ms\n${await this.logs(12)}`);
     return (await this.activeServer())!;

@@ -12,7 +12,7 @@ import type { Network } from "./network.ts";
 import { Pressure } from "./pressure.ts";
 
 /** The sampling interval. */
-const LOOK_EVERY_MS = 5;
+const SAMPLE_INTERVAL_MS = 5;
 
 /** A longer gap between two samples is recorded as a stall. */
 const LATE_MS = 40;
@@ -33,7 +33,7 @@ export class Observer {
   /** Long gaps between samples, in which the lab itself was stalled. */
   #pauses: Interval[] = [];
   readonly pressure = new Pressure();
-  #lookedMs = nowMs();
+  #sampledMs = nowMs();
   /** When the service of a server was kept waiting for a processor. */
   #starved: Interval[] = [];
   /** By process: how long it has waited for a processor in all, in milliseconds. */
@@ -52,7 +52,7 @@ export class Observer {
       "m",
     );
     this.forget();
-    this.#timer = setInterval(() => this.#look(), LOOK_EVERY_MS);
+    this.#timer = setInterval(() => this.#sample(), SAMPLE_INTERVAL_MS);
   }
 
   /** Returns the parts that a server has now. */
@@ -126,12 +126,12 @@ export class Observer {
     clearInterval(this.#timer);
   }
 
-  #look(): void {
+  #sample(): void {
     this.looks += 1;
     this.pressure.read();
     const beginMs = nowMs();
-    if (beginMs - this.#lookedMs > LATE_MS) this.#pauses.push({ fromMs: this.#lookedMs, toMs: beginMs });
-    this.#lookedMs = beginMs;
+    if (beginMs - this.#sampledMs > LATE_MS) this.#pauses.push({ fromMs: this.#sampledMs, toMs: beginMs });
+    this.#sampledMs = beginMs;
     for (const server of this.servers) {
       const atMs = nowMs();
       const seen = { address: this.#hasAddress(server), service: this.#serves(server) };

@@ -31,7 +31,7 @@ export class RouteMirror {
       stderr: "inherit",
     }).spawn();
     this.#writer = this.#ip.stdin.getWriter();
-    this.#timer = setInterval(() => this.#look(), EVERY_MS);
+    this.#timer = setInterval(() => this.#syncRoute(), EVERY_MS);
   }
 
   /** The server that all route tables point to; undefined when they disagree. */
@@ -51,7 +51,7 @@ export class RouteMirror {
   }
 
   /** The client is in a public subnet, so its table is the public one. */
-  #look(): void {
+  #syncRoute(): void {
     const table = this.sandbox.region.routeTables.find(({ id }) => id === "rtb-0000ab01");
     const eni = table?.routes.find(({ destination }) => destination === `${this.vip}/32`)?.eniId;
     if (eni === this.#target) return;

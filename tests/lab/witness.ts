@@ -13,7 +13,7 @@ const PORT = 2379;
 const START_MS = 20_000;
 /** The timeout of a request. */
 const ANSWER_MS = 300;
-const LOOK_PAUSE_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 /** The client URL of the witness. */
 export const WITNESS_URL = `http://${WITNESS.ip}:${PORT}`;
@@ -32,7 +32,7 @@ export class LabWitness {
     for (const startedMs = performance.now(); performance.now() - startedMs < START_MS;) {
       if (await this.answers()) return;
       if (await this.#ended()) throw new Error(`etcd ended at its start: see ${this.#log}`);
-      await sleep(LOOK_PAUSE_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
     throw new Error(`etcd did not answer ${START_MS / 1_000} s after its start: see ${this.#log}`);
   }

@@ -39,7 +39,7 @@ const GREEN_MS = 120_000;
 const HANGS = { ms: 10_000, times: 4 };
 
 /** How often a test may fail without a mutant before it is excluded. */
-const GREEN_LOOKS = 3;
+const BASELINE_ATTEMPTS = 3;
 
 /** For a file that much of the program imports: the maximum number of tests that are examined, and that are run. */
 const MOST = { looked: 40, judges: 30 };
@@ -156,17 +156,17 @@ export class Trial {
 
   #greenOf(test: string): Promise<Green | undefined> {
     const before = this.known.get(test);
-    const green = before ?? this.#lookedAt(test);
+    const green = before ?? this.#baseline(test);
     if (before === undefined) this.known.set(test, green);
     return green;
   }
 
   /** Runs a test file without a mutant. */
-  async #lookedAt(test: string): Promise<Green | undefined> {
+  async #baseline(test: string): Promise<Green | undefined> {
     const folder = await Deno.makeTempDir({ prefix: "baton-coverage-" });
     let red: string | undefined;
     try {
-      for (let look = 0; look < GREEN_LOOKS; look++) {
+      for (let attempt = 0; attempt < BASELINE_ATTEMPTS; attempt++) {
         const from = performance.now();
         red = await this.#firstRed([test], GREEN_MS, [`--coverage=${folder}`, "--coverage-raw-data-only"]);
         if (red === undefined) return { tookMs: performance.now() - from, lines: await this.#linesOf(folder) };

@@ -14,7 +14,7 @@ import { startSandbox, vipTopology } from "../../sandbox/mod.ts";
 import { taskOptions } from "../../sandbox/demo/task_options.ts";
 
 const TIE_BREAKER = "10.0.10.100";
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 const REBOOT_MS = 5_000;
 /** The groups get this time to come up before the load begins. In milliseconds. */
 const CALM_MS = 15_000;
@@ -127,7 +127,7 @@ function follow(machine: Machine): void {
   }, REBOOT_MS);
 }
 
-function look(counts: boolean): void {
+function sample(counts: boolean): void {
   for (const machine of machines) follow(machine);
   if (!counts) return;
   let up = 0;
@@ -161,16 +161,16 @@ async function journal(machine: Machine): Promise<Record<string, number>> {
 try {
   for (const machine of machines) machine.start();
   while (performance.now() - startedMs < CALM_MS) {
-    look(false);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    sample(false);
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   for (let index = 0; index < load; index++) {
     busy.push(new Deno.Command("sh", { args: ["-c", "while :; do :; done"] }).spawn());
   }
   const untilMs = performance.now() + seconds * 1_000;
   while (performance.now() < untilMs) {
-    look(true);
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    sample(true);
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   const report = {
     groups,

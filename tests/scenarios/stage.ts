@@ -59,7 +59,7 @@ export class Stage {
   #tolerated = 0;
 
   /** `observer` is called after every event. */
-  constructor(private readonly look: ((world: World) => void) | null = null) {}
+  constructor(private readonly observer: ((world: World) => void) | null = null) {}
 
   /** Executes one command and returns its output. */
   perform(command: string): string[] {
@@ -96,8 +96,8 @@ export class Stage {
 
   #open(spec: ClusterSpec): World {
     const world = open(spec);
-    const { look } = this;
-    if (look) world.observer = () => look(world);
+    const { observer } = this;
+    if (observer) world.observer = () => observer(world);
     return world;
   }
 

@@ -15,7 +15,7 @@ const PORT = 2223;
 /** The interval between two samples. */
 const PAUSE_MS = 200;
 /** The timeout of a sample. */
-const LOOK_MS = 5_000;
+const SAMPLE_TIMEOUT_MS = 5_000;
 /** A server that has not responded for this long is assumed to be in its last known state. */
 const BLIND_MS = 2_000;
 
@@ -102,7 +102,7 @@ export class Observer implements AsyncDisposable {
     using connection = await connectTcp(hostname, PORT, AbortSignal.timeout(1_000));
     for (; !this.#ended; await sleep(PAUSE_MS)) {
       const askedMs = nowMs();
-      const answer = await ask(connection, Uint8Array.of(10), [/\n/], LOOK_MS);
+      const answer = await ask(connection, Uint8Array.of(10), [/\n/], SAMPLE_TIMEOUT_MS);
       const [has, pid = 0] = answer.trim().split(" ").map(Number);
       this.pid = pid;
       this.seenMs = askedMs;

@@ -22,8 +22,8 @@ import { type WatchedChange, Watches, watchOf } from "./watches.ts";
 /**
  * The interval at which an agent polls its configuration, and at which the coordinator of an apply polls its stamps.
  */
-const LOOK_MS = 250;
-const STAMP_LOOK_MS = 20;
+const POLL_INTERVAL_MS = 250;
+const STAMP_POLL_INTERVAL_MS = 20;
 /** The time limit for writing the stamps, if only some or if all servers take part. */
 const STAMPS_MS = { some: 2_000, all: 10_000 };
 
@@ -84,12 +84,12 @@ export class Applies {
     world.invariants.byResource = true;
     this.#random = world.streams("applies");
     for (const machine of world.machines) machine.names = [`instance:${machine.name}`];
-    const look = () => {
+    const poll = () => {
       this.#forgetLostEpochs();
-      for (const machine of world.machines) if (machine.running && !machine.paused) this.#look(machine);
-      world.after(LOOK_MS, look);
+      for (const machine of world.machines) if (machine.running && !machine.paused) this.#poll(machine);
+      world.after(POLL_INTERVAL_MS, poll);
     };
-    world.after(LOOK_MS, look);
+    world.after(POLL_INTERVAL_MS, poll);
   }
 
   /** The actions of a plan. */
@@ -391,10 +391,12 @@ export class Applies {
         if (one === machine || (one.running && !this.#random.chance(lost))) this.#drop(one, version);
       }
     };
-    const look = (): void => {
+    const poll = (): void => {
       if (life !== machine.life) return;
       const state = machine.paused ? "waits" : proposal ? machine.engine!.proposals.stamping : "done";
-      if (state === "waits" && (machine.paused || world.nowMs < untilMs)) return world.after(STAMP_LOOK_MS, look);
+      if (state === "waits" && (machine.paused || world.nowMs < untilMs)) {
+        return world.after(STAMP_POLL_INTERVAL_MS, poll);
+      }
       if (state === "overtaken" || (state === "waits" && proposal?.strict)) return abort();
       if (!machine.isPrevious && machine.engine!.proposals.frozenMeanwhile !== undefined) return abort();
       version.isUnstamped = state !== "done";
@@ -418,7 +420,7 @@ export class Applies {
         world.after(this.#random.between(1, 200), () => one.running && life === one.life && this.#commit(one, version));
       }
     };
-    world.after(this.#random.between(1, 200), look);
+    world.after(this.#random.between(1, 200), poll);
   }
 
   /** Notes the first commit of a version. */
@@ -475,7 +477,7 @@ export class Applies {
     machine.tellGeneration();
   }
 
-  #look(machine: Machine): void {
+  #poll(machine: Machine): void {
     const { engine, as: me } = machine;
     this.#rollForward(machine);
     for (const other of this.world.machines) {
@@ -558,8 +560,8 @@ export class Applies {
     if (!goesOn) {
       machine.deliver({ type: "operator", request: { op: "leave", by: "baton apply" } });
       const again = (): void =>
-        machine.running && machine.spec === spec ? this.world.after(LOOK_MS, again) : machine.start();
-      return this.world.after(LOOK_MS, again);
+        machine.running && machine.spec === spec ? this.world.after(POLL_INTERVAL_MS, again) : machine.start();
+      return this.world.after(POLL_INTERVAL_MS, again);
     }
     const heard = this.world.machines.filter(({ running }) => running).map(({ as }) => as);
     if (waitsForServers(view, file, heard) === undefined) machine.adopt();

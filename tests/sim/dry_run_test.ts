@@ -26,7 +26,7 @@ Deno.test("the dry run of an operation has the answer and the commands of the re
     const random = new Random(seed);
     const plan = planOf(seed, { changes: seed % 2 === 0 });
     let nextMs = 3_000;
-    const look = (world) => {
+    const observer = (world) => {
       if (world.nowMs < nextMs || world.nowMs >= plan.quietMs - 2_000) return;
       nextMs = world.nowMs + random.between(500, 3_000);
       const machine = random.pick(world.machines);
@@ -46,7 +46,7 @@ Deno.test("the dry run of an operation has the answer and the commands of the re
       };
       machine.deliver(event);
     };
-    assert.equal(play(plan, { look }).violation, undefined, `seed ${seed}`);
+    assert.equal(play(plan, { observer }).violation, undefined, `seed ${seed}`);
   }
   assert.ok([...answers].filter((answer) => answer.startsWith("move")).length >= 3, [...answers].join());
 });

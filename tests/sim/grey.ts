@@ -34,7 +34,7 @@ const LOSSES = 2;
 const MAX_STEP_SHARE = 0.25;
 /** How late links are at most if a round trip has to stay below a lease, in milliseconds. */
 const LATEST_IN_LEASE_MS = 300;
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 /** Returns how many servers may be slow while the others, with any additional vote, are a majority. */
 export function slowAtMost({ servers, tieBreaker, witness }: ClusterSpec): number {
@@ -173,7 +173,7 @@ function expectGroupsRun(world: World, slow: readonly Machine[], why: string): v
       if (downMs > boundMs + relaxedMs.get(name)!) problem = `${name} is down for ${Math.round(downMs)} ms`;
       if (problem !== undefined) throw new Violation(`grey is not bounded: ${problem}, ${why}; ${excuses(world)}`);
     }
-    world.run(LOOK_MS);
+    world.run(POLL_INTERVAL_MS);
   }
 }
 

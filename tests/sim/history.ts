@@ -44,7 +44,7 @@ export interface PlayOptions {
   /** True to record a split brain in the world instead of ending the history. */
   tolerant?: boolean;
   /** Called after every event. */
-  look?: (world: World) => void;
+  observer?: (world: World) => void;
   /** The real engine of 0.2.0. Default: its servers run the current engine, without the newer features. */
   previousEngine?: typeof Engine | undefined;
 }
@@ -57,7 +57,7 @@ export function history(seed: number, options: PlayOptions & Wish = {}): History
 /** Runs a plan. */
 export function play(
   plan: Plan,
-  { keepTrace = false, tolerant = false, look, previousEngine }: PlayOptions = {},
+  { keepTrace = false, tolerant = false, observer, previousEngine }: PlayOptions = {},
 ): HistoryResult {
   const { kind, groups, cloud, mirrored = false, timed = false } = plan;
   if (!isKind(kind)) throw new Error(`${kind} is no kind of cluster`);
@@ -79,7 +79,7 @@ export function play(
   world.releases = { fails: 0.25, late: 0.2, recorded: 0.3, fires: plan.surprises ? 0.1 : 0 };
   if (plan.overlap) world.unfinishedStarts = 0.7;
   if (plan.surprises) world.terminated = 0.3;
-  if (look) world.observer = () => look(world);
+  if (observer) world.observer = () => observer(world);
   if (cloud) world.openCloud();
   if (tolerant) world.tolerated = [];
   const runner = new Runner(world, applies?.acts);

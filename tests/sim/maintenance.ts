@@ -8,7 +8,7 @@ import type { Machine } from "../../core/simulation/machine.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { World } from "../../core/simulation/world.ts";
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** A move of one group, without any wait for silence. In milliseconds. */
 const MOVE_MS = 2_000;
 /** How long the monitor is suspended, in milliseconds. */
@@ -48,7 +48,7 @@ export function maintain(world: World): void {
     return isEmpty(world, drained);
   });
   // If all servers restart, the remaining time on their disks may be up to a minute old; and a clock may be slow.
-  world.runUntil(Math.max(world.nowMs, restartedMs + 3 * LOOK_MS + SUSPENDED_MS * 1.01));
+  world.runUntil(Math.max(world.nowMs, restartedMs + 3 * POLL_INTERVAL_MS + SUSPENDED_MS * 1.01));
   if (!world.machines.some(({ monitors }) => monitors.has(monitor))) {
     throw new Violation(`${monitor} does not run, although its suspension is over`);
   }
@@ -65,8 +65,8 @@ function isEmpty(world: World, drained: Machine): boolean {
 }
 
 function within(world: World, boundMs: number, otherwise: string, met: () => boolean): void {
-  for (let passedMs = 0; passedMs < boundMs; passedMs += LOOK_MS) {
-    world.run(LOOK_MS);
+  for (let passedMs = 0; passedMs < boundMs; passedMs += POLL_INTERVAL_MS) {
+    world.run(POLL_INTERVAL_MS);
     if (met()) return;
   }
   throw new Violation(`${otherwise}, after ${boundMs} ms`);

@@ -17,7 +17,7 @@ const here = new URL("../scenarios/", import.meta.url);
 const files = [...Deno.readDirSync(here)].map(({ name }) => name).filter((name) => name.endsWith(".txt")).sort();
 
 /** The interval at which a world is inspected, in simulated milliseconds. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** Words that no message may contain. */
 const NONSENSE =
@@ -28,7 +28,7 @@ const told = (view: View): ToldProblem[] => problemsOf({ view }).map(tellProblem
 /** Inspects a world, and adds a line to `wrong` for each outage without a valid next step. */
 class Observer {
   readonly wrong = new Set<string>();
-  looks = 0;
+  inspections = 0;
   /** The messages so far, with numbers left out. */
   readonly said = new Set<string>();
   #nextMs = 0;
@@ -38,9 +38,9 @@ class Observer {
     this.#nextMs = 0;
   }
 
-  look(world: World): void {
+  inspect(world: World): void {
     if (world.nowMs < this.#nextMs) return;
-    this.#nextMs = world.nowMs + LOOK_MS;
+    this.#nextMs = world.nowMs + POLL_INTERVAL_MS;
     for (const { engine, name } of world.machines) if (engine) this.#judge(world, name, engine.view());
   }
 
@@ -57,7 +57,7 @@ class Observer {
       const about = problemsAbout(problems, group.name).map(({ kind }) => kind);
       const online = group.servers.filter(({ status }) => status === "online");
       if (online.length === 0) {
-        this.looks += 1;
+        this.inspections += 1;
         if (!about.some((kind) => /^(?:group-(?:down|unknown|stopped|frozen|blocked)|agent-restarting)$/.test(kind))) {
           this.wrong.add(`${server}: ${group.name} is ${group.status}, and the problems are ${about.join()}`);
         }
@@ -93,7 +93,7 @@ for (const file of files) {
   Deno.test(`problems: ${file.slice(0, -".txt".length).replaceAll("_", " ")}`, () => {
     const observer = new Observer();
     let last: World | undefined;
-    const stage = new Stage((world) => observer.look(last = world));
+    const stage = new Stage((world) => observer.inspect(last = world));
     for (const { command } of parse(Deno.readTextFileSync(new URL(file, here))).blocks) stage.perform(command);
     assert.deepEqual([...observer.wrong], []);
     // The requests that are suggested at the end must not be refused.
@@ -114,7 +114,7 @@ for (const kind of KINDS) {
     const observer = new Observer();
     for (let seed = 1; seed <= 4; seed++) {
       observer.again();
-      const { world } = history(seed, { kind, look: (world) => observer.look(world) });
+      const { world } = history(seed, { kind, observer: (world) => observer.inspect(world) });
       // All faults are over, and every group is where it can stay.
       for (const { engine, name } of world.machines) {
         const left = engine ? told(engine.view()).map(({ what, why }) => `${name}: ${what}. ${why}`) : [];
@@ -122,6 +122,6 @@ for (const kind of KINDS) {
       }
     }
     assert.deepEqual([...observer.wrong], []);
-    assert.ok(observer.looks > 20, `${observer.looks} outages were seen`);
+    assert.ok(observer.inspections > 20, `${observer.inspections} outages were seen`);
   });
 }

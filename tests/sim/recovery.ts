@@ -28,7 +28,7 @@ const SERVED_MS = 15_000;
 const COMMANDS_MS = 2_500;
 /** The limit for what only has to happen eventually. */
 const EVENTUALLY_MS = 900_000;
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 const WRONG: CheckFault = { symptom: "program-failed" };
 
 /** Returns the plan of a seed. It has no actions, because each story waits for the outcome of the one before. */
@@ -235,7 +235,7 @@ export class RecoveryStories {
     for (
       const untilMs = this.world.nowMs + withinMs;
       !isMet();
-      this.world.run(Math.min(LOOK_MS, untilMs - this.world.nowMs))
+      this.world.run(Math.min(POLL_INTERVAL_MS, untilMs - this.world.nowMs))
     ) {
       if (this.world.nowMs >= untilMs) throw new Violation(`${otherwise}: it had ${Math.round(withinMs)} ms`);
     }

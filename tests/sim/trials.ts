@@ -14,7 +14,7 @@ import type { World } from "../../core/simulation/world.ts";
 import { LEADER_MONITOR } from "./slow_services.ts";
 
 /** The interval between polls. No self-fencing finishes sooner. */
-const LOOK_MS = 10;
+const POLL_INTERVAL_MS = 10;
 /** The share of a long lease that a blip may last: 6 s of 8 s. */
 const BLIP_SHARE = 0.75;
 /** The time that a slow service needs to stop, in milliseconds. It is more than self-fencing ever allows. */
@@ -141,8 +141,8 @@ export function isolate(world: World, { name }: Machine): void {
 
 /** Lets time pass until a condition is met, for at most `mostMs`. Returns whether it is met. */
 export function runUntil(world: World, mostMs: number, met: () => boolean): boolean {
-  for (let leftMs = mostMs; leftMs > 0; leftMs -= LOOK_MS) {
-    world.run(Math.min(LOOK_MS, leftMs));
+  for (let leftMs = mostMs; leftMs > 0; leftMs -= POLL_INTERVAL_MS) {
+    world.run(Math.min(POLL_INTERVAL_MS, leftMs));
     if (met()) return true;
   }
   return false;

@@ -71,7 +71,7 @@ export function bareCode(source: string): string {
 const PLAIN = /[^/"'`{}]+/y;
 /** The code before a slash that opens a regular expression, and how many characters of it are examined. */
 const BEFORE_REGEX = /(?:^|[=(,:[!&|?{};>]|\breturn)\s*$/;
-const LOOK_BACK = 12;
+const LOOKBEHIND_CHARS = 12;
 
 function blank(source: string, strings: boolean): string {
   // Collect pieces, because reading the end of a growing string copies all of it.
@@ -109,7 +109,7 @@ function blank(source: string, strings: boolean): string {
     } else if (character === "`") {
       take(index + 1, false);
       template();
-    } else if (character === "/" && BEFORE_REGEX.test(out.slice(-LOOK_BACK).join("").slice(-LOOK_BACK))) {
+    } else if (character === "/" && BEFORE_REGEX.test(out.slice(-LOOKBEHIND_CHARS).join("").slice(-LOOKBEHIND_CHARS))) {
       const end = regexEnd(source, index);
       take(end, strings);
     } else if (character === "{" && templates.length > 0) {

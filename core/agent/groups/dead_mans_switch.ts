@@ -125,7 +125,7 @@ export interface SwitchExtras {
 export class GroupSwitch {
   #armed: DeadMansSwitch | null = null;
   /** The fingerprint of the armed switch's release, and when it was last compared; null if it has no release. */
-  #sealed: { edition: string | undefined; lookedMs: number } | null = null;
+  #sealed: { edition: string | undefined; checkedMs: number } | null = null;
   /** The fingerprint of the release in the latest plan. */
   #planned: string | undefined;
   /** True while the switch may send its release. */
@@ -354,9 +354,9 @@ export class GroupSwitch {
   /** Gives the switch a new release if the other servers would no longer accept the old one. */
   reseal(): void {
     const [sealed, { releases, mark }] = [this.#sealed, this.extras];
-    if (!sealed || !releases || !mark || performance.now() - sealed.lookedMs < RESEAL_MS) return;
+    if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RESEAL_MS) return;
     const edition = releases.edition(this.group.name);
-    this.#sealed = { edition, lookedMs: performance.now() };
+    this.#sealed = { edition, checkedMs: performance.now() };
     if (edition === sealed.edition) return;
     const release = releaseOf(this.group, { server: this.contexts.server, mark }, releases);
     if (release) this.#armed?.reseal(release.input);
@@ -432,7 +432,7 @@ export class GroupSwitch {
   async #set(plan: SwitchPlan): Promise<void> {
     const before = this.#armed;
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
-    this.#sealed = plan.release ? { edition: this.#planned, lookedMs: performance.now() } : null;
+    this.#sealed = plan.release ? { edition: this.#planned, checkedMs: performance.now() } : null;
     this.#settled = false;
     if (armed.tied !== undefined && !this.#toldTied) {
       this.#toldTied = true;

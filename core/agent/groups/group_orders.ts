@@ -49,7 +49,7 @@ type Activation = Extract<GroupOrder, { do: "activate" }>;
 type Deactivation = Extract<GroupOrder, { do: "deactivate" }>;
 
 /** The timeout for listing the processes of a resource that has started. */
-const LOOK_MS = 15_000;
+const PROCESS_SCAN_TIMEOUT_MS = 15_000;
 /** The timeout for preparing to pause or kill a service, which may include a reload of systemd. */
 const REFRESH_MS = 30_000;
 
@@ -112,7 +112,7 @@ export class GroupOrders {
   /** The work after self-fencing or a resume that continues after the result is reported. */
   #afterwards: Promise<void> = Promise.resolve();
   /** The background search for leftover processes of a group that is down. */
-  #looking: Promise<void> = Promise.resolve();
+  #leftoverSearch: Promise<void> = Promise.resolve();
 
   constructor(
     private group: GroupConfig,
@@ -267,7 +267,7 @@ export class GroupOrders {
     }, signal);
     if (unswept) return unswept;
     await this.#noteAll(true);
-    this.#lookForLeftovers(AbortSignal.any([signal, this.#current.signal]));
+    this.#searchForLeftovers(AbortSignal.any([signal, this.#current.signal]));
     await this.extras.frozen?.forget(this.group);
     return undefined;
   }
@@ -338,7 +338,7 @@ export class GroupOrders {
     await this.#overlaps.ended();
     this.#letGo();
     await this.#afterwards;
-    await this.#looking;
+    await this.#leftoverSearch;
   }
 
   /**
@@ -511,14 +511,15 @@ export class GroupOrders {
     const unknown = { all: [], clients: [], outside: undefined };
     if (tellsSwitch) this.#guard.started(resource, blindnessAfter(unknown));
     if (!isUp) await refresh("starting");
-    const look = isUnit || programs
-      ? await bounded(signal, LOOK_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
+    const inspectProcesses = isUnit || programs
+      ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
         .catch(() => () => Promise.resolve(unknown))
       : undefined;
     return async () => {
       this.#started.add(resource.name);
       await refresh("running");
-      const found = look && blindnessAfter(await bounded(signal, LOOK_MS, look, 0).catch(() => unknown));
+      const found = inspectProcesses &&
+        blindnessAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
       const blindness = isIdle ? undefined : found;
       if (tellsSwitch) this.#guard.started(resource, blindness);
@@ -557,11 +558,11 @@ export class GroupOrders {
       for (const address of preactivates.map((name) => this.#resource(name))) {
         this.#overlaps.preactivate(address.name, (own) => address.plugin.preactivate!(this.#context(address, own)));
       }
-      const look = await bounded(signal, resource.activateTimeoutMs, async (within) => {
+      const inspectProcesses = await bounded(signal, resource.activateTimeoutMs, async (within) => {
         await this.#inFlight.ended(resource.name, within);
         await this.#guard.arm(within);
         await this.extras.watchdog?.hold(this.group.name, within);
-        const look = await this.#watchStart(resource, signal);
+        const inspectProcesses = await this.#watchStart(resource, signal);
         await this.#note(resource.name, false);
         // An order that came too late must not begin.
         within.throwIfAborted();
@@ -576,10 +577,10 @@ export class GroupOrders {
         const work = activatingFor(this.extras.mark, async () => await resource.plugin.activate(own));
         this.#inFlight.track(resource.name, work);
         await work;
-        return look;
+        return inspectProcesses;
       });
       took();
-      await look();
+      await inspectProcesses();
       return undefined;
     } catch (error) {
       return failureOf(error);
@@ -609,7 +610,7 @@ export class GroupOrders {
       this.#running.clear(new DOMException("the group is down", "AbortError"));
       // In a restart, the start follows at once, and should not have to wait for a new switch.
       if (cause !== "recover") await this.disarm();
-      this.#lookForLeftovers(signal);
+      this.#searchForLeftovers(signal);
       return undefined;
     } catch (error) {
       return failureOf(error);
@@ -641,11 +642,11 @@ export class GroupOrders {
    * Removes the cgroups of a group that is down, and searches for processes that no resource's stop has terminated. The
    * search ends with `signal`, because the processes of a later order are not leftovers.
    */
-  #lookForLeftovers(signal: AbortSignal): void {
+  #searchForLeftovers(signal: AbortSignal): void {
     const { mark, report } = this.extras;
     if (mark === undefined) return;
     const released = { group: this.group.name, server: this.contexts.server, mark };
-    this.#looking = this.#looking.then(async () => {
+    this.#leftoverSearch = this.#leftoverSearch.then(async () => {
       await this.#members.tidy();
       if (this.group.resources.some((resource) => resource.keepsLeftovers || this.#members.canHave(resource))) return;
       const leftovers = await leftoversOf(released, this.contexts.os, signal);

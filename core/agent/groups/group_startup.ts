@@ -17,7 +17,7 @@ import type { Event, Failure } from "../../cluster/events.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { deadlineMs, inheritedDeadlineMs, overtimeMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { ClusterConfig, GroupConfig, ResourceConfig } from "../../config/config.ts";
-import { lookersOf } from "../../config/lookers.ts";
+import { monitorsOfResource } from "../../config/lookers.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { soundVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
 import type { Contexts } from "../contexts.ts";
@@ -140,7 +140,7 @@ async function adopt(
 /** The number of inconclusive checks before a warning is logged, and before a thawed group counts as missing. */
 const UNKNOWNS = 10;
 /** The number of consecutive failed checks after which a resource counts as missing. */
-const LOOKS = 3;
+const FAILURES_UNTIL_MISSING = 3;
 /** The delay between two checks of one resource. */
 const AGAIN_MS = 500;
 
@@ -167,13 +167,13 @@ export async function inspect(group: GroupConfig, parts: InspectionParts): Promi
 async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Failure | undefined> {
   const { signal, reportUnseen, thawed } = parts;
   for (let missing = 0, unknown = 0;;) {
-    const verdicts = await looks(resource, parts);
+    const verdicts = await runChecks(resource, parts);
     signal.throwIfAborted();
     const bad = verdicts.find(({ status }) => status === "error");
     const silent = verdicts.find(({ status }) => status === "unknown");
     if (!bad && !silent) return undefined;
     missing = bad ? missing + 1 : 0;
-    if (bad && missing >= LOOKS) return failureOf(bad, `${resource.name}: `);
+    if (bad && missing >= FAILURES_UNTIL_MISSING) return failureOf(bad, `${resource.name}: `);
     if (!bad && silent) {
       if (++unknown === UNKNOWNS) reportUnseen(resource.name, failureOf(silent));
       if (unknown >= UNKNOWNS && thawed()) {
@@ -188,20 +188,22 @@ async function see(resource: ResourceConfig, parts: InspectionParts): Promise<Fa
   }
 }
 
-function looks(resource: ResourceConfig, { config, contexts, signal }: InspectionParts): Promise<Verdict[]> {
+function runChecks(resource: ResourceConfig, { config, contexts, signal }: InspectionParts): Promise<Verdict[]> {
   const { name, group, options, type, plugin, activateTimeoutMs } = resource;
-  const look = (
+  const runCheck = (
     subject: Pick<ResourceConfig, "name" | "options" | "type">,
     timeoutMs: number,
     check: (context: PluginContext) => Promise<Verdict>,
   ) =>
     bounded(signal, timeoutMs, (within) => check(contexts.of({ ...subject, group }, within)))
       .then((said) => soundVerdict(subject.type, said)).catch(unknownVerdict);
-  if (plugin.check) return Promise.all([look({ name, options, type }, activateTimeoutMs, plugin.check.bind(plugin))]);
-  const lookers = lookersOf(resource, config.monitors).filter(({ servers }) =>
+  if (plugin.check) {
+    return Promise.all([runCheck({ name, options, type }, activateTimeoutMs, plugin.check.bind(plugin))]);
+  }
+  const monitors = monitorsOfResource(resource, config.monitors).filter(({ servers }) =>
     servers === undefined || servers.includes(contexts.server)
   );
-  if (lookers.length === 0) {
+  if (monitors.length === 0) {
     return Promise.resolve([{
       status: "unknown",
       code: FAULT_CODES.internal,
@@ -211,7 +213,7 @@ function looks(resource: ResourceConfig, { config, contexts, signal }: Inspectio
     }]);
   }
   return Promise.all(
-    lookers.map((monitor) => look(monitor, monitor.timeoutMs, monitor.plugin.check.bind(monitor.plugin))),
+    monitors.map((monitor) => runCheck(monitor, monitor.timeoutMs, monitor.plugin.check.bind(monitor.plugin))),
   );
 }
 

@@ -21,7 +21,7 @@ import type { GroupMembers } from "./members.ts";
 /** The timeout for the startup cleanup of one resource. */
 export const SWEEP_TIMEOUT_MS = 30_000;
 /** The timeout for checking whether a resource is running. */
-const LOOK_MS = 5_000;
+const CHECK_TIMEOUT_MS = 5_000;
 
 /** The facts about the group that the decision needs. */
 export interface SweepWork {
@@ -82,7 +82,7 @@ export async function judgeSweep(
  * because they may reach the service on the active server.
  */
 function isSeen(resource: ResourceConfig, work: SweepWork, signal: AbortSignal): Promise<boolean | undefined> {
-  return bounded(signal, LOOK_MS, async (within) => {
+  return bounded(signal, CHECK_TIMEOUT_MS, async (within) => {
     if ((await work.members.of(resource, within)).length > 0) return true;
     const context = work.context(resource, within);
     const { plugin } = resource;

@@ -17,7 +17,7 @@ import { uptimeMs } from "../../os/machine_facts.ts";
 import { programOf } from "../../os/windows/processes.ts";
 
 /** The interval between checks of whether a switch has exited. */
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** The longest wait for a disk that hangs. */
 const DISK_MS = 2_000;
 
@@ -81,7 +81,7 @@ export class SwitchPidFiles {
   }
 
   async #gone(pid: number, untilMs: number, signal: AbortSignal): Promise<void> {
-    while (performance.now() < untilMs && await isSwitch(pid)) if (!await elapsed(LOOK_MS, signal)) return;
+    while (performance.now() < untilMs && await isSwitch(pid)) if (!await elapsed(POLL_INTERVAL_MS, signal)) return;
   }
 
   async #read(group: string): Promise<number | undefined> {

@@ -361,7 +361,7 @@ export class Interconnect {
     if (this.settings.isolated?.() || this.#closed.signal.aborted) return;
     const { host: address, path } = origin;
     const cameMs = performance.now();
-    const guest = this.#door.look(packet, path, cameMs);
+    const guest = this.#door.check(packet, path, cameMs);
     if (typeof guest === "string") {
       if (guest === "key") this.#signs.unread("key", "", origin);
       else if (isOfOtherVersion(packet)) this.#signs.otherVersion(packet, origin);

@@ -236,7 +236,7 @@ export class PacketFilter {
   }
 
   /** Checks the header of a packet that came over `path`. `nowMs` never goes back. */
-  look(packet: Uint8Array, path: number, nowMs: number): Guest | Refused {
+  check(packet: Uint8Array, path: number, nowMs: number): Guest | Refused {
     if (packet.length <= HEAD_BYTES || MAGIC.some((byte, at) => packet[at] !== byte)) return "shape";
     const bytes = Buffer.from(packet.buffer, packet.byteOffset, packet.byteLength);
     const number = bytes.readUInt32BE(NUMBER_AT) * 2 ** 32 + bytes.readUInt32BE(NUMBER_AT + 4);

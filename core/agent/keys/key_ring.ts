@@ -124,24 +124,24 @@ function keyOf(bytes: Uint8Array): Key {
 }
 
 /** The interval between checks of the key file, and the timeout of one check. */
-const LOOK_MS = 2_000;
+const POLL_INTERVAL_MS = 2_000;
 
 /** Reloads the key file whenever it changes, until `signal` aborts. Does nothing for a key ring without a file. */
 export async function watchKeys(
   keys: KeyRing,
   record: (reasons: Reason[]) => void,
   signal: AbortSignal,
-  lookMs = LOOK_MS,
+  pollIntervalMs = POLL_INTERVAL_MS,
 ): Promise<void> {
   const { path } = keys;
   if (path === undefined) return;
   let problem = "";
   let read: Uint8Array[] = [];
   const hasChanged = changeDetector(path);
-  while (await elapsed(lookMs, signal)) {
+  while (await elapsed(pollIntervalMs, signal)) {
     try {
-      const look = async () => await hasChanged() || problem !== "" ? await readKeys(path) : read;
-      read = await bounded(signal, LOOK_MS, look);
+      const readIfChanged = async () => await hasChanged() || problem !== "" ? await readKeys(path) : read;
+      read = await bounded(signal, POLL_INTERVAL_MS, readIfChanged);
       // Call this even if the file is unchanged, because an old key is retired once no server needs it.
       if (keys.replace(read)) {
         const { accepted, waiting } = keys.view;

@@ -56,14 +56,14 @@ export class ActivityWatch {
     timeoutMs: number,
     signal: AbortSignal,
   ): { checkEnded(): void; activity(): Promise<EngineVerdict["activity"]> } {
-    let looking: Promise<EngineVerdict["activity"]> | undefined;
-    const activity = (): Promise<EngineVerdict["activity"]> => looking ??= this.look(signal);
+    let measuring: Promise<EngineVerdict["activity"]> | undefined;
+    const activity = (): Promise<EngineVerdict["activity"]> => measuring ??= this.measure(signal);
     const timer = later("the activity check of a service", Math.max(timeoutMs / 2, timeoutMs - SAMPLE_MS), activity);
     return { checkEnded: () => clearTimeout(timer), activity };
   }
 
   /** Returns the activity since the previous sample; undefined if there is nothing to report. Never rejects. */
-  async look(signal: AbortSignal): Promise<EngineVerdict["activity"]> {
+  async measure(signal: AbortSignal): Promise<EngineVerdict["activity"]> {
     const elapsedMs = this.nowMs() - this.#sampledMs;
     if (elapsedMs < WINDOW_MS) return undefined;
     this.#sampledMs += elapsedMs;

@@ -17,7 +17,7 @@ import { CRASH_CHECK_MS } from "../../config/recovery_times.ts";
 import type { Verdict } from "../../plugin/verdict.ts";
 
 /** The interval at which the processes are polled, and the delay before a failed check is repeated. */
-const LOOK_MS = 500;
+const POLL_INTERVAL_MS = 500;
 /** The shortest delay after a check that has found nothing new. */
 const REST_MS = CRASH_CHECK_MS;
 /**
@@ -46,7 +46,7 @@ export class CrashWatch {
 
   /** Resolves with true when a check should come early; with false at `untilMs` or when `signal` aborts. */
   async due(untilMs: number, signal: AbortSignal): Promise<boolean> {
-    while (performance.now() + LOOK_MS < untilMs && await elapsed(LOOK_MS, signal)) {
+    while (performance.now() + POLL_INTERVAL_MS < untilMs && await elapsed(POLL_INTERVAL_MS, signal)) {
       const before = this.#members;
       const members = this.#members = this.members();
       const known = new Set(members);

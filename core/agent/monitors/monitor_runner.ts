@@ -20,7 +20,7 @@ import type { Os } from "../../os/os.ts";
 import { startingFor } from "../../os/programs.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { soundVerdict, thrownCheckVerdict, unknownVerdict, type Verdict } from "../../plugin/verdict.ts";
-import { LOOK_MS } from "../../plugin/look.ts";
+import { QUICK_CHECK_INTERVAL_MS } from "../../plugin/look.ts";
 import type { Contexts, Subject } from "../contexts.ts";
 import { saidOf } from "../fault_text.ts";
 import { lasting, named, withMark } from "../groups/leftover_processes.ts";
@@ -122,7 +122,7 @@ export class MonitorRunner {
     private readonly parts: MonitorRunnerParts = {},
   ) {
     const { name, options, recovery: { target } } = config;
-    this.#localProbeMs = parts.localProbeMs ?? LOOK_MS;
+    this.#localProbeMs = parts.localProbeMs ?? QUICK_CHECK_INTERVAL_MS;
     this.#subject = { name, options, ...("group" in target ? { group: target.group } : {}) };
   }
 
@@ -139,7 +139,7 @@ export class MonitorRunner {
     // The loops run one after the other, so that two checks of one monitor never run at once.
     this.#ended = this.#ended.then(async () => {
       this.#isFailing = this.#isRepairOrdered = false;
-      await Promise.all([this.#loop(signal), this.#looks(signal), this.#followEvents(signal)]);
+      await Promise.all([this.#loop(signal), this.#localProbeLoop(signal), this.#followEvents(signal)]);
     });
   }
 
@@ -164,14 +164,14 @@ export class MonitorRunner {
     for (let nextMs = performance.now(); !signal.aborted;) {
       await this.#check(signal, watch);
       if (this.#isRepairOrdered) await this.#repair(signal);
-      if (this.#graceSinceMs === null) await this.parts.leftovers?.look(signal);
+      if (this.#graceSinceMs === null) await this.parts.leftovers?.scan(signal);
       // The times are absolute: a slow check delays the next one, but checks never drift or pile up.
       nextMs = Math.min(Math.max(nextMs + intervalMs, performance.now()), this.#nextInGraceMs());
       while (watch && await watch.due(nextMs, signal)) {
         if (await this.#check(signal, watch, watch.awaitsPass ? { isExtra: true } : {})) {
           nextMs = performance.now() + intervalMs;
         }
-        await this.parts.leftovers?.look(signal);
+        await this.parts.leftovers?.scan(signal);
       }
       if (!await elapsed(nextMs - performance.now(), AbortSignal.any([signal, this.#soon.signal]))) {
         this.#soon = new AbortController();
@@ -193,13 +193,13 @@ export class MonitorRunner {
    * Runs local probes between the checks. A pass says nothing about what only a full check sees, so it is not reported.
    * A failure counts as a failed check.
    */
-  async #looks(signal: AbortSignal): Promise<void> {
+  async #localProbeLoop(signal: AbortSignal): Promise<void> {
     const { intervalMs, startDelayMs, plugin } = this.config;
     if (plugin.look === undefined || intervalMs <= this.#localProbeMs) return;
     if (!await elapsed(startDelayMs, signal)) return;
     let bad = false;
     while (await elapsed(this.#localProbeMs, signal)) {
-      const fails = await this.#look(signal);
+      const fails = await this.#localProbe(signal);
       // The check that follows reports the whole state, not only that of this machine.
       if (bad && !fails && !signal.aborted) this.#soon.abort();
       bad = fails;
@@ -216,12 +216,12 @@ export class MonitorRunner {
     for await (const _ of plugin.events(this.contexts.of(this.#subject, signal))) {
       // The later steps of a recovery keep their pace.
       if (this.#isFailing) continue;
-      for (let count = 0; count <= retries && await this.#look(signal); count++);
+      for (let count = 0; count <= retries && await this.#localProbe(signal); count++);
     }
   }
 
   /** Runs one local probe, and reports its result only if that is an error. Resolves with whether it was. */
-  async #look(signal: AbortSignal): Promise<boolean> {
+  async #localProbe(signal: AbortSignal): Promise<boolean> {
     const { type, timeoutMs, plugin } = this.config;
     const startedMs = performance.now();
     const ask = (context: PluginContext): Promise<Verdict> => plugin.look?.(context) ?? plugin.check(context);
@@ -254,14 +254,14 @@ export class MonitorRunner {
   async #check(signal: AbortSignal, watch?: CrashWatch, facts: Partial<CheckTiming> = {}): Promise<boolean> {
     const intactMs = watch?.begins();
     const startedMs = performance.now();
-    const look = this.#activity?.beside(this.config.timeoutMs, signal);
+    const activityWatch = this.#activity?.beside(this.config.timeoutMs, signal);
     const { verdict, timedOut } = await checkOnce(
       this.config,
       (within) => this.#context(within),
       signal,
       this.parts.groupMark,
     );
-    look?.checkEnded();
+    activityWatch?.checkEnded();
     if (signal.aborted) return false;
     const tookMs = performance.now() - startedMs;
     watch?.checked(verdict, tookMs);
@@ -271,7 +271,7 @@ export class MonitorRunner {
       this.report(this.config.name, verdict, { timedOut, took: this.#took(tookMs), ...facts });
       return false;
     }
-    const activity = fails && look ? await look.activity() : undefined;
+    const activity = fails && activityWatch ? await activityWatch.activity() : undefined;
     const death = fails && this.#graceSinceMs !== null ? await this.parts.findDeath?.(signal) : undefined;
     if (signal.aborted) return false;
     const intactAgoMs = fails && intactMs !== undefined ? performance.now() - intactMs : undefined;
@@ -303,7 +303,7 @@ export class MonitorRunner {
 
 /** The interval between scans. A scan reads all processes of the machine, so it does not follow every check. */
 const SCAN_MS = 60_000;
-const LOOKING_MS = 3_000;
+const SCAN_TIMEOUT_MS = 3_000;
 
 /**
  * Finds the processes that a monitor's checks leave behind. A check that leaks a process each time fills the machine,
@@ -332,11 +332,13 @@ export class CheckLeftovers {
    * Scans for leftover processes after a check, if a scan is due. Reports the first ones, and reports again whenever
    * their number has doubled.
    */
-  async look(signal: AbortSignal): Promise<void> {
+  async scan(signal: AbortSignal): Promise<void> {
     if (performance.now() < this.#nextMs) return;
     this.#nextMs = performance.now() + this.everyMs;
     // A process that hangs in the kernel can block the scan. Checks must not wait for that.
-    const left = await bounded(signal, LOOKING_MS, (within) => lasting(this.mark, this.os, within)).catch(() => []);
+    const left = await bounded(signal, SCAN_TIMEOUT_MS, (within) => lasting(this.mark, this.os, within)).catch(
+      () => [],
+    );
     if (signal.aborted || left.length < Math.max(1, 2 * this.#told)) return;
     this.#told = left.length;
     const { monitor } = this;

@@ -68,9 +68,9 @@ export interface FenceListener {
 /**
  * The longest delay before the first readiness check. The delay is random, so that the servers don't all check at once.
  */
-const FIRST_LOOK_MS = 5_000;
+const MAX_FIRST_CHECK_DELAY_MS = 5_000;
 /** The timeout of a readiness check. */
-const LOOK_MS = 30_000;
+const CHECK_TIMEOUT_MS = 30_000;
 /**
  * The maximum number of queued attempts for one server. The engine orders another attempt only after it has a result.
  */
@@ -82,7 +82,7 @@ export class FenceRunner {
   readonly #stop = new AbortController();
   /** The queue of attempts for each server. They run one after the other. */
   readonly #lines = new Map<string, { count: number; ended: Promise<void> }>();
-  #looking: Promise<void> = Promise.resolve();
+  #checking: Promise<void> = Promise.resolve();
   #subject!: Subject;
 
   constructor(
@@ -125,7 +125,7 @@ export class FenceRunner {
 
   /** Preloads the plugin, and starts the periodic readiness checks. */
   start(): void {
-    if (this.fence) this.#looking = this.#look(this.fence);
+    if (this.fence) this.#checking = this.#checkLoop(this.fence);
   }
 
   /** Powers a server off. The result goes to the listener, exactly once and within the timeout of an attempt. */
@@ -159,7 +159,7 @@ export class FenceRunner {
   /** Aborts all checks and attempts. Resolves when they have ended. */
   async close(): Promise<void> {
     this.#stop.abort(new DOMException("the agent is stopping", "AbortError"));
-    await Promise.all([this.#looking, ...[...this.#lines.values()].map(({ ended }) => ended)]);
+    await Promise.all([this.#checking, ...[...this.#lines.values()].map(({ ended }) => ended)]);
   }
 
   async #after(
@@ -206,10 +206,10 @@ export class FenceRunner {
     }
   }
 
-  async #look(fence: FenceConfig): Promise<void> {
+  async #checkLoop(fence: FenceConfig): Promise<void> {
     const { signal } = this.#stop;
     await this.#prepare(fence);
-    if (!await elapsed(Math.random() * Math.min(FIRST_LOOK_MS, fence.intervalMs), signal)) return;
+    if (!await elapsed(Math.random() * Math.min(MAX_FIRST_CHECK_DELAY_MS, fence.intervalMs), signal)) return;
     for (let nextMs = performance.now(); !signal.aborted;) {
       for (const state of this.#states) {
         const verdict = await this.#ready(fence, state.target);
@@ -226,7 +226,7 @@ export class FenceRunner {
     try {
       await bounded(
         this.#stop.signal,
-        LOOK_MS,
+        CHECK_TIMEOUT_MS,
         async (signal) => await plugin.prepare?.(this.contexts.of(this.#subject, signal)),
       );
     } catch {
@@ -238,7 +238,7 @@ export class FenceRunner {
     try {
       const said: unknown = await bounded(
         this.#stop.signal,
-        Math.min(LOOK_MS, timeoutMs),
+        Math.min(CHECK_TIMEOUT_MS, timeoutMs),
         (signal) => plugin.ready(this.contexts.fence(this.#subject, target, signal)),
       );
       return soundVerdict(type, said);

@@ -40,7 +40,7 @@ export interface InstanceWatchPorts {
  */
 const PAUSES = { shortestMs: 1_000, longestMs: 30_000 };
 /** The timeout of one poll. */
-const LOOK_MS = 20_000;
+const POLL_TIMEOUT_MS = 20_000;
 
 /** The watch of one agent. */
 export class InstanceWatch {
@@ -56,18 +56,21 @@ export class InstanceWatch {
 
   /** Watches until `signal` aborts. Never rejects. */
   async run(signal: AbortSignal): Promise<void> {
-    let [lookedMs, lookedAt] = [-Infinity, ""];
+    let [polledMs, polledKey] = [-Infinity, ""];
     do {
       const heard = this.#heard();
       const about = heard.map(({ instance, silentMs }) => `${instance} ${silentMs === null}`).join();
       const pauseMs = Math.min(this.pauses.longestMs, ...heard.map(({ silentMs }) => (silentMs ?? Infinity) / 4));
-      if (this.ports.isolated() || (about === lookedAt && performance.now() - lookedMs < pauseMs)) continue;
+      if (this.ports.isolated() || (about === polledKey && performance.now() - polledMs < pauseMs)) continue;
       try {
-        this.view = { failure: null, servers: await bounded(signal, LOOK_MS, (within) => this.#look(heard, within)) };
+        this.view = {
+          failure: null,
+          servers: await bounded(signal, POLL_TIMEOUT_MS, (within) => this.#poll(heard, within)),
+        };
       } catch (thrown) {
         this.view = { failure: saidOf(thrown), servers: [] };
       }
-      [lookedMs, lookedAt] = [performance.now(), about];
+      [polledMs, polledKey] = [performance.now(), about];
     } while (await elapsed(this.pauses.shortestMs, signal));
   }
 
@@ -78,7 +81,7 @@ export class InstanceWatch {
     });
   }
 
-  async #look(heard: readonly (LastHeard & { server: string; instance: string })[], signal: AbortSignal) {
+  async #poll(heard: readonly (LastHeard & { server: string; instance: string })[], signal: AbortSignal) {
     const { contexts, handle } = this.ports;
     if (this.own === undefined) {
       const id = await contexts.imds.instanceId({ signal });

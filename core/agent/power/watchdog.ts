@@ -53,7 +53,7 @@ export class Watchdog {
   readonly #stopping = new Set<string>();
   readonly #fenced = new Set<string>();
   /** When it was last decided whether to feed the device. */
-  #lookedMs = -Infinity;
+  #checkedMs = -Infinity;
   #starves = false;
   /** True if the device is open and can't be stopped (`nowayout`). The agent then feeds it for as long as it runs. */
   #unstoppable = false;
@@ -165,7 +165,7 @@ export class Watchdog {
     if (isFenced) {
       this.#fenced.add(group);
       // The reset may be due before the next regular feed.
-      this.#lookedMs = -Infinity;
+      this.#checkedMs = -Infinity;
       return this.step();
     }
     this.#fenced.delete(group);
@@ -185,15 +185,15 @@ export class Watchdog {
 
   /** Returns when the next {@linkcode Watchdog.step} is due; Infinity while nothing is up. */
   dueMs(): number {
-    return this.#open ? this.#lookedMs + feedEveryMs(this.timing, this.#timeoutMs) : Infinity;
+    return this.#open ? this.#checkedMs + feedEveryMs(this.timing, this.#timeoutMs) : Infinity;
   }
 
   /** Feeds the device if that is due and allowed. Called in every step. */
   step(): void {
     if (!this.#open) return;
     const nowMs = this.ports.nowMs();
-    if (nowMs < this.#lookedMs + feedEveryMs(this.timing, this.#timeoutMs) / 2) return;
-    this.#lookedMs = nowMs;
+    if (nowMs < this.#checkedMs + feedEveryMs(this.timing, this.#timeoutMs) / 2) return;
+    this.#checkedMs = nowMs;
     for (const [group, knownMs] of this.#held) {
       const untilMs = this.#stopping.has(group) ? -Infinity : this.ports.leaseUntilMs(group);
       this.#held.set(group, untilMs > nowMs ? untilMs : Math.min(knownMs, nowMs));
@@ -209,7 +209,7 @@ export class Watchdog {
   }
 
   #feed(): void {
-    this.#lookedMs = this.ports.nowMs();
+    this.#checkedMs = this.ports.nowMs();
     try {
       this.#open?.feed();
       this.#starves = false;

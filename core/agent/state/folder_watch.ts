@@ -11,7 +11,7 @@ import { bounded, elapsed, isTimeout } from "../../base/deadline.ts";
 
 /** The interval between checks, and the timeout of one check. */
 const INTERVAL_MS = 5_000;
-const LOOK_MS = 5_000;
+const CHECK_TIMEOUT_MS = 5_000;
 /** The size of the test file. It is too large for a file system to store inline, with the file's metadata. */
 const PROBE_BYTES = 8_192;
 
@@ -28,7 +28,7 @@ export class FolderWatch {
   /** Checks until `signal` aborts, and reports changes. */
   async watch(record: (reasons: Reason[]) => void, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const problem = await this.#look(signal);
+      const problem = await this.#check(signal);
       if (signal.aborted) return;
       if (problem !== this.problem) record([told(this.dir, problem)]);
       this.problem = problem;
@@ -36,12 +36,12 @@ export class FolderWatch {
     }
   }
 
-  async #look(signal: AbortSignal): Promise<string | null> {
+  async #check(signal: AbortSignal): Promise<string | null> {
     try {
-      return await bounded(signal, LOOK_MS, () => this.#probe());
+      return await bounded(signal, CHECK_TIMEOUT_MS, () => this.#probe());
     } catch (thrown) {
       return isTimeout(thrown)
-        ? `a test write did not complete within ${duration(LOOK_MS)}`
+        ? `a test write did not complete within ${duration(CHECK_TIMEOUT_MS)}`
         : thrown instanceof Error
         ? thrown.message
         : String(thrown);

@@ -30,7 +30,7 @@ import { drainProgress, type GroupRequest } from "./progress.ts";
 
 /** How long to wait for all running servers to confirm the suspension of a monitor. */
 const HEARD_MS = 3_000;
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The width of a help text, and the column in which an option's description begins. */
 const WIDTH = 80;
 const COLUMN = 21;
@@ -278,6 +278,6 @@ async function heard(client: AgentClient, name: string): Promise<readonly Monito
     const { view } = await client.status();
     const waits = monitorsMeant(view.monitors, name).some(({ suspended }) => suspended?.unheard.length !== 0);
     if (!waits || performance.now() >= untilMs) return view.monitors;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
 }

@@ -17,7 +17,7 @@ import { type GroupRequest, type Progress, progressOf } from "./progress.ts";
 /** The shortest and the longest interval between two polls. */
 const [POLL_MS, MAX_POLL_MS] = [100, 1_000];
 /** A failure that may be temporary counts as the outcome after this many polls in a row. */
-const LOOKS = 5;
+const FAILED_POLLS_LIMIT = 5;
 
 /** The result that a command waits for. */
 export interface Goal {
@@ -71,9 +71,9 @@ export async function awaitGoals(
   const results = [...refused];
   const end = (about: string, state: Result["state"], text: string) =>
     results.push({ about, state, text, afterMs: Math.round(passedMs()) });
-  // `line` is the current progress line, `told` the last one printed, and `looks` counts the consecutive polls that
+  // `line` is the current progress line, `told` the last one printed, and `failedPolls` counts the consecutive polls that
   // showed a failure.
-  let left = goals.map((goal) => ({ goal, text: "the operation was requested", line: "", told: "", looks: 0 }));
+  let left = goals.map((goal) => ({ goal, text: "the operation was requested", line: "", told: "", failedPolls: 0 }));
   const isPatient = options.string !== undefined && options.string("wait") === undefined;
   for (let limitMs = waitMs; left.length > 0 && passedMs() < limitMs;) {
     const askedMs = passedMs();
@@ -84,7 +84,7 @@ export async function awaitGoals(
     left = left.filter((one) => {
       const { about } = one.goal;
       const fate = one.goal.fate(view, Date.now());
-      one.looks = fate.is === "over" ? one.looks + 1 : 0;
+      one.failedPolls = fate.is === "over" ? one.failedPolls + 1 : 0;
       one.text = fate.text;
       one.line = fate.is === "in progress" && !options.boolean("verbose") ? fate.brief ?? fate.text : fate.text;
       if (isPatient && fate.is === "in progress" && fate.isAdvancing) extraMs = pauseMs + passedMs() - askedMs;
@@ -93,8 +93,8 @@ export async function awaitGoals(
         printStep(options, `${fate.text}, after ${measured(passedMs())}`);
       }
       if (fate.is !== "over") return fate.is !== "done";
-      if (fate.final || one.looks >= LOOKS) end(about, "failed", fate.text);
-      return !fate.final && one.looks < LOOKS;
+      if (fate.final || one.failedPolls >= FAILED_POLLS_LIMIT) end(about, "failed", fate.text);
+      return !fate.final && one.failedPolls < FAILED_POLLS_LIMIT;
     });
     limitMs += extraMs;
     if (passedMs() >= QUIET_MS) left.forEach((one) => showProgress(one, passedMs()));

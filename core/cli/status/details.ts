@@ -161,8 +161,8 @@ function fence({ fence, view }: Status, style: Style): string[] {
       ? ["off", style.good] as const
       : [ready ?? "unknown", colour(ready ?? "unknown", style)] as const;
     const detail = fenced && fenced.message !== "" ? fenced.message : code === null ? message : numbered(code, message);
-    const looked = checkedAt === null ? "" : style.dim(` (${clock(checkedAt)})`);
-    lines.push(`  ${show(state.padEnd(8))} ${target.padEnd(16)} ${detail}${looked}`);
+    const checkedText = checkedAt === null ? "" : style.dim(` (${clock(checkedAt)})`);
+    lines.push(`  ${show(state.padEnd(8))} ${target.padEnd(16)} ${detail}${checkedText}`);
   }
   return lines;
 }

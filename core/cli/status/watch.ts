@@ -15,7 +15,7 @@ import { onSignals } from "../signals.ts";
 const INTERVAL_MS = 1_000;
 
 /** Fetches and renders the status. Rejects with a {@linkcode WorkError} if no agent responds. */
-export type Look = () => Promise<{ report: StatusReport; text: string }>;
+export type PollStatus = () => Promise<{ report: StatusReport; text: string }>;
 
 /** Where the status is shown. */
 export interface Screen {
@@ -30,7 +30,7 @@ export interface Screen {
  * Shows the status, as text or as `json`, until the user presses q or Ctrl-C, the process gets a signal, or the output
  * pipe is closed.
  */
-export async function watchStatus(look: Look, json: boolean): Promise<void> {
+export async function watchStatus(poll: PollStatus, json: boolean): Promise<void> {
   const stop = new AbortController();
   const ignore = onSignals(() => stop.abort());
   const leave = onReaderGone(() => stop.abort());
@@ -38,7 +38,7 @@ export async function watchStatus(look: Look, json: boolean): Promise<void> {
   const screen = terminal ? openTerminal() : json ? LINES : LOG;
   const unread = terminal && Deno.stdin.isTerminal() ? onKeys(() => stop.abort()) : () => {};
   try {
-    await repeat(look, screen, stop.signal);
+    await repeat(poll, screen, stop.signal);
   } finally {
     unread();
     screen.close();
@@ -51,7 +51,12 @@ export async function watchStatus(look: Look, json: boolean): Promise<void> {
  * Draws the status until `signal` aborts. While no agent responds, the last known status stays under a line that says
  * so.
  */
-export async function repeat(look: Look, screen: Screen, signal: AbortSignal, intervalMs = INTERVAL_MS): Promise<void> {
+export async function repeat(
+  poll: PollStatus,
+  screen: Screen,
+  signal: AbortSignal,
+  intervalMs = INTERVAL_MS,
+): Promise<void> {
   let last = "";
   let goneMs: number | null = null;
   let drawn = "";
@@ -59,7 +64,7 @@ export async function repeat(look: Look, screen: Screen, signal: AbortSignal, in
     let key: string;
     let text: string;
     try {
-      const { report, text: now } = await until(look(), signal);
+      const { report, text: now } = await until(poll(), signal);
       [last, goneMs, key, text] = [now, null, keyOf(report), now];
     } catch (thrown) {
       if (signal.aborted) return;

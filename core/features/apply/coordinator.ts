@@ -83,7 +83,7 @@ const STAMP_MS = { tried: 2_000, needed: 10_000 };
 /** How long to wait for the remaining work of the previous apply to finish. */
 const SETTLE_MS = 3_000;
 /** The polling interval while waiting for the stamps or for the previous apply. */
-const LOOK_MS = 25;
+const POLL_INTERVAL_MS = 25;
 
 /** Reasons to refuse an apply that clear up without an operator. */
 const PASSING: readonly FileObstacle["kind"][] = ["not-seen-down", "still-retimes", "still-applies", "file-behind"];
@@ -146,7 +146,7 @@ export class Coordinator {
       performance.now() < untilMs;
       plan = this.#plan(own, request, without)
     ) {
-      if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(LOOK_MS, signal)) break;
+      if (!plan.obstacles.some(({ kind }) => PASSING.includes(kind)) || !await elapsed(POLL_INTERVAL_MS, signal)) break;
     }
     const { generation, after, proposal, obstacles, others, order, stops, raisesTo: raisesVersion } = plan;
     const { reach } = change;
@@ -328,7 +328,9 @@ export class Coordinator {
   async #stamp(proposal: Proposal, signal: AbortSignal): Promise<Stamping> {
     this.applying.host.handle({ type: "proposal", proposal });
     const untilMs = performance.now() + (proposal.strict ? STAMP_MS.needed : STAMP_MS.tried);
-    while (this.proposals().stamping === "waits" && performance.now() < untilMs && await elapsed(LOOK_MS, signal));
+    while (
+      this.proposals().stamping === "waits" && performance.now() < untilMs && await elapsed(POLL_INTERVAL_MS, signal)
+    );
     return this.proposals().stamping;
   }
 

@@ -102,7 +102,7 @@ export class FileChanges {
    */
   stepped(digest: string): void {
     this.applying.stepped(digest, this.engine.state());
-    this.applying.look();
+    this.applying.poll();
   }
 
   /** Returns the configuration state that this server sends in its heartbeats. */

@@ -17,7 +17,7 @@ import { assertScriptsParse, type DropInFiles, dropInsOf } from "./drop_in_files
 import { firstLineOf } from "./first_line.ts";
 import type { Startup } from "./startup.ts";
 
-const LOOK_MS = 10_000;
+const SCAN_INTERVAL_MS = 10_000;
 
 /** What {@linkcode LocalFiles} needs from the agent. */
 export interface LocalFilesHost {
@@ -37,7 +37,7 @@ export interface LocalFindings {
 
 /** Scans the configuration files of one agent for edits. */
 export class LocalFiles {
-  #lookedMs = -Infinity;
+  #lastScanMs = -Infinity;
   /**
    * The latest edit that was validated, and the latest drop-ins that failed. Cached, because validation spawns
    * processes.
@@ -53,13 +53,13 @@ export class LocalFiles {
 
   /** Lets the next scan run immediately, because a commit has written the files. */
   replaced(): void {
-    this.#lookedMs = -Infinity;
+    this.#lastScanMs = -Infinity;
   }
 
   /** Compares the files with the running configuration. Returns undefined if the previous scan is too recent. */
-  async look(committed: Content): Promise<LocalFindings | undefined> {
-    if (performance.now() - this.#lookedMs < LOOK_MS) return undefined;
-    this.#lookedMs = performance.now();
+  async scan(committed: Content): Promise<LocalFindings | undefined> {
+    if (performance.now() - this.#lastScanMs < SCAN_INTERVAL_MS) return undefined;
+    this.#lastScanMs = performance.now();
     const { path } = this.host.running();
     const file = await readTrusted(path).then((text) => ({ text }), (thrown) => ({ message: firstLineOf(thrown) }));
     const digest = "text" in file ? await digestOf(file.text) : "";

@@ -70,7 +70,7 @@ export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
 }
 
 /** The interval between two polls for pending work. */
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** The delay before retrying after a configuration could not be fetched or read. */
 const AGAIN_MS = 5_000;
 /** How far this server's view of the cluster may lag behind the coordinator's. */
@@ -115,9 +115,9 @@ export class Applying {
   #undoing: { waits: FileWait; notBeforeMs: number } | undefined;
   #renewing: Promise<void> = Promise.resolve();
   #committing: Promise<unknown> = Promise.resolve();
-  #looking: Promise<void> = Promise.resolve();
-  #isLooking = false;
-  #lookedMs = -Infinity;
+  #polling: Promise<void> = Promise.resolve();
+  #isPolling = false;
+  #lastPollMs = -Infinity;
   #timer: ReturnType<typeof setTimeout> | undefined;
   readonly #closed = new AbortController();
 
@@ -173,17 +173,19 @@ export class Applying {
   /**
    * Polls for pending work, rate-limited. Called after engine steps, and also by a timer while a change is in progress.
    */
-  look(): void {
+  poll(): void {
     // Groups may start from now on, and the next step may be a heartbeat interval away.
-    if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lookedMs] = [true, -Infinity];
-    if (this.#isLooking || this.#closed.signal.aborted || performance.now() < this.#lookedMs + LOOK_MS / 2) return;
+    if (!this.#isBound && this.host.hasQuorum()) [this.#isBound, this.#lastPollMs] = [true, -Infinity];
+    if (this.#isPolling || this.#closed.signal.aborted || performance.now() < this.#lastPollMs + POLL_INTERVAL_MS / 2) {
+      return;
+    }
     clearTimeout(this.#timer);
-    this.#isLooking = true;
-    this.#lookedMs = performance.now();
-    this.#looking = Promise.resolve().then(() => this.#look()).finally(() => {
-      this.#isLooking = false;
+    this.#isPolling = true;
+    this.#lastPollMs = performance.now();
+    this.#polling = Promise.resolve().then(() => this.#pollOnce()).finally(() => {
+      this.#isPolling = false;
       if (this.#isAtRest || this.#closed.signal.aborted) return;
-      this.#timer = later("the check of the configuration files", LOOK_MS, () => this.look());
+      this.#timer = later("the check of the configuration files", POLL_INTERVAL_MS, () => this.poll());
     });
   }
 
@@ -196,7 +198,7 @@ export class Applying {
   async close(): Promise<void> {
     clearTimeout(this.#timer);
     this.#closed.abort(new DOMException("the agent is stopping", "AbortError"));
-    await this.#looking;
+    await this.#polling;
     await this.versions.store.settled();
     if (this.#taking.restarting) await this.#watch.bequeath();
   }
@@ -319,7 +321,7 @@ export class Applying {
     for (;;) {
       const found = demands(this.host.view(), change, consent, this.host.server, applied.edition ? undefined : []);
       if (found.length === 0) return null;
-      if (performance.now() < untilMs && await elapsed(LOOK_MS, this.#closed.signal)) continue;
+      if (performance.now() < untilMs && await elapsed(POLL_INTERVAL_MS, this.#closed.signal)) continue;
       await this.abort(applied.digest);
       return { kind: "obstacles", obstacles: found };
     }
@@ -451,7 +453,7 @@ export class Applying {
     else if (fate === "superseded") await this.#dropPrepared();
   }
 
-  async #look(): Promise<void> {
+  async #pollOnce(): Promise<void> {
     const { versions } = this;
     this.#presenter.watch(versions.isRunning);
     if (this.#taking.restarting || this.#closed.signal.aborted || performance.now() < this.#notBeforeMs) return;
@@ -481,7 +483,7 @@ export class Applying {
     const isIdle = () => versions.committed === committed && !this.#hold.commitComes;
     if (!isIdle()) return;
     if (!versions.isStored && this.#isBound) return await versions.keep();
-    const found = await this.#files.look(committed);
+    const found = await this.#files.scan(committed);
     if (!isIdle()) return this.#files.replaced();
     if (found) this.#trouble = found.trouble;
     if (found && found.digest !== this.#presenter.file?.config.digest) this.#presenter.file = undefined;

@@ -78,9 +78,9 @@ export class Probe {
 
   /** Starts the periodic checks. Resolves with whether the first one succeeded. */
   async start(): Promise<boolean> {
-    const first = this.#look();
+    const first = this.#startCheck();
     this.#timer = every("a probe", EVERY_MS, () => {
-      if (this.#open.size < AT_ONCE) void this.#look();
+      if (this.#open.size < AT_ONCE) void this.#startCheck();
     });
     await first;
     return this.#checks[0]!.served;
@@ -93,10 +93,10 @@ export class Probe {
     await Promise.all(this.#open);
   }
 
-  #look(): Promise<void> {
-    const look = this.#check().finally(() => this.#open.delete(look));
-    this.#open.add(look);
-    return look;
+  #startCheck(): Promise<void> {
+    const check = this.#check().finally(() => this.#open.delete(check));
+    this.#open.add(check);
+    return check;
   }
 
   async #check(): Promise<void> {

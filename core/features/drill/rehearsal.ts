@@ -50,7 +50,7 @@ export interface Rehearsed {
   fencing?: { confirmed: boolean; message: string };
 }
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The command gives up when the outage exceeds the worst case by this much. */
 const PATIENCE_MS = 15_000;
 /** An agent that was killed on this server is restarted within this time. */
@@ -191,7 +191,7 @@ async function untilBack(
       const moved = client.operate("move", { group, to: activeServer });
       await until(moved.catch((thrown: Error) => printMessage(thrown.message)), signal);
     }
-    await pause(LOOK_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
 }
 
@@ -211,7 +211,7 @@ async function historyOf(
       const told = tellStory(records, history.server, { group, nowMs: history.nowMs });
       if (told.story?.drill && (told.story.to?.epoch ?? 0) > epoch) return { told, missing: history.missing, records };
     }
-    await pause(LOOK_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
   return { told: null, missing: [], records };
 }

@@ -32,7 +32,7 @@ export interface LatestChangesParts {
 const PAUSE_MS = 2_000;
 const AGAIN_MS = 30_000;
 /** A refresh starts no further group after this time, so that a busy cluster gets few queries. */
-const LOOK_MS = 100;
+const REFRESH_BUDGET_MS = 100;
 /** The delay before the first refresh, because a starting agent needs the CPU and the disk. */
 const FIRST_MS = 6_000;
 /** Within this time after an event, the servers have recorded and measured everything about it. */
@@ -49,7 +49,7 @@ type Timed = Omit<LatestChange, "agoMs"> & { ms: number };
 interface Known {
   /** The time of the group's latest event, and of its latest refresh. */
   changedMs: number;
-  lookedMs: number;
+  refreshedMs: number;
   latest: Timed | null;
   outages: Tally;
   failovers: Tally;
@@ -76,7 +76,7 @@ class Tally {
 export class LatestChanges {
   readonly #groups = new Map<string, Known>();
   readonly #startedMs: number;
-  #hasLooked = false;
+  #hasRefreshed = false;
   /** True if the latest refresh ran out of time. */
   #isBehind = false;
 
@@ -122,43 +122,43 @@ export class LatestChanges {
       await calm?.(signal, this.#isBehind ? 0 : undefined);
       if (signal.aborted) return;
       // A refresh fails if the database is unusable, which the problem list already reports.
-      pauseMs = await this.look() ? PAUSE_MS : AGAIN_MS;
+      pauseMs = await this.refresh() ? PAUSE_MS : AGAIN_MS;
     }
   }
 
   /** Refreshes each group that has had an event. Returns false if the history can't be read. */
-  async look(): Promise<boolean> {
+  async refresh(): Promise<boolean> {
     // The view of a large cluster is expensive to build. A group that is added to the configuration produces records,
     // so it is not missed.
-    const isComplete = this.#hasLooked && !this.#isBehind;
+    const isComplete = this.#hasRefreshed && !this.#isBehind;
     if (isComplete && ![...this.#groups.values()].some((known) => this.#isDue(known))) return true;
     const { groups, servers } = this.parts.view();
-    this.#hasLooked = true;
+    this.#hasRefreshed = true;
     const names = groups.map(({ name }) => name);
     for (const group of this.#groups.keys()) if (!names.includes(group)) this.#groups.delete(group);
     const online = servers.filter(({ status }) => status === "online").map(({ name }) => name);
-    const untilMs = this.parts.nowMs() + LOOK_MS;
-    const lookedMs = ({ name }: { name: string }) => this.#groups.get(name)?.lookedMs ?? -Infinity;
-    for (const { name, known } of groups.toSorted((a, b) => lookedMs(a) - lookedMs(b) || 0)) {
+    const untilMs = this.parts.nowMs() + REFRESH_BUDGET_MS;
+    const refreshedMs = ({ name }: { name: string }) => this.#groups.get(name)?.refreshedMs ?? -Infinity;
+    for (const { name, known } of groups.toSorted((a, b) => refreshedMs(a) - refreshedMs(b) || 0)) {
       this.#isBehind = this.parts.nowMs() >= untilMs;
       if (this.#isBehind) break;
       // Skip a group whose location this server can't know (`known`): there is nothing new to report.
-      if (known && this.#isDue(this.#of(name)) && !await this.#lookAt(name, online)) return false;
+      if (known && this.#isDue(this.#of(name)) && !await this.#refreshGroup(name, online)) return false;
     }
     return true;
   }
 
-  #isDue({ changedMs, lookedMs }: Known): boolean {
+  #isDue({ changedMs, refreshedMs }: Known): boolean {
     const settledMs = changedMs + SETTLED_MS;
-    return lookedMs <= changedMs || (lookedMs < settledMs && this.parts.nowMs() >= settledMs);
+    return refreshedMs <= changedMs || (refreshedMs < settledMs && this.parts.nowMs() >= settledMs);
   }
 
-  async #lookAt(group: string, online: readonly string[]): Promise<boolean> {
+  async #refreshGroup(group: string, online: readonly string[]): Promise<boolean> {
     const known = this.#of(group);
     const atMs = this.parts.nowMs();
     const changes = await this.#changes(group, online).catch(() => null);
     if (changes === null) return false;
-    known.lookedMs = atMs;
+    known.refreshedMs = atMs;
     // The offset for converting from the wall clock, which may be adjusted, to the monotonic clock.
     const aheadMs = this.parts.wallMs() - this.parts.nowMs();
     for (const { from, to, servedMs, outageMs } of changes) {
@@ -211,7 +211,7 @@ export class LatestChanges {
   #of(group: string): Known {
     const known = this.#groups.get(group) ?? {
       changedMs: this.#startedMs,
-      lookedMs: -Infinity,
+      refreshedMs: -Infinity,
       latest: null,
       outages: new Tally(this.#startedMs - SAME_MS),
       failovers: new Tally(this.#startedMs - SAME_MS),

@@ -18,8 +18,8 @@ const MAX_WORDS = 12;
 const SEARCHED = 1_000;
 
 /** Handles the query of the console's search panel. */
-export const searchQuery: ConsoleQuery = async ({ agent, caller, looks }, { to = "", q = "" }) => {
-  if (!may(caller, "operate") && !looks.take(performance.now())) {
+export const searchQuery: ConsoleQuery = async ({ agent, caller, historyQueryLimit }, { to = "", q = "" }) => {
+  if (!may(caller, "operate") && !historyQueryLimit.take(performance.now())) {
     throw new Refused(429, "too many searches at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   const toMs = /^\d{1,15}$/.test(to) ? Number(to) : Number.MAX_SAFE_INTEGER;

@@ -86,9 +86,9 @@ export const why = route({
     ),
   },
   answers: { 200: json("The cause and timeline of the change.", shape<WhyAnswer>("Why")) },
-  async handle({ agent, caller, looks, query: { group, at } }) {
+  async handle({ agent, caller, historyQueryLimit, query: { group, at } }) {
     // Rate-limited for viewers, because all servers have to read their histories for it.
-    if (!may(caller, "operate") && !looks.take(performance.now())) {
+    if (!may(caller, "operate") && !historyQueryLimit.take(performance.now())) {
       throw new Refused(429, "too many history queries at once; try again in 5 s", { headers: { "Retry-After": "5" } });
     }
     const found = await agent.history.why(defined({ group, atMs: at === undefined ? undefined : Number(at) }));

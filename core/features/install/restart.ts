@@ -25,7 +25,7 @@ import { Waiting } from "../../cli/waiting.ts";
 /** If this command leaves a group frozen for longer than this, the status shows a warning. */
 const FROZEN_MS = 15 * 60_000;
 /** The interval between status requests to an agent that is starting. */
-const LOOK_MS = 200;
+const POLL_INTERVAL_MS = 200;
 
 /** The dependencies of {@linkcode restartFrozen}. */
 export interface RestartParts {
@@ -169,7 +169,7 @@ export async function restartFrozen({ client, restartAgent, waitMs, options }: R
 async function answers(client: RestartParts["client"], waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; performance.now() < untilMs;) {
     if (await client.status().then(() => true, () => false)) return;
-    await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
+    await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
   }
   await client.status();
 }

@@ -20,7 +20,7 @@ import type { Questions } from "./questions.ts";
 import { localTime } from "../../base/local_time.ts";
 
 /** The polling interval while nothing changes in the mirror's directory. Each poll spawns processes. */
-const LOOK_MS = 5_000;
+const POLL_INTERVAL_MS = 5_000;
 /** The interval at which missing parts of the mirror are brought up. */
 const KEEP_UP_MS = 15_000;
 /** The delay before an order is retried. */
@@ -65,7 +65,7 @@ export class ReplicaRunner {
   #reported = "";
   /** A call -> its latest failure, which is reported once. */
   readonly #failures = new Map<unknown, string>();
-  #looks: Promise<unknown> = Promise.resolve();
+  #polls: Promise<unknown> = Promise.resolve();
   #soon = new AbortController();
   #bringUpSoon = new AbortController();
 
@@ -86,7 +86,7 @@ export class ReplicaRunner {
       await Promise.all([
         questions.watch(() => this.#soon.abort(), signal),
         this.#keepUp(signal),
-        this.#keepLooking(signal),
+        this.#keepPolling(signal),
       ]);
     } finally {
       await questions.close();
@@ -112,17 +112,17 @@ export class ReplicaRunner {
    * another.
    */
   async #release(held: number, signal: AbortSignal): Promise<void> {
-    await this.#lookNow(signal);
+    await this.#pollNow(signal);
     if (this.#hold?.number !== held || signal.aborted) return;
     await this.#call(resumeWrites, CALL_MS, signal);
-    await this.#lookNow(signal);
+    await this.#pollNow(signal);
   }
 
   /** Marks the local replica as outdated. If that changes nothing, the next poll lets the engine decide again. */
   async outdate(signal: AbortSignal): Promise<void> {
     const before = this.#reported;
     await this.#call(outdate, CALL_MS, signal);
-    await this.#look(signal);
+    await this.#poll(signal);
     // The mirror may not have noticed yet that the other replica is lost. The engine issues an order only once per
     // report.
     if (this.#reported === before) this.#reported = "";
@@ -137,47 +137,47 @@ export class ReplicaRunner {
     }
   }
 
-  async #keepLooking(signal: AbortSignal): Promise<void> {
+  async #keepPolling(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       this.#soon = new AbortController();
-      await this.#look(signal);
-      await elapsed(LOOK_MS, AbortSignal.any([signal, this.#soon.signal]));
+      await this.#poll(signal);
+      await elapsed(POLL_INTERVAL_MS, AbortSignal.any([signal, this.#soon.signal]));
     }
   }
 
-  #look(signal: AbortSignal): Promise<unknown> {
-    return this.#next(() => this.#lookNow(signal));
+  #poll(signal: AbortSignal): Promise<unknown> {
+    return this.#next(() => this.#pollNow(signal));
   }
 
   /** Runs `work` after all earlier polls, and before all later ones. */
   #next(work: () => Promise<void>): Promise<unknown> {
-    return this.#looks = this.#looks.then(work);
+    return this.#polls = this.#polls.then(work);
   }
 
-  async #lookNow(signal: AbortSignal): Promise<void> {
+  async #pollNow(signal: AbortSignal): Promise<void> {
     const { questions } = this.parts;
     while (!signal.aborted) {
       const before = await questions.pending();
-      const seen = await this.#call(look, CALL_MS, signal);
+      const seen = await this.#call(readState, CALL_MS, signal);
       const asked = await questions.pending();
       if (signal.aborted) return;
       if (asked.every((id) => before.includes(id))) return this.#report(seen, asked);
     }
   }
 
-  #report(look: CopyLook | undefined, asked: readonly string[]): void {
+  #report(state: CopyLook | undefined, asked: readonly string[]): void {
     const known = this.#hold?.asked ?? [];
-    if (asked.some((id) => !known.includes(id)) || (look?.frozen && !this.#hold)) {
+    if (asked.some((id) => !known.includes(id)) || (state?.frozen && !this.#hold)) {
       this.#hold = { number: ++this.#holds, lostAt: localTime(Date.now()), asked };
-    } else if (look && !look.frozen && asked.length === 0) this.#hold = undefined;
-    this.#volume = look?.volume ?? this.#volume;
+    } else if (state && !state.frozen && asked.length === 0) this.#hold = undefined;
+    this.#volume = state?.volume ?? this.#volume;
     // No poll has succeeded yet. Peers reject a heartbeat without a volume name, and would take a made-up one for a new
     // volume.
     if (this.#volume === "") return;
     const replica: Replica = {
       volume: this.#volume,
-      state: look?.state ?? "unknown",
-      together: this.#hold ? [] : look?.together ?? [],
+      state: state?.state ?? "unknown",
+      together: this.#hold ? [] : state?.together ?? [],
       ...(this.#hold ? { held: this.#hold.number, lostAt: this.#hold.lostAt } : {}),
     };
     const text = JSON.stringify(replica);
@@ -213,6 +213,6 @@ export class ReplicaRunner {
 }
 
 const bringUp = (mirror: Mirror, context: PluginContext) => mirror.bringUp(context);
-const look = (mirror: Mirror, context: PluginContext) => mirror.look(context);
+const readState = (mirror: Mirror, context: PluginContext) => mirror.look(context);
 const outdate = (mirror: Mirror, context: PluginContext) => mirror.outdate(context);
 const resumeWrites = (mirror: Mirror, context: PluginContext) => mirror.resumeWrites(context);

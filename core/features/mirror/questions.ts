@@ -13,7 +13,7 @@ const ASKED = "asked.";
 const YES = "yes.";
 
 /** The polling interval while waiting for a handler to exit. */
-const LOOK_MS = 20;
+const EXIT_POLL_INTERVAL_MS = 20;
 
 /** The polling interval for requests if the directory can't be watched. */
 const UNWATCHED_MS = 200;
@@ -55,7 +55,7 @@ export class Questions {
     }
     const untilMs = performance.now() + withinMs;
     while (performance.now() < untilMs && (await this.pending()).some((id) => ids.includes(id))) {
-      if (!await elapsed(LOOK_MS, signal)) return;
+      if (!await elapsed(EXIT_POLL_INTERVAL_MS, signal)) return;
     }
     // A handler that gave up at this very moment has not consumed its response.
     for (const id of ids) await this.#remove(YES + id);

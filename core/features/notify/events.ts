@@ -46,7 +46,7 @@ export class Events {
   }
 
   /** Notes where the groups are now. */
-  look({ groups }: Groups): void {
+  observe({ groups }: Groups): void {
     for (const { name, intent, servers } of groups) {
       if (intent.run && servers.some(({ status }) => status === "online")) this.#ranUnder.set(name, intent.version);
     }

@@ -69,7 +69,7 @@ export class Ledger {
   }
 
   /** Records the current problems. One that returns within `afterMs` counts as never having ended. */
-  look(alerts: readonly Alert[], nowMs: number): void {
+  observe(alerts: readonly Alert[], nowMs: number): void {
     this.#nowMs = nowMs;
     for (const alert of alerts) {
       const { firstMs = nowMs, alert: { since } = alert } = this.#seen.get(alert.key) ?? {};

@@ -21,7 +21,7 @@ import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";
 
 /** The interval between two scans of the problems, and the timeout of an RPC to another server. */
-const LOOK_MS = 1_000;
+const SCAN_INTERVAL_MS = 1_000;
 const ANSWER_MS = 2_000;
 /** The server that found a problem has the full message, so it gets this head start over the others. */
 const LEAD_MS = 3_000;
@@ -94,7 +94,7 @@ export class Notifier {
   async farewell(): Promise<void> {
     if (!this.#ends) return;
     const { me, servers } = this.parts.view().view;
-    this.#look();
+    this.#scan();
     await this.#rush(servers.every(({ name, status }) => name === me || status !== "online"));
   }
 
@@ -109,12 +109,12 @@ export class Notifier {
     do {
       try {
         this.#followFile();
-        if (this.#receivers.size > 0) this.#look();
+        if (this.#receivers.size > 0) this.#scan();
         this.spawn(this.keep());
       } catch (thrown) {
         for (const { name } of this.parts.config().notify) if (!this.#failing.has(name)) this.#report(name, thrown);
       }
-    } while (await elapsed(LOOK_MS, this.signal));
+    } while (await elapsed(SCAN_INTERVAL_MS, this.signal));
   }
 
   async #rush(last: boolean): Promise<void> {
@@ -122,16 +122,16 @@ export class Notifier {
     await this.keep();
   }
 
-  #look(): void {
+  #scan(): void {
     const nowMs = Date.now();
     const whole = this.parts.view();
     const seen = this.#withLead(whole);
     this.#requested.observe(seen.view.groups);
-    this.#events.look(seen.view);
+    this.#events.observe(seen.view);
     const alerts = problemsOf(seen).filter((one) => !this.#requested.includes(one, whole)).map((one) =>
       plainValue(alertOf(one, nowMs - (one.forMs ?? 0)))
     ).map(withoutLog);
-    this.#receivers.forEach(({ receiver }) => receiver.look(alerts, (alert) => this.#isUnsure(alert, seen)));
+    this.#receivers.forEach(({ receiver }) => receiver.observe(alerts, (alert) => this.#isUnsure(alert, seen)));
   }
 
   /** Omits the failures that other servers have only just reported, to give those servers their head start. */

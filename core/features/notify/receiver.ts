@@ -20,7 +20,7 @@ import type { Sender } from "./senders/sender.ts";
 /** The intervals of a receiver, in milliseconds. */
 export const RECEIVER_TIMES = {
   /** The polling interval, for due alerts and while another server has the turn. */
-  lookMs: 500,
+  pollMs: 500,
   /** The minimum time between two notifications. Alerts that come up meanwhile are batched. */
   apartMs: 3_000,
   /** The interval for querying the other servers while this one has nothing new to send. */
@@ -89,8 +89,8 @@ export class Receiver {
   }
 
   /** Records all current problems. `isUnsure`: whether a problem of the previous agent may still exist unseen. */
-  look(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
-    this.#ledger.look(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
+  observe(alerts: readonly Alert[], isUnsure: (alert: Alert) => boolean = () => false): void {
+    this.#ledger.observe(alerts.filter((alert) => isFor(this.config, alert)), performance.now());
     this.#ledger.settle(isUnsure);
   }
 
@@ -110,8 +110,8 @@ export class Receiver {
 
   /** Sends until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const { lookMs, apartMs, askMs, firstRetryMs, longestRetryMs } = this.#times;
-    for (let askedMs = -Infinity; await elapsed(lookMs, signal);) {
+    const { pollMs, apartMs, askMs, firstRetryMs, longestRetryMs } = this.#times;
+    for (let askedMs = -Infinity; await elapsed(pollMs, signal);) {
       const nowMs = performance.now();
       if (nowMs < this.#nextMs || (nowMs - askedMs < askMs && !this.#hasNews())) continue;
       askedMs = nowMs;
@@ -150,7 +150,7 @@ export class Receiver {
       } catch (thrown) {
         if (signal.aborted) return;
         if (this.#failures++ === 0) this.parts.onTrouble(thrown);
-        await elapsed(this.#times.lookMs, signal);
+        await elapsed(this.#times.pollMs, signal);
       }
     }
   }
@@ -186,7 +186,7 @@ export class Receiver {
         return others;
       }
       if (busy.some(([name, { turn }]) => turn === "sends" || name < server)) this.#turn = "none";
-      await pause(this.#times.lookMs, signal);
+      await pause(this.#times.pollMs, signal);
     }
   }
 

@@ -150,10 +150,10 @@ const MISSING: Readonly<Record<string, string>> = {
   forbid: "a spare server that the test may power off",
 };
 
-function declared(look: () => void): CaseResult {
+function declared(verify: () => void): CaseResult {
   const title = "the plugin declares all required defaults, and its default timeouts are valid";
   try {
-    look();
+    verify();
     return { title, status: "held", elapsedMs: 0 };
   } catch (error) {
     return { title, status: "broken", why: (error as Error).message.split("\n")[0]!, elapsedMs: 0 };

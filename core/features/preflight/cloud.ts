@@ -29,7 +29,7 @@ import { usesAws, usesEc2 } from "./plugins.ts";
 import { lastGoodLookup } from "../../base/resolver.ts";
 
 /** The timeout of each check. */
-const LOOK_MS = 20_000;
+const CHECK_TIMEOUT_MS = 20_000;
 /** The timeout of a connection to the regional endpoint. */
 const CONNECT_MS = 5_000;
 /** Credentials that expire sooner than this, and are not renewed, are reported as an error. */
@@ -43,22 +43,22 @@ export async function cloudFindings(parts: PreflightParts): Promise<ReportedFind
   const way = usesAws(parts.config) ? wayFindings(parts.config.aws).map((each) => ({ ...each, group: "*" })) : [];
   if (!usesEc2(parts.config)) return way;
   const inspection = await parts.inspection();
-  const look = async (
+  const runCheck = async (
     subject: string,
     group: string | null,
     work: (signal: AbortSignal) => Promise<Finding[]>,
   ): Promise<ReportedFinding[]> => {
-    const findings = await parts.bounded(LOOK_MS, work).catch((thrown) => {
+    const findings = await parts.bounded(CHECK_TIMEOUT_MS, work).catch((thrown) => {
       const denied = lacksRights(thrown);
       return [findingOfThrown(subject, thrown, denied)];
     });
     return findings.map((finding) => ({ ...finding, group }));
   };
   const found = await Promise.all([
-    look("credentials", "*", (signal) => credentialFindings(inspection, signal)),
-    look("EC2 endpoint", "*", (signal) => endpointFindings(parts, inspection, signal)),
-    look("emergencyStop", null, (signal) => powerOffFindings(parts, signal)),
-    look("interconnect", null, (signal) => filterFindings(parts, inspection, signal)),
+    runCheck("credentials", "*", (signal) => credentialFindings(inspection, signal)),
+    runCheck("EC2 endpoint", "*", (signal) => endpointFindings(parts, inspection, signal)),
+    runCheck("emergencyStop", null, (signal) => powerOffFindings(parts, signal)),
+    runCheck("interconnect", null, (signal) => filterFindings(parts, inspection, signal)),
   ]);
   return [...way, ...found.flat()];
 }

@@ -184,13 +184,13 @@ async function withParts<Result>(path: string, named: string | undefined, work: 
   await trustFile(path);
   const dropIns = new DropIns({ log: () => SILENT, trust: trustDropIn });
   try {
-    return await lookAround(await openConfig(path, dropIns), named, work);
+    return await withLocalParts(await openConfig(path, dropIns), named, work);
   } finally {
     await dropIns.close();
   }
 }
 
-async function lookAround<Result>(
+async function withLocalParts<Result>(
   config: ClusterConfig,
   named: string | undefined,
   work: Work<Result>,
@@ -220,7 +220,7 @@ async function lookAround<Result>(
       discovery: contexts.discovery,
       readRecord,
       isOwnMark: (mark) => marks.isOwn(mark),
-      bounded: (ms, look) => bounded(signal, ms, look),
+      bounded: (ms, task) => bounded(signal, ms, task),
     }, contexts);
   } finally {
     contexts.close();

@@ -17,7 +17,7 @@ import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts } from "./parts.ts";
 
 /** The timeout for queries to the operating system. */
-const LOOK_MS = 10_000;
+const OS_QUERY_TIMEOUT_MS = 10_000;
 
 /** The configuration key for the command of each recovery step. */
 const STEPS = {
@@ -41,7 +41,7 @@ async function addressFindings(
     .filter((host) => !isLoopback(host)) ?? [];
   if (wanted.length === 0) return [];
   const subject = `interconnect of ${server}`;
-  const findings = await bounded(LOOK_MS, (signal) => os.nics(signal)).then(
+  const findings = await bounded(OS_QUERY_TIMEOUT_MS, (signal) => os.nics(signal)).then(
     (nics) => wanted.map((host) => addressFinding(subject, host, nics)),
     (thrown) => [findingOfThrown(subject, thrown)],
   );
@@ -77,7 +77,7 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
     (required ? broken : doubtful)(subject, FAULT_CODES.watchdog, message, remedy);
   const finding = device === null
     ? missing(`${os.name} has no watchdog devices`, "remove the key `watchdog` from cluster.yaml")
-    : await bounded(LOOK_MS, () => device.facts()).then(
+    : await bounded(OS_QUERY_TIMEOUT_MS, () => device.facts()).then(
       ({ identity, timeoutMs }) => fine(subject, `the device exists (${identity}, ${duration(timeoutMs)})`),
       (thrown) =>
         missing(
@@ -91,7 +91,7 @@ async function watchdogFindings({ config: { watchdog }, os, bounded }: Preflight
 /** Checks the programs of the recoveries of all monitors that run here. */
 async function scriptFindings(parts: PreflightParts): Promise<ReportedFinding[]> {
   const { config, server } = parts;
-  const looks = config.monitors.filter(({ servers }) => servers === undefined || servers.includes(server))
+  const checks = config.monitors.filter(({ servers }) => servers === undefined || servers.includes(server))
     .flatMap((monitor) =>
       Object.entries(monitor.scripts ?? {}).map(([step, { command }]) =>
         withGroupStorage(
@@ -101,5 +101,5 @@ async function scriptFindings(parts: PreflightParts): Promise<ReportedFinding[]>
         )
       )
     );
-  return (await Promise.all(looks)).flat().map((finding) => ({ ...finding, group: null }));
+  return (await Promise.all(checks)).flat().map((finding) => ({ ...finding, group: null }));
 }

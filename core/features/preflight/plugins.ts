@@ -16,7 +16,7 @@ import { withGroupStorage } from "./group_storage.ts";
 import type { PreflightParts, PreflightSubject } from "./parts.ts";
 
 /** The timeout of one check. */
-const LOOK_MS = 20_000;
+const CHECK_TIMEOUT_MS = 20_000;
 /**
  * The concurrency limit for checks: EC2 also limits bursts of calls, and running many programs must not delay
  * heartbeats.
@@ -26,7 +26,7 @@ const AT_ONCE = 4;
 const MAX_FINDINGS = 64;
 
 /** One check of a resource, monitor, vote or fence. */
-interface Look {
+interface Check {
   name: string;
   group: string | null;
   /** The timeout, in milliseconds. */
@@ -50,7 +50,7 @@ type ResourceParts = Pick<PreflightParts, "config" | "server" | "isOnline" | "co
 
 /** Runs the preflight of one resource of the configuration. */
 export function resourceFindings(parts: ResourceParts, { name }: ResourceConfig): Promise<ReportedFinding[]> {
-  return executeAll(parts, resources(parts).filter((look) => look.name === name));
+  return executeAll(parts, resources(parts).filter((check) => check.name === name));
 }
 
 /** Reads the witness's record of every group, and changes nothing. */
@@ -63,23 +63,23 @@ export function witnessRecordFindings(parts: PreflightParts): Promise<ReportedFi
     groups.map(({ name: group }) => ({
       name,
       group,
-      withinMs: LOOK_MS,
+      withinMs: CHECK_TIMEOUT_MS,
       work: (signal) => recordFindings(parts, group, parts.context({ name, options, group }, signal)),
     })),
   );
 }
 
-async function executeAll(parts: ResourceParts, looks: readonly Look[]): Promise<ReportedFinding[]> {
-  const found: ReportedFinding[][] = looks.map(() => []);
+async function executeAll(parts: ResourceParts, checks: readonly Check[]): Promise<ReportedFinding[]> {
+  const found: ReportedFinding[][] = checks.map(() => []);
   let next = 0;
   const worker = async () => {
-    for (let at = next++; at < looks.length; at = next++) found[at] = await execute(parts, looks[at]!);
+    for (let at = next++; at < checks.length; at = next++) found[at] = await execute(parts, checks[at]!);
   };
-  await Promise.all(Array.from({ length: Math.min(AT_ONCE, looks.length) }, worker));
+  await Promise.all(Array.from({ length: Math.min(AT_ONCE, checks.length) }, worker));
   return found.flat();
 }
 
-async function execute(parts: ResourceParts, { name, group, withinMs, work }: Look): Promise<ReportedFinding[]> {
+async function execute(parts: ResourceParts, { name, group, withinMs, work }: Check): Promise<ReportedFinding[]> {
   try {
     const findings: unknown = await parts.bounded(withinMs, work);
     if (!Array.isArray(findings) || !findings.every(isFinding)) {
@@ -98,7 +98,7 @@ async function execute(parts: ResourceParts, { name, group, withinMs, work }: Lo
   }
 }
 
-function resources(parts: ResourceParts): Look[] {
+function resources(parts: ResourceParts): Check[] {
   const groups = parts.config.groups.filter(({ servers }) => servers.includes(parts.server));
   return groups.flatMap((group) =>
     group.resources.flatMap((resource, index) => {
@@ -113,7 +113,7 @@ function resources(parts: ResourceParts): Look[] {
       return [{
         name,
         group: group.name,
-        withinMs: LOOK_MS,
+        withinMs: CHECK_TIMEOUT_MS,
         work: (signal: AbortSignal) =>
           withGroupStorage(parts, resource, () => preflight.call(plugin, parts.context(subject, signal))),
       }];
@@ -126,7 +126,7 @@ function resources(parts: ResourceParts): Look[] {
  * resource's check. A monitor that runs only where its target is active would find nothing, so it is skipped unless it
  * has a preflight.
  */
-function monitors(parts: PreflightParts): Look[] {
+function monitors(parts: PreflightParts): Check[] {
   return parts.config.monitors.flatMap((monitor) => {
     const { name, plugin, options, companion, timing, timeoutMs, servers } = monitor;
     if (companion || (servers !== undefined && !servers.includes(parts.server))) return [];
@@ -137,7 +137,7 @@ function monitors(parts: PreflightParts): Look[] {
     return [{
       name,
       group: null,
-      withinMs: preflight === undefined ? Math.min(LOOK_MS, timeoutMs) : LOOK_MS,
+      withinMs: preflight === undefined ? Math.min(CHECK_TIMEOUT_MS, timeoutMs) : CHECK_TIMEOUT_MS,
       work: async (signal: AbortSignal) =>
         preflight === undefined
           ? [findingOfVerdict(name, await plugin.check(parts.context(subject, signal)))]
@@ -146,12 +146,12 @@ function monitors(parts: PreflightParts): Look[] {
   });
 }
 
-function votes(parts: PreflightParts): Look[] {
+function votes(parts: PreflightParts): Check[] {
   const { quorum, witness } = parts.config;
-  const tieBreakers = quorum.map(({ name, plugin, options, timeoutMs }): Look => ({
+  const tieBreakers = quorum.map(({ name, plugin, options, timeoutMs }): Check => ({
     name,
     group: null,
-    withinMs: plugin.preflight === undefined ? timeoutMs : LOOK_MS,
+    withinMs: plugin.preflight === undefined ? timeoutMs : CHECK_TIMEOUT_MS,
     work: async (signal) => {
       const context = parts.context({ name, options }, signal);
       return plugin.preflight === undefined
@@ -162,27 +162,27 @@ function votes(parts: PreflightParts): Look[] {
   if (witness?.plugin.preflight === undefined) return tieBreakers;
   const { name, options, plugin } = witness;
   const work = (signal: AbortSignal) => plugin.preflight!(parts.context({ name, options }, signal));
-  return [...tieBreakers, { name, group: null, withinMs: LOOK_MS, work }];
+  return [...tieBreakers, { name, group: null, withinMs: CHECK_TIMEOUT_MS, work }];
 }
 
-function fences(parts: PreflightParts): Look[] {
+function fences(parts: PreflightParts): Check[] {
   const { fence, servers } = parts.config;
   if (fence === undefined) return [];
   const subject: PreflightSubject = { name: "fence", options: fence.options };
   const { plugin } = fence;
-  const own: Look[] = plugin.preflight === undefined ? [] : [{
+  const own: Check[] = plugin.preflight === undefined ? [] : [{
     name: "fence",
     group: null,
-    withinMs: LOOK_MS,
+    withinMs: CHECK_TIMEOUT_MS,
     work: (signal) => plugin.preflight!(parts.context(subject, signal)),
   }];
   const others = servers.map(({ name }) => name).filter((name) => name !== parts.server);
   return [
     ...own,
-    ...others.map((target): Look => ({
+    ...others.map((target): Check => ({
       name: `fence of ${target}`,
       group: null,
-      withinMs: LOOK_MS,
+      withinMs: CHECK_TIMEOUT_MS,
       work: async (signal) => [
         findingOfVerdict(`fence of ${target}`, await plugin.ready(parts.fenceContext(subject, target, signal))),
       ],

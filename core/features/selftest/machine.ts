@@ -31,7 +31,7 @@ interface Context extends Place {
 /** A test. Returns a description of what it observed, and throws if it fails. */
 export type Trial = (context: Context) => Promise<string>;
 
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /** The detection time of `timing: standard`, in milliseconds. */
 const STANDARD_MS = 10_000;
 
@@ -120,7 +120,7 @@ async function deadMan({ os, folder, signal }: Context): Promise<string> {
   const { stdout, stderr } = await os.exec(helper("die", folder), { env, signal });
   expect(stdout.startsWith("armed"), `the dead man's switch could not be armed: ${stderr}`);
   const diedMs = performance.now();
-  while (await readIfThere(join(folder, "fired")) === undefined) await pause(LOOK_MS, signal);
+  while (await readIfThere(join(folder, "fired")) === undefined) await pause(POLL_INTERVAL_MS, signal);
   const tied = stdout.slice("armed".length).trim();
   return "the dead man's switch reacted " +
     `${measured(performance.now() - diedMs)} after a test process died` +

@@ -107,7 +107,7 @@ Exit status: 0 success, 1 failure, 2 a value is missing or invalid.`,
     const recipe = options.string("recipe");
     if (recipe !== undefined) return await fromRecipe(recipe, path, options);
     const waiting = new Waiting(options.boolean("json"));
-    const survey = await waiting.for("the inventory of your AWS account", () => look(options));
+    const survey = await waiting.for("the inventory of your AWS account", () => surveyAccount(options));
     const plan = await asking(options, (prompter, show) => askPlan(prompter, survey, show));
     const text = fileText(plan);
     const written = await writeCluster(path, text, openConfig);
@@ -155,7 +155,7 @@ async function fromRecipe(name: string, path: string, options: Options): Promise
 }
 
 /** Reads the account, and finds out which of its instances this machine is. */
-async function look(options: Options): Promise<Survey> {
+async function surveyAccount(options: Options): Promise<Survey> {
   const region = options.string("region");
   const sdk = new Ec2Sdk({ callTimeoutMs: CALL_MS, ...defined({ region }) });
   try {

@@ -31,9 +31,9 @@ declare module "../../agent/extension.ts" {
 const busy = new WeakSet<object>();
 
 /** Handles the query of the console's what-if panel. */
-export const whatIfQuery: ConsoleQuery = async ({ agent, caller, looks }, { faults: text = "", group }) => {
+export const whatIfQuery: ConsoleQuery = async ({ agent, caller, historyQueryLimit }, { faults: text = "", group }) => {
   const faults = faultsIn(text, agent.layout().servers.map(({ name }) => name));
-  if (busy.has(agent) || (!may(caller, "operate") && !looks.take(performance.now()))) {
+  if (busy.has(agent) || (!may(caller, "operate") && !historyQueryLimit.take(performance.now()))) {
     throw new Refused(429, "too many simulations at once; try again in 5 s", { headers: { "Retry-After": "5" } });
   }
   busy.add(agent);

@@ -28,12 +28,14 @@ export interface ConsoleParts {
   agent: StatusSource;
   version: string;
   sessions: Sessions;
-  looks: TokenBucket;
+  historyQueryLimit: TokenBucket;
   features: readonly HttpFeature[];
 }
 
 /** Returns the routes. They import their modules on first use, which saves memory if nobody opens the console. */
-export function consoleRoutes({ agent, version, sessions, looks, features }: ConsoleParts): Hono<{ Bindings: Caller }> {
+export function consoleRoutes(
+  { agent, version, sessions, historyQueryLimit, features }: ConsoleParts,
+): Hono<{ Bindings: Caller }> {
   const app = new Hono<{ Bindings: Caller }>();
   let shared = { text: "", untilMs: 0 };
 
@@ -51,7 +53,7 @@ export function consoleRoutes({ agent, version, sessions, looks, features }: Con
   for (const [name, answer] of features.flatMap(({ queries = {} }) => Object.entries(queries))) {
     app.get(`/console/${name}`, async ({ req, env: caller }) => {
       if (!may(caller, "view")) throw caller.denial();
-      return json(JSON.stringify(plainValue(await answer({ agent, caller, looks }, req.query()))));
+      return json(JSON.stringify(plainValue(await answer({ agent, caller, historyQueryLimit }, req.query()))));
     });
   }
 

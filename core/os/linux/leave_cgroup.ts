@@ -25,7 +25,7 @@ import {
 /** The timeout for systemd. */
 const SYSTEMD_MS = 2_000;
 /** The interval between checks whether the process has moved. */
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 /**
  * The time that systemd gives a dead man's switch to exit at a shutdown of the machine: the same as the agent's stop
  * timeout. In microseconds, systemd's unit.
@@ -99,7 +99,7 @@ async function movedSoon(pid: number, proc: string): Promise<boolean> {
   for (const untilMs = performance.now() + SYSTEMD_MS; performance.now() < untilMs;) {
     const still = await Promise.all((await places(proc)).map((place) => isWithin(proc, pid, place)));
     if (!still.includes(true)) return true;
-    await pause(LOOK_MS, new AbortController().signal);
+    await pause(POLL_INTERVAL_MS, new AbortController().signal);
   }
   return false;
 }

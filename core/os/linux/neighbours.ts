@@ -15,9 +15,9 @@ import type { Nic } from "../machine_state.ts";
 
 const ENGLISH = { LC_ALL: "C" };
 /** The interval between checks of duplicate address detection or of a neighbour entry. */
-const LOOK_PAUSE_MS = 50;
+const POLL_INTERVAL_MS = 50;
 /** Detection takes a second or two, far less than this many checks. */
-const MAX_LOOKS = 200;
+const MAX_POLLS = 200;
 /** The "discard" port, where nothing listens: the datagram only makes the kernel resolve the neighbour. */
 const DISCARD_PORT = 9;
 
@@ -40,7 +40,7 @@ export async function whoHas(nic: string, ip: string, timeoutMs: number, signal:
   await exec(commands.askForNeighbour(nic, ip), { env: ENGLISH, signal });
   const untilMs = performance.now() + timeoutMs;
   // Back off quickly: a response comes immediately if at all, and each poll spawns a program.
-  for (let pauseMs = LOOK_PAUSE_MS;; pauseMs *= 4) {
+  for (let pauseMs = POLL_INTERVAL_MS;; pauseMs *= 4) {
     const last = performance.now() + pauseMs >= untilMs;
     await pause(Math.max(0, Math.min(pauseMs, Math.ceil(untilMs - performance.now()))), signal);
     const mac = parseNeighbour(await checked(commands.showNeighbour(nic, ip), { env: ENGLISH, signal }));
@@ -62,7 +62,7 @@ export async function announce(nic: string, ip: string, signal: AbortSignal): Pr
  */
 export async function awaitDetection(nic: string, ip: string, signal: AbortSignal): Promise<void> {
   const show = commands.showAddress(nic, ip);
-  for (let look = 0; look < MAX_LOOKS; look++) {
+  for (let attempt = 0; attempt < MAX_POLLS; attempt++) {
     const state = parseDetection(await checked(show, { env: ENGLISH, signal }));
     if (state === "passed") return;
     if (state === "failed") {
@@ -72,7 +72,7 @@ export async function awaitDetection(nic: string, ip: string, signal: AbortSigna
         remedy: `remove ${ip} from that machine, or choose another address`,
       });
     }
-    await pause(LOOK_PAUSE_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
   }
   throw new Fault(FAULT_CODES.internal, `duplicate address detection for ${ip} on ${nic} did not finish`, {
     symptom: "command-failed",

@@ -55,7 +55,7 @@ import { ExternalProcesses } from "./unit_external.ts";
 import { hasCrashed, jobOf, lastingUnits, packageWorkOf, runOf, startedAtUptimeMs } from "./unit_work.ts";
 
 /** The intervals for polling the kernel and for polling systemd. */
-const [LOOK_MS, ASK_MS] = [20, 200];
+const [KERNEL_POLL_MS, ASK_MS] = [20, 200];
 /** The longest wait for systemd to execute the program of a service that it already reports as started. */
 const EXEC_MS = 2_000;
 /** A start fails when systemd has had to restart the service this often. */
@@ -533,7 +533,7 @@ function startFault(service: string, unit: string, reason: string, log: string):
 
 /** Waits until the main processes run their programs. Returns false if one has exited instead. */
 async function haveBegun(units: readonly Unit[], signal: AbortSignal): Promise<boolean> {
-  for (const untilMs = performance.now() + EXEC_MS;; await pause(LOOK_MS, signal)) {
+  for (const untilMs = performance.now() + EXEC_MS;; await pause(KERNEL_POLL_MS, signal)) {
     const states = await Promise.all(units.map(mainProcessOf));
     if (states.includes("ended")) return false;
     if (!states.includes("forked") || performance.now() > untilMs) return true;
@@ -553,7 +553,7 @@ function send(pids: readonly number[], name: Deno.Signal): void {
 /** Waits for the processes that a stop has left, and terminates them if they take too long. */
 async function endLeftovers(list: () => Promise<number[]>, signal: AbortSignal): Promise<void> {
   const kill = async () => {
-    for (let pids; (pids = await list()).length > 0; await pause(LOOK_MS, signal)) send(pids, "SIGKILL");
+    for (let pids; (pids = await list()).length > 0; await pause(KERNEL_POLL_MS, signal)) send(pids, "SIGKILL");
   };
   await endProcesses({ list, terminate: (pids) => send(pids, "SIGTERM"), kill }, signal, remainingMs(signal));
 }

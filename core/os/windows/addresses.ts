@@ -26,7 +26,7 @@ const DAD = { tentative: 1, duplicate: 2, preferred: 4 } as const;
 const LINK: Readonly<Record<number, { link: boolean }>> = { 1: { link: true }, 2: { link: false } };
 const [LOOPBACK, FILTER_INTERFACE, NOT_PRESENT, MANUAL, FOR_EVER] = [24, 2, 6, 1, 0xffff_ffff];
 /** The interval at which the state of a new address is polled. */
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 
 /** The latest address addition. An aborted one may still complete, so a removal must wait for it. */
 let changed: Promise<unknown> = Promise.resolve();
@@ -70,7 +70,7 @@ export async function addAddress(nic: string, ip: string, signal: AbortSignal, {
   const error = await until(adding, signal);
   if (error !== 0 && error !== ERROR.exists) throw windowsFault(`add ${ip} to ${nic}`, error);
   const stateNow = async () => (await rowsOf(ip, signal))[0]?.number("DadState");
-  while (await stateNow() === DAD.tentative) await pause(LOOK_MS, signal);
+  while (await stateNow() === DAD.tentative) await pause(POLL_INTERVAL_MS, signal);
   if (await stateNow() !== DAD.duplicate) return;
   await removeAddress(ip, signal);
   throw new Fault(FAULT_CODES.addressTaken, `another machine on the network of ${nic} already uses ${ip}`, {
@@ -154,12 +154,12 @@ function hostPrefix(ip: string): number {
 /** Each ping occupies a thread. Deno has four per processor, and also needs them to persist votes. */
 const MOST_AT_ONCE = 2 * navigator.hardwareConcurrency;
 /** The interval at which a waiting ping checks for a free slot. */
-const PING_LOOK_MS = 10;
+const PING_SLOT_POLL_MS = 10;
 let inFlight = 0;
 
 /** Sends one echo request. Returns the round trip in milliseconds, or null without an answer within `timeoutMs`. */
 export async function ping(ip: string, timeoutMs: number, signal: AbortSignal): Promise<number | null> {
-  while (inFlight >= MOST_AT_ONCE) await pause(PING_LOOK_MS, signal);
+  while (inFlight >= MOST_AT_ONCE) await pause(PING_SLOT_POLL_MS, signal);
   inFlight++;
   return await until(echo(ip, Math.max(1, Math.ceil(timeoutMs))).finally(() => inFlight--), signal);
 }

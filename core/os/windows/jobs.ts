@@ -22,7 +22,7 @@ const [QUERY_AND_TERMINATE, SYNCHRONIZE] = [0xc, 0x10_0000];
 /** The maximum number of processes listed per job. */
 const MAX_LISTED = 4_096;
 /** The interval at which killed processes are polled. */
-const LOOK_MS = 5;
+const POLL_INTERVAL_MS = 5;
 
 /** The unnamed jobs of programs whose job name was already taken, with the programs' process ids. */
 const nameless = new Map<Job, number>();
@@ -147,6 +147,6 @@ export function inJob(mark: string): string[] {
 
 /** Kills the processes of a mark, and waits until they are gone. Returns those that are left when `signal` aborts. */
 export async function killJob(mark: string, signal: AbortSignal): Promise<string[]> {
-  do jobOfMark(mark).kill(); while (inJob(mark).length > 0 && await elapsed(LOOK_MS, signal));
+  do jobOfMark(mark).kill(); while (inJob(mark).length > 0 && await elapsed(POLL_INTERVAL_MS, signal));
   return inJob(mark);
 }

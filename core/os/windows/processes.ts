@@ -10,9 +10,9 @@ import { Struct } from "../../win32/struct.ts";
 import { PROCESS_MEMORY_COUNTERS, PROCESSENTRY32W } from "../../win32/structures.ts";
 
 /**
- * Process access rights: to terminate it (`end`), to query it and wait for it (`look`), to give it a handle (`give`).
+ * Process access rights: to terminate it (`end`), to query it and wait for it (`query`), to give it a handle (`give`).
  */
-export const MAY = { end: 0x1, look: 0x10_1000, give: 0x40 } as const;
+export const MAY = { end: 0x1, query: 0x10_1000, give: 0x40 } as const;
 /** The exit status of a process that was killed, as a shell reports SIGKILL. */
 export const KILLED = 137;
 const TH32CS_SNAPPROCESS = 2;
@@ -63,7 +63,7 @@ export async function processParents(): Promise<[pid: number, parent: number][]>
 
 /** Returns the file name of the program of a process, or undefined if it does not run. */
 export function programOf(pid: number): string | undefined {
-  return withProcess(pid, MAY.look, (process) => {
+  return withProcess(pid, MAY.query, (process) => {
     if (hasEnded(process)) return undefined;
     const path = new Uint8Array(4_096);
     kernel32().QueryFullProcessImageNameW(process, 0, path, Uint32Array.of(path.length / 2));
@@ -73,7 +73,7 @@ export function programOf(pid: number): string | undefined {
 
 /** Returns the working set of a process in MiB, and its processor time in milliseconds; undefined if it does not run. */
 export function usageOfProcess(pid: number): { memoryMb: number; cpuMs: number } | undefined {
-  return withProcess(pid, MAY.look, (process) => {
+  return withProcess(pid, MAY.query, (process) => {
     const { K32GetProcessMemoryInfo, GetProcessTimes } = kernel32();
     const memory = new Struct(PROCESS_MEMORY_COUNTERS);
     // In units of 100 ns.

@@ -35,7 +35,7 @@ export async function serviceMembers(service: string, own?: number): Promise<num
   const members = held.get(name) ?? new Map<number, HeldProcess>();
   held.set(name, members);
   const add = (pid: number, isRight: (birth: bigint) => boolean) => {
-    const handle = members.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.look, 0, pid);
+    const handle = members.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.query, 0, pid);
     if (handle === 0n) return;
     const birth = birthOf(handle);
     if (isRight(birth)) members.set(pid, { handle, birth });

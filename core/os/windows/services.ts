@@ -53,12 +53,12 @@ const STATES: readonly ServiceState[] = [
   "stopping",
   "failed",
 ];
-/** Service access rights. Each includes `look`, the right to query the state. */
-const MAY = { look: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
+/** Service access rights. Each includes `query`, the right to query the state. */
+const MAY = { query: 0x4, start: 0x54, stop: 0x2c, change: 0x6, list: 0xc } as const;
 const CONTROL = { stop: 1, continue: 3 } as const;
 const [SC_MANAGER_CONNECT, DISABLED, NEVER_STARTED] = [1, 4, 1_077];
 const [SERVICE_ACTIVE, SERVICE_STATE_ALL, SHARED_PROCESS] = [1, 3, 0x20];
-const LOOK_MS = 25;
+const POLL_INTERVAL_MS = 25;
 /** The interval between scans of a running service's processes. */
 const MEMBERS_MS = 5_000;
 /** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
@@ -67,7 +67,7 @@ const PATIENCE_MS = 10_000;
 type Status = Struct<keyof typeof SERVICE_STATUS_PROCESS.fields>;
 
 /** When the processes of each monitored service were last scanned. */
-const lookedMs = new Map<string, number>();
+const lastScanMs = new Map<string, number>();
 
 /** Connections open one at a time. Under Wine, concurrent ones were seen to get handles that later calls reject. */
 let connecting: Promise<unknown> = Promise.resolve();
@@ -110,15 +110,15 @@ export function withService<T>(
 
 /** Returns the state of a service. */
 export async function serviceState(name: string, signal: AbortSignal): Promise<ServiceState> {
-  return STATES[await withService(name, MAY.look, signal, stateOf) ?? 0]!;
+  return STATES[await withService(name, MAY.query, signal, stateOf) ?? 0]!;
 }
 
 /** Returns the health of a service, and keeps track of its processes. */
 export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
-  const status = await withService(name, MAY.look, signal, statusOf);
+  const status = await withService(name, MAY.query, signal, statusOf);
   const state = STATES[status?.number("dwCurrentState") ?? 0]!;
-  if (state === "running" && performance.now() - (lookedMs.get(name) ?? -Infinity) >= MEMBERS_MS) {
-    lookedMs.set(name, performance.now());
+  if (state === "running" && performance.now() - (lastScanMs.get(name) ?? -Infinity) >= MEMBERS_MS) {
+    lastScanMs.set(name, performance.now());
     await membersOf(name, signal);
   }
   return { ...healthByState(name, state), ...state === "running" && { run: String(status!.number("dwProcessId")) } };
@@ -167,7 +167,7 @@ export async function stopService(
     withService(one, MAY.stop, signal, async (service) => {
       stopped.add(one);
       await membersOf(one, signal);
-      for (;; await pause(LOOK_MS, signal)) {
+      for (;; await pause(POLL_INTERVAL_MS, signal)) {
         // Dependent services keep running after a crash of the service.
         for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
         if (await settled(service, signal) === STATE.stopped) return;
@@ -177,7 +177,11 @@ export async function stopService(
   await stop(name);
   const killAtMs = performance.now() + Math.min(PATIENCE_MS, (remainingMs(signal) ?? Infinity) / 2);
   for (const one of keepsLeftovers ? [] : stopped) {
-    for (let pids; (pids = await until(serviceMembers(one), signal)).length > 0; await pause(LOOK_MS, signal)) {
+    for (
+      let pids;
+      (pids = await until(serviceMembers(one), signal)).length > 0;
+      await pause(POLL_INTERVAL_MS, signal)
+    ) {
       if (performance.now() >= killAtMs) pids.forEach(killProcess);
     }
   }
@@ -210,7 +214,7 @@ export async function killService(name: string, signal: AbortSignal): Promise<vo
 }
 
 async function killOne(name: string, signal: AbortSignal): Promise<void> {
-  const status = await withService(name, MAY.look, signal, statusOf);
+  const status = await withService(name, MAY.query, signal, statusOf);
   let isReached = !status || status.number("dwCurrentState") === STATE.stopped;
   try {
     if (!isReached) await removeRecovery(name, signal);
@@ -224,7 +228,7 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
     const killed = new Set<number>();
     while (pids.length > 0) {
       for (const pid of pids) if (killProcess(pid)) killed.add(pid);
-      if (!pids.every((pid) => killed.has(pid))) await pause(LOOK_MS, signal);
+      if (!pids.every((pid) => killed.has(pid))) await pause(POLL_INTERVAL_MS, signal);
       pids = (await until(serviceMembers(name), signal)).filter((pid) => !killed.has(pid));
     }
   }
@@ -239,7 +243,7 @@ export async function namedMembers(name: string, signal: AbortSignal): Promise<s
 
 /** Returns the processes of a service. One that shares its process has none of its own. */
 async function membersOf(name: string, signal: AbortSignal): Promise<number[]> {
-  const status = await withService(name, MAY.look, signal, statusOf);
+  const status = await withService(name, MAY.query, signal, statusOf);
   const own = status && isSteady(status) && !isShared(status) ? status.number("dwProcessId") : undefined;
   return await until(serviceMembers(name, own), signal);
 }
@@ -282,7 +286,7 @@ async function removeRecovery(name: string, signal: AbortSignal): Promise<void> 
 
 /** Waits until a service is not between two states. */
 async function settled(service: Handle, signal: AbortSignal): Promise<number> {
-  for (;; await pause(LOOK_MS, signal)) {
+  for (;; await pause(POLL_INTERVAL_MS, signal)) {
     const state = await stateOf(service);
     signal.throwIfAborted();
     if (state === STATE.stopped || state === STATE.running || state === STATE.paused) return state;

@@ -164,14 +164,14 @@ const PAUSE_MS = { min: 2, max: 100 } as const;
  * Polls until `check` returns a value, at a tenth of the time waited so far. Returns undefined when `signal` aborts.
  */
 async function poll<T>(
-  look: () => T | undefined,
+  check: () => T | undefined,
   signal = new AbortController().signal,
 ): Promise<T | undefined> {
   const sinceMs = performance.now();
   const pauseMs = () => Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, (performance.now() - sinceMs) / 10));
   // The delay comes first, so that a program that prints endlessly can't monopolize the event loop.
   while (await elapsed(pauseMs(), signal) && !signal.aborted) {
-    const seen = look();
+    const seen = check();
     if (seen !== undefined) return seen;
   }
   return undefined;

@@ -25,7 +25,7 @@ import {
 const OFFLINE_MS = 10_000;
 
 /** After a disk comes online, its volume is polled for this many times (`looks`), at this interval (`pauseMs`). */
-const APPEARS = { looks: 40, pauseMs: 250 } as const;
+const APPEARS = { polls: 40, pauseMs: 250 } as const;
 
 /** The volumes of this machine. */
 export class WindowsVolumes implements Volumes {
@@ -51,12 +51,12 @@ export class WindowsVolumes implements Volumes {
     const set = await this.shell.run(SET_ONLINE, { device }, signal).catch(failed(`set ${device} online`, signal));
     if (set.length === 0) return;
     // Its volumes appear a moment later, and Windows may give one a letter before it is checked.
-    for (let looks = 1;; looks++) {
+    for (let attempt = 1;; attempt++) {
       const [found] = await this.shell.run<BlockDevice>(FIND_VOLUME, { device }, signal).catch(
         failed(`find ${device}`, signal),
       );
       if (found && !found.offline) return await this.#removePaths(found, signal);
-      if (looks === APPEARS.looks) throw absent(device);
+      if (attempt === APPEARS.polls) throw absent(device);
       await pause(APPEARS.pauseMs, signal);
     }
   }

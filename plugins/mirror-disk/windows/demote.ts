@@ -27,7 +27,7 @@ interface LeavingPlan extends Volume {
   emergency: boolean;
 }
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** The time for the demotion, in addition to `patienceMs`. Windows has to eject the disk. */
 const REST_MS = 30_000;
 
@@ -56,9 +56,9 @@ export async function leave(mirror: Mirror, plan: LeavingPlan): Promise<void> {
     }
     // Runs concurrently with this loop, because it can't be interrupted while it waits for a write.
     demoting ??= demote(mirror, plan);
-    if (!await atMost(LOOK_MS, demoting)) continue;
+    if (!await atMost(POLL_INTERVAL_MS, demoting)) continue;
     [refusal, demoting] = [await demoting, undefined];
-    if (refusal !== "") await pause(LOOK_MS, signal);
+    if (refusal !== "") await pause(POLL_INTERVAL_MS, signal);
   }
   // The state is also undefined if `drbdsetup` fails, so check the mounts.
   const [left] = state === undefined ? await mounted(mirror, plan) : [];
@@ -104,7 +104,7 @@ async function giveUp(mirror: Mirror, { minor, more = [], closingMs }: LeavingPl
   };
   let disk = await diskNow();
   for (const untilMs = performance.now() + closingMs; CLOSING.includes(disk) && performance.now() < untilMs;) {
-    await pause(LOOK_MS, signal);
+    await pause(POLL_INTERVAL_MS, signal);
     disk = await diskNow();
   }
   if (!CLOSING.includes(disk) && disk !== "Diskless") {

@@ -22,7 +22,7 @@ export interface HelperParts extends Mirror {
 }
 
 /** The interval between polls for the agent's response. */
-const LOOK_MS = 20;
+const POLL_INTERVAL_MS = 20;
 
 /** Handles an event of DRBD or a task of the agent. Returns the exit status, and throws if it fails. */
 export async function help(parts: HelperParts, event: string, argument = ""): Promise<number> {
@@ -42,7 +42,11 @@ async function mayGoOn({ files, folder, signal, isRunning }: HelperParts, within
   const file = (word: string) => join(folder, `${word}.${id}`);
   await Deno.writeTextFile(file("asked"), "");
   try {
-    for (const untilMs = performance.now() + withinMs; performance.now() < untilMs; await pause(LOOK_MS, signal)) {
+    for (
+      const untilMs = performance.now() + withinMs;
+      performance.now() < untilMs;
+      await pause(POLL_INTERVAL_MS, signal)
+    ) {
       const agent = Number.parseInt(await files.read(join(folder, "agent")) ?? "");
       if (!(agent > 0 && isRunning(agent)) || await files.stat(file("no"))) return false;
       if (await files.stat(file("yes"))) return true;

@@ -188,7 +188,7 @@ async function lacks(context: MirrorContext): Promise<[string, string][]> {
 // A promoted mirror appears as a disk on Windows. The functions below handle the volume on that disk.
 
 /** The number of polls, and the interval between them, within which Windows detects a new disk. */
-const APPEARS = { looks: 120, pauseMs: 250 } as const;
+const APPEARS = { polls: 120, pauseMs: 250 } as const;
 
 /** Returns a volume by any of its names, or undefined if it is not here. */
 async function volumeNamed({ os, signal }: MirrorContext, name: string): Promise<BlockDevice | undefined> {
@@ -246,11 +246,11 @@ function diskOf({ options }: VolumeContext): string {
 }
 
 async function onceThere<T>(signal: AbortSignal, work: () => Promise<T>): Promise<T> {
-  for (let looks = 1;; looks++) {
+  for (let polls = 1;; polls++) {
     try {
       return await work();
     } catch (thrown) {
-      if (!isAbsent(thrown) || looks === APPEARS.looks) throw thrown;
+      if (!isAbsent(thrown) || polls === APPEARS.polls) throw thrown;
       await pause(APPEARS.pauseMs, signal);
     }
   }

@@ -150,8 +150,8 @@ Deno.test("drop-ins that are only inspected leave no process, and have the same 
       assert.equal((await agent.dropIns.describe(type, join(agent.folder, "plugins", `${type}.js`))).kind, "monitor");
       assert.deepEqual(await hosts(), []);
     }
-    const looked = agent.dropIns.describe("bomb", join(agent.folder, "plugins", "bomb.js"));
-    await assert.rejects(looked, /\d+ MiB .* 256 MiB/);
+    const describing = agent.dropIns.describe("bomb", join(agent.folder, "plugins", "bomb.js"));
+    await assert.rejects(describing, /\d+ MiB .* 256 MiB/);
     await eventually("its process is gone", async () => (await hosts()).length === 0);
   });
 });

@@ -26,21 +26,27 @@ const inspected = (...verdicts: Verdict[]) => inspectedUntil(Infinity, verdicts)
 /** Like `inspected`, but the group is thawed at check number `thaw`. */
 async function inspectedUntil(thaw: number, verdicts: readonly Verdict[]) {
   const told: string[] = [];
-  let looks = 0;
+  let checks = 0;
   const monitor = {
     name: "vipw1",
     type: "vip",
     options: new Map(),
     timeoutMs: 1_000,
     recovery: { target: { kind: "resource", group: "web", resource: "vip1" } },
-    plugin: { check: () => Promise.resolve(verdicts[Math.min(looks++, verdicts.length - 1)]) },
+    plugin: { check: () => Promise.resolve(verdicts[Math.min(checks++, verdicts.length - 1)]) },
   } as unknown as MonitorConfig;
   const contexts = new Contexts("server1", {} as Os, { callTimeoutMs: 1 }, () => quiet, () => 0);
   const reportUnseen = (name: string) => told.push(name);
-  const parts = { config: { monitors: [monitor] }, contexts, signal: never, reportUnseen, thawed: () => looks >= thaw };
+  const parts = {
+    config: { monitors: [monitor] },
+    contexts,
+    signal: never,
+    reportUnseen,
+    thawed: () => checks >= thaw,
+  };
   const failure = await inspect(groupOf(), parts);
   contexts.close();
-  return { failure, looks, told };
+  return { failure, looks: checks, told };
 }
 
 Deno.test("adoption: a resource that passes its check is running; an inconclusive check is repeated", async () => {
@@ -49,14 +55,14 @@ Deno.test("adoption: a resource that passes its check is running; an inconclusiv
 });
 
 Deno.test("adoption: a resource counts as missing after several consecutive failed checks", async () => {
-  const { failure, looks } = await inspected(silent, gone);
-  assert.deepEqual([failure, looks], [{ code: 5, message: "vip1: it is gone" }, 4]);
+  const { failure, looks: checks } = await inspected(silent, gone);
+  assert.deepEqual([failure, checks], [{ code: 5, message: "vip1: it is gone" }, 4]);
 });
 
 Deno.test("adoption: once the group is thawed, a resource counts as missing after some inconclusive checks", async (t) => {
   for (const [thaw, expected] of [[2, 10], [12, 12]] as const) {
-    const { failure, looks, told } = await inspectedUntil(thaw, [silent]);
-    assert.deepEqual([failure?.code, looks, told], [6, expected, ["vip1"]]);
+    const { failure, looks: checks, told } = await inspectedUntil(thaw, [silent]);
+    assert.deepEqual([failure?.code, checks, told], [6, expected, ["vip1"]]);
     await wording(t, failure!.message);
   }
 });

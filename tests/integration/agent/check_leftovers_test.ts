@@ -26,29 +26,29 @@ function bench(everyMs = 0) {
 
 Deno.test("check leftover processes: they are reported once, and again when their number has doubled", async () => {
   const { found, noted, leftovers } = bench();
-  await leftovers.look(never);
+  await leftovers.scan(never);
   assert.equal(noted.length, 0);
   found.processes = ["sleep (process 7)"];
-  await leftovers.look(never);
-  await leftovers.look(never);
+  await leftovers.scan(never);
+  await leftovers.scan(never);
   assert.equal(noted.length, 1);
   const facts = { kind: "check-leftovers", monitor: "look1" } as const;
   assert.deepEqual(noted, [warning({ ...facts, count: 1, processes: "sleep (process 7)" })]);
   found.processes = Array.from({ length: 8 }, (_, index) => `sleep (process ${index})`);
-  await leftovers.look(never);
+  await leftovers.scan(never);
   const processes = `${found.processes.slice(0, 5).join(", ")} and 3 more`;
   assert.deepEqual(noted[1], warning({ ...facts, count: 8, processes }));
 });
 
 Deno.test("check leftover processes: scans are rare, and a machine that can't list processes blocks nothing", async () => {
   const { found, leftovers } = bench(60_000);
-  await leftovers.look(never);
-  await leftovers.look(never);
+  await leftovers.scan(never);
+  await leftovers.scan(never);
   assert.equal(found.looks, 1);
   const noted: Reason[] = [];
   const hangs = { marked: () => new Promise<string[]>(() => {}) };
   const startedMs = performance.now();
-  await new CheckLeftovers("look1", ":m:", hangs, (reasons) => noted.push(...reasons)).look(AbortSignal.timeout(50));
+  await new CheckLeftovers("look1", ":m:", hangs, (reasons) => noted.push(...reasons)).scan(AbortSignal.timeout(50));
   assert.ok(performance.now() - startedMs < 5_000);
   assert.deepEqual(noted, []);
 });
@@ -75,7 +75,7 @@ Deno.test({
     const child = new Deno.Command("sleep", { args: ["60"], env: { [MARK_VARIABLE]: mark } }).spawn();
     try {
       await eventually("it is reported", async () => {
-        await leftovers.look(never);
+        await leftovers.scan(never);
         return noted.length > 0;
       });
       assert.match(JSON.stringify(noted[0]), new RegExp(`sleep \\(process ${child.pid}\\)`));

@@ -161,16 +161,16 @@ Deno.test("replica: no poll runs while writes are resumed, so a loss at that mom
   await using mirror = await Played.start();
   await mirror.see({ together: [], frozen: true });
   await mirror.until(() => mirror.heard.at(-1)?.held === 1);
-  let looks = 0;
+  let polls = 0;
   mirror.whileResuming = async () => {
-    mirror.during = () => Promise.resolve(void looks++);
+    mirror.during = () => Promise.resolve(void polls++);
     await mirror.see({});
     // Long enough for a poll that wrongly does not wait.
     await new Promise((resolve) => setTimeout(resolve, 200));
-    assert.equal(looks, 0);
+    assert.equal(polls, 0);
   };
   await mirror.runner.resumeWrites(1, mirror.signal);
-  assert.ok(looks > 0);
+  assert.ok(polls > 0);
   assert.equal(mirror.heard.at(-1)?.held, undefined);
 });
 
@@ -178,20 +178,20 @@ Deno.test("replica: the poll after a command finishes before another one begins"
   await using mirror = await Played.start();
   await mirror.see({ together: [], frozen: true });
   await mirror.until(() => mirror.heard.at(-1)?.held === 1);
-  let looking = 0;
+  let activePolls = 0;
   mirror.whileResuming = () => mirror.see({});
   mirror.during = async () => {
-    assert.equal(++looking, 1);
+    assert.equal(++activePolls, 1);
     await new Promise((resolve) => setTimeout(resolve, 100));
-    looking--;
+    activePolls--;
   };
   await mirror.runner.resumeWrites(1, mirror.signal);
 });
 
 Deno.test("replica: a failed first poll reports no unnamed replica, which other servers could not parse", async () => {
-  let looks = 0;
+  let polls = 0;
   await using mirror = await Played.start(() =>
-    looks++ === 0 ? Promise.reject(new Error("too busy")) : Promise.resolve()
+    polls++ === 0 ? Promise.reject(new Error("too busy")) : Promise.resolve()
   );
   assert.equal(mirror.heard[0].volume, "vol1");
 });

@@ -13,9 +13,9 @@ import { contextsOn, eventually, FakeOs, group, inFolder, resource, sleep } from
 const RELEASED = { group: "g", server: "server1", mark: ":m:" };
 
 /** Returns the processes that are reported if consecutive scans find these lists. */
-async function told(...looks: string[][]): Promise<string | null> {
+async function told(...scans: string[][]): Promise<string | null> {
   const os = new FakeOs();
-  os.leftovers = looks;
+  os.leftovers = scans;
   const found = await leftoversOf(RELEASED, os, new AbortController().signal, 5);
   if (found === null) return null;
   const { processes, ...others } = found as Extract<Happening, { kind: "leftovers" }>;
@@ -37,9 +37,9 @@ Deno.test("leftover processes: nothing is reported once the group is restarting,
   const os = new FakeOs();
   os.leftovers = [["db (process 7)"]];
   const started = new AbortController();
-  const look = leftoversOf(RELEASED, os, started.signal, 5_000);
+  const scan = leftoversOf(RELEASED, os, started.signal, 5_000);
   started.abort();
-  assert.equal(await look, null);
+  assert.equal(await scan, null);
   const blind = { marked: () => Promise.reject(new Deno.errors.NotFound("/proc")) };
   assert.equal(await leftoversOf(RELEASED, blind, new AbortController().signal, 5), null);
 });

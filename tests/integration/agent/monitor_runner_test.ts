@@ -236,12 +236,12 @@ timerTest("when the local probe passes after a failure, a full check follows", a
 timerTest("a cloud monitor's local probe runs within seconds, not at the monitor's interval", async () => {
   const contexts = contextsOn(new FakeOs());
   const config = monitor(() => Promise.resolve(normal("well")), { intervalMs: 30_000 });
-  let looks = 0;
-  const look = () => Promise.resolve(normal(`look ${++looks}`));
+  let probes = 0;
+  const look = () => Promise.resolve(normal(`look ${++probes}`));
   const runner = new MonitorRunner({ ...config, plugin: { ...config.plugin, look } }, contexts, () => {});
   const startedMs = performance.now();
   runner.run(true);
-  await eventually("the first probe", () => looks === 1);
+  await eventually("the first probe", () => probes === 1);
   const passedMs = performance.now() - startedMs;
   await runner.close();
   contexts.close();

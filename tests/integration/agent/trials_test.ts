@@ -128,11 +128,11 @@ Deno.test("trials: the packet filter verifies a restarted server while 12 of its
   const earlier = Array.from({ length: 12 }, () => made("server2", "server1").wrap("server1", body));
   const next = made("server2", "server1");
   for (let nowMs = 0; nowMs <= 15_500; nowMs += 20) {
-    for (const packet of earlier) at.look(packet, 0, nowMs);
-    const guest = at.look(next.wrap("server1", body), 0, nowMs);
+    for (const packet of earlier) at.check(packet, 0, nowMs);
+    const guest = at.check(next.wrap("server1", body), 0, nowMs);
     if (typeof guest === "string") continue;
     at.prove(guest);
-    const later = at.look(next.wrap("server1", body), 0, nowMs);
+    const later = at.check(next.wrap("server1", body), 0, nowMs);
     return assert.equal(typeof later === "object" && later.proven, true);
   }
   assert.fail("it has not come to its turn");

@@ -10,7 +10,7 @@ import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { DETECTION_MS, pair, type Server } from "./two_agents.ts";
 
 /** Enough polls, 100 ms apart, to outlast the detection time. */
-const LOOKS = 1.5 * DETECTION_MS / 100;
+const POLLS = 1.5 * DETECTION_MS / 100;
 
 const groupOf = ({ agent }: Server) => agent.view().view.groups[0]!;
 const keysOf = ({ agent }: Server) => agent.view().keys!;
@@ -57,7 +57,7 @@ Deno.test("two servers with different keys and a tie-breaker: neither runs the g
   await pair([ours, theirs], async (one, two) => {
     const unclear = ({ agent }: Server) => agent.view().view.servers.find(({ unclear }) => unclear)?.unclear;
     await eventually("both know that the other one is there", () => unclear(one)?.cause === "key" && !!unclear(two));
-    for (let look = 0; look < LOOKS; look++) {
+    for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
@@ -82,7 +82,7 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
   await pair([key, key], async (one, two) => {
     const unclear = ({ agent }: Server) => agent.view().view.servers.find(({ unclear }) => unclear)?.unclear;
     await eventually("both know that the other one is there", () => unclear(one)?.cause === "size" && !!unclear(two));
-    for (let look = 0; look < LOOKS; look++) {
+    for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.deepEqual([groupOf(one).status, groupOf(two).status], ["offline", "offline"]);
     }
@@ -94,7 +94,7 @@ Deno.test("a path that drops large packets, and a tie-breaker: neither runs the 
     const { epoch } = groupOf(one);
     most = 548;
     await eventually("both know it again", () => unclear(one)?.cause === "size" && unclear(two)?.cause === "size");
-    for (let look = 0; look < LOOKS; look++) {
+    for (let poll = 0; poll < POLLS; poll++) {
       await sleep(100);
       assert.equal(groupOf(two).status, "offline");
     }

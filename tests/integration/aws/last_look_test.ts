@@ -6,7 +6,7 @@ import "../../../core/aws/sdk_route53.ts";
 import { createEc2 } from "../../../core/aws/ec2_client.ts";
 import { Ec2Sdk } from "../../../core/aws/ec2_sdk.ts";
 import { createImds } from "../../../core/aws/imds_client.ts";
-import { lookedAt } from "../../../core/aws/lease.ts";
+import { withPreWriteCheck } from "../../../core/aws/lease.ts";
 import { Route53Records } from "../../../core/aws/route53_client.ts";
 import { connections } from "../../../core/aws/tunnel.ts";
 import type { AwsWay } from "../../../core/aws/proxy_settings.ts";
@@ -34,9 +34,9 @@ function agentOf(endpoint: SlowEndpoint, way: Way, maxSockets = 16) {
     TLS: { host: "localhost", port: endpoint.tlsPort },
     proxy: { host: FAR, port: 443 },
   }[way];
-  const send = (look: () => void, path: string) =>
+  const send = (checkLease: () => void, path: string) =>
     new Promise<void>((resolve, reject) => {
-      const sent = lookedAt(look, () =>
+      const sent = withPreWriteCheck(checkLease, () =>
         (way === "plain" ? request : secureRequest)({ ...to, path, method: "POST", agent }, (answer) => {
           answer.resume();
           answer.on("end", resolve);
@@ -51,11 +51,11 @@ function agentOf(endpoint: SlowEndpoint, way: Way, maxSockets = 16) {
 function lease() {
   const state = { over: false, looked: 0 };
   const refusal = new Fault(6, "the lease is over");
-  const look = () => {
+  const checkLease = () => {
     state.looked += 1;
     if (state.over) throw refusal;
   };
-  return { state, refusal, look };
+  return { state, refusal, look: checkLease };
 }
 
 const refused = (send: Promise<void>, refusal: Fault) => assert.rejects(send, (error) => error === refusal);
@@ -65,18 +65,18 @@ for (const way of ["TLS", "proxy"] as const) {
     Deno.test(`final lease check: nothing is sent if the lease ends while ${way} is connecting (${stage})`, async () => {
       await using endpoint = await slowEndpoint(REPLACED);
       const { agent, send } = agentOf(endpoint, way);
-      const { state, refusal, look } = lease();
+      const { state, refusal, look: checkLease } = lease();
       endpoint[stage] = () => {
         assert.equal(state.looked, 0, "the look comes last");
         state.over = true;
         return Promise.resolve();
       };
-      await refused(send(look, "/one"), refusal);
+      await refused(send(checkLease, "/one"), refusal);
       assert.deepEqual([state.looked, endpoint.heard], [1, ""]);
       // With a valid lease the request is sent, however slow the connection is.
       endpoint[stage] = () => new Promise((resolve) => setTimeout(resolve, 100));
       state.over = false;
-      await send(look, "/two");
+      await send(checkLease, "/two");
       assert.match(endpoint.heard, /^POST \/two HTTP\/1\.1\r\n/);
       agent.destroy();
     });
@@ -87,19 +87,19 @@ for (const way of WAYS) {
   Deno.test(`final lease check: no byte of a refused request reaches a new or a reused connection (${way})`, async () => {
     await using endpoint = await slowEndpoint(REPLACED);
     const { agent, send } = agentOf(endpoint, way);
-    const { state, refusal, look } = lease();
+    const { state, refusal, look: checkLease } = lease();
     state.over = true;
-    await refused(send(look, "/one"), refusal);
+    await refused(send(checkLease, "/one"), refusal);
     assert.equal(endpoint.heard, "");
     state.over = false;
-    await send(look, "/two");
+    await send(checkLease, "/two");
     // The connection returns to the pool in the next turn of the event loop.
     await new Promise((resolve) => setTimeout(resolve, 20));
     const heard = endpoint.heard;
     assert.match(heard, /^POST \/two /);
     assert.equal(Object.values(agent.freeSockets).flat().length, 1, "one is kept");
     state.over = true;
-    await refused(send(look, "/three"), refusal);
+    await refused(send(checkLease, "/three"), refusal);
     assert.equal(endpoint.heard, heard);
     agent.destroy();
   });
@@ -134,13 +134,13 @@ for (const way of WAYS) {
 Deno.test("final lease check: a connection timeout and a broken connection fail the request", async () => {
   await using endpoint = await slowEndpoint(REPLACED);
   const { send, agent } = agentOf(endpoint, "TLS");
-  const { state, look } = lease();
+  const { state, look: checkLease } = lease();
   const never = Promise.withResolvers<void>();
   endpoint.beforeTls = () => never.promise;
-  await assert.rejects(send(look, "/one"), { code: "ETIMEDOUT", message: /did not establish a connection/ });
+  await assert.rejects(send(checkLease, "/one"), { code: "ETIMEDOUT", message: /did not establish a connection/ });
   never.resolve();
   endpoint.beforeTls = () => Promise.reject(new Error("down")).catch(() => void agent.destroy());
-  await assert.rejects(send(look, "/two"), { code: "ECONNRESET" });
+  await assert.rejects(send(checkLease, "/two"), { code: "ECONNRESET" });
   assert.deepEqual([state.looked, endpoint.heard], [0, ""]);
 });
 

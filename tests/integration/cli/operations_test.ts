@@ -41,7 +41,7 @@ const statusOf = (more = {}) => ({
  * Runs a test with a fake agent that returns `answer(n)` for the n-th poll. On null it closes the connection and exits.
  */
 async function onAgent(
-  answer: (look: number) => unknown,
+  answer: (poll: number) => unknown,
   work: (file: string) => Promise<void>,
   lastWords = "",
 ): Promise<void> {
@@ -50,10 +50,10 @@ async function onAgent(
     const line = { time: new Date().toISOString(), server: "server1", code: "left", level: "error", text };
     return Deno.writeTextFile(join(dir, "state", "journal.jsonl"), `${JSON.stringify(line)}\n`, { append: true });
   };
-  let looks = 0;
+  let polls = 0;
   const agent = Deno.serve({ hostname: "127.0.0.1", port: 0, onListen: () => {} }, async (request) => {
     if (request.method === "POST") return Response.json({ accepted: true });
-    const seen = answer(looks++);
+    const seen = answer(polls++);
     if (seen !== null) return Response.json(seen);
     await journal(lastWords);
     // A truncated response, as from a process that exits.
@@ -95,7 +95,7 @@ Deno.test("operations: the wait ends if the target server dies during a move", (
   });
   const going = statusOf({ servers: [server("server1", { status: "offline-pending" }), server("server2")] });
   const after = statusOf({ servers: [server("server1", { status: "online" }), dead] });
-  return onAgent((look) => look < 2 ? going : after, async (file) => {
+  return onAgent((poll) => poll < 2 ? going : after, async (file) => {
     const startedMs = performance.now();
     const { status, err } = await baton("move", "web", "server2", "-c", file, "--wait", "50");
     assert.ok(performance.now() - startedMs < 30_000);
@@ -109,7 +109,7 @@ Deno.test("operations: the wait ends if the request is superseded, but not on a 
     servers: [server("server1", { status: "online" }), server("server2", { ready: false, why: "x" })],
   });
   const replaced = statusOf({ intent: { version: 4, run: false, by: "bob" } });
-  return onAgent((look) => look < 2 ? flap : look < 4 ? statusOf() : replaced, async (file) => {
+  return onAgent((poll) => poll < 2 ? flap : poll < 4 ? statusOf() : replaced, async (file) => {
     const { status, err } = await baton("move", "web", "server2", "-c", file, "--wait", "50");
     assert.equal(status, 1);
     assert.match(err, /error: bob has stopped web in the meantime \(explain 313\)/);
@@ -133,7 +133,7 @@ Deno.test("status: if no agent responds, the local agent's last journal lines sh
 
 Deno.test("operations: if a request makes the agent exit, its last journal lines are shown", () =>
   onAgent(
-    (look) => look < 1 ? statusOf() : null,
+    (poll) => poll < 1 ? statusOf() : null,
     async (file) => {
       const { status, err } = await baton("move", "web", "server2", "-c", file, "--wait", "50");
       assert.equal(status, 1);

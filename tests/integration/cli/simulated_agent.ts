@@ -61,7 +61,7 @@ export class SimulatedAgent {
       view: () => world.machine(server).engine!.view(),
       changes: (group) => Promise.resolve(changesOf(this.#history.records, server, group)),
     });
-    await changes.look();
+    await changes.refresh();
     this.#changes = changes.view();
     // The simulation has no plugins. So the result of a TCP check comes from the real probe, on a port that is open.
     for (const { name, options } of this.config.monitors.filter(({ type }) => type === "tcp")) {

@@ -8,7 +8,7 @@ import { eventually, sleep } from "../../unit/agent/helpers.ts";
 import { alert, brief, receiverConfig } from "../../unit/notify/alerts.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
-const times = { lookMs: 5, apartMs: 10, askMs: 200, firstRetryMs: 10, longestRetryMs: 40 };
+const times = { pollMs: 5, apartMs: 10, askMs: 200, firstRetryMs: 10, longestRetryMs: 40 };
 
 /** Servers that can reach each other, with some latency. */
 class Servers implements AsyncDisposable {
@@ -71,7 +71,7 @@ timerTest("receiver: five servers see twenty problems at the same moments, and e
   const expected: string[] = [];
   for (let step = 0; step < 20; step++) {
     await sleep(2);
-    servers.all.forEach((one) => one.look([alert(`g${step}`)]));
+    servers.all.forEach((one) => one.observe([alert(`g${step}`)]));
     expected.push(`firing g${step}`, ...(step === 0 ? [] : [`resolved g${step - 1}`]));
     await eventually("it is reported", () => servers.told().length >= expected.length);
   }
@@ -83,9 +83,9 @@ timerTest("receiver: another server sends what one can't, whether that one fails
   await using servers = new Servers();
   const fails = servers.add("a", () => false);
   const hangs = servers.add("b", () => new Promise(() => {}), { timeoutMs: 50 });
-  for (const one of [fails, hangs]) one.look([alert("g")]);
+  for (const one of [fails, hangs]) one.observe([alert("g")]);
   await eventually("both have tried", () => servers.troubles.length === 2);
-  servers.add("c").look([alert("g")]);
+  servers.add("c").observe([alert("g")]);
   await eventually("it is reported", () => servers.told().length > 0);
   assert.deepEqual(servers.troubles.toSorted(), ["a: refused", "b: no response within 50 ms"]);
   assert.equal(servers.arrived[0]!.server, "c");
@@ -97,11 +97,11 @@ timerTest(
     await using servers = new Servers();
     let works = false;
     const one = servers.add("a", () => works);
-    one.look([alert("g")]);
+    one.observe([alert("g")]);
     one.add(alert("e", { status: "event", severity: "warning" }));
     await eventually("it tries again", () => servers.attempts.length >= 3);
     assert.equal(new Set(servers.attempts.map(({ id }) => id)).size, 1);
-    one.look([alert("h")]);
+    one.observe([alert("h")]);
     await eventually("it has other news", () => servers.attempts.at(-1)!.id !== servers.attempts[0]!.id);
     works = true;
     await eventually("it is reported", () => servers.told().length > 0);
@@ -114,7 +114,7 @@ timerTest(
   async () => {
     await using servers = new Servers();
     const [one] = [servers.add("a"), servers.add("b")];
-    one.look([alert("g")]);
+    one.observe([alert("g")]);
     await eventually("the other one knows", () => servers.all.get("b")!.state.entries.length === 1);
     await sleep(4 * times.askMs);
     assert.deepEqual(servers.told(), ["firing g"]);
@@ -126,7 +126,7 @@ timerTest(
 
 timerTest("receiver: 120 problems at once are three notifications", async () => {
   await using servers = new Servers();
-  servers.add("a").look(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
+  servers.add("a").observe(Array.from({ length: 120 }, (_, number) => alert(`g${number}`)));
   await eventually("all are notified", () => servers.told().length === 120);
   assert.deepEqual(servers.arrived.map(({ alerts }) => alerts.length), [50, 50, 20]);
 });
@@ -138,10 +138,10 @@ timerTest(
     servers.sender = { repeatMs: 300 };
     let refusals = 2;
     const receiver = servers.add("a", () => refusals-- <= 0);
-    receiver.look([alert("g")]);
+    receiver.observe([alert("g")]);
     await eventually("it is repeated", () => servers.told().length >= 3);
     assert.equal(new Set(servers.attempts.map(({ time }) => time)).size, servers.attempts.length);
-    receiver.look([]);
+    receiver.observe([]);
     await eventually("it ends", () => servers.told().includes("resolved g"));
     await sleep(1_000);
     assert.equal(servers.told().at(-1), "resolved g");

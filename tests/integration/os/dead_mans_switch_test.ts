@@ -169,7 +169,7 @@ Deno.test("disarming a switch that has fired also ends the stop command that it 
     );
     guard.alive(1);
     const pid = async () => Number(await Deno.readTextFile(file).catch(() => ""));
-    for (let looks = 0; await pid() === 0 && looks < 2_000; looks++) await sleep(25);
+    for (let polls = 0; await pid() === 0 && polls < 2_000; polls++) await sleep(25);
     assert.ok(await running(await pid()));
     await guard.disarm();
     assert.ok(!await running(await pid()));

@@ -67,9 +67,11 @@ async function sitting(cwd: string, ...command: [string, ...string[]]): Promise<
 
 // Whatever is mounted here, the services of the machine would not see it.
 const linux = Object.assign(Object.create(os) as typeof os, { name: "linux" });
-const looking = { ...context({}), os: linux, everywhere: new Map(), thorough: false };
+const preflightContext = { ...context({}), os: linux, everywhere: new Map(), thorough: false };
 const inspect = () => Promise.reject(new Error("no cloud is needed"));
-saw.preflight = (await resource.preflight!({ ...looking, inspect })).map(({ message }) => message.split(":")[0]);
+saw.preflight = (await resource.preflight!({ ...preflightContext, inspect })).map(({ message }) =>
+  message.split(":")[0]
+);
 
 saw.before = await check();
 await activate();

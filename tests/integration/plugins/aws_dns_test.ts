@@ -142,17 +142,17 @@ Deno.test("aws-dns overwrites no alias and no routing policy", async () => {
 Deno.test("aws-dns: preflight accepts a missing record or one that points to a cluster server, and warns of any other", async () => {
   await using one = await bench();
   const everywhere = new Map([["server1", parsed({ ...OPTIONS, value: THEIRS })], ["server2", parsed(OPTIONS)]]);
-  const look = async () => {
+  const preflightFindings = async () => {
     const context = { ...one.context(parsed(OPTIONS)), everywhere, thorough: true, inspect: () => assert.fail() };
     return (await resource.preflight!(context as never)).map(({ status, code, message }) => [status, code, message]);
   };
-  assert.deepEqual(await look(), [["ok", null, `${LABEL} does not exist yet`]]);
+  assert.deepEqual(await preflightFindings(), [["ok", null, `${LABEL} does not exist yet`]]);
   for (const value of [OURS, THEIRS]) {
     say(one, value);
-    assert.deepEqual(await look(), [["ok", null, `${LABEL} is ${value}`]]);
+    assert.deepEqual(await preflightFindings(), [["ok", null, `${LABEL} is ${value}`]]);
   }
   say(one, "192.0.2.1");
-  const findings = await look();
+  const findings = await preflightFindings();
   assert.deepEqual(findings.map(([status, code]) => [status, code]), [["warning", FAULT_CODES.foreign]]);
   assert.ok(String(findings[0]![2]).startsWith(`${LABEL} is 192.0.2.1`));
 });

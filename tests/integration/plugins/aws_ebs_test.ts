@@ -41,13 +41,13 @@ Deno.test("aws-ebs never forces a volume off a server that still uses it, and sa
   volume.mounted = true;
   // Time out after two polls since the detach request, so that the plugin has seen its result on any machine.
   const time = new AbortController();
-  const looking = setInterval(() => {
+  const poller = setInterval(() => {
     const actions = bench.sandbox.calls.list().map(({ action }) => action);
     const since = actions.includes("DetachVolume") ? actions.slice(actions.indexOf("DetachVolume")) : [];
     if (since.filter((action) => action === "DescribeVolumes").length < 2) return;
     time.abort(new DOMException("the time is up", "TimeoutError"));
   }, 20);
-  using _ = { [Symbol.dispose]: () => clearInterval(looking) };
+  using _ = { [Symbol.dispose]: () => clearInterval(poller) };
   const context = onSandbox(bench, {}, time.signal);
   await assert.rejects(resource.activate(activateContext(context, "failover", 2, "server1")), (error) => {
     assert.ok(error instanceof Fault && error.uncertain && error.symptom === "volume-elsewhere", String(error));
@@ -146,15 +146,15 @@ Deno.test("aws-ebs: preflight tests every permission without a change, and finds
   const sdk = new Ec2Sdk({ callTimeoutMs: 5_000, way: wayTo(bench.sandbox, "server2") });
   try {
     const context = onSandbox(bench, { snapshot: "failover" });
-    const look = async (...servers: string[]) => {
+    const preflightFor = async (...servers: string[]) => {
       const everywhere = new Map(servers.map((instance) => [instance, { ...context.options, instance }]));
       const inspect = () => Promise.resolve(createInspection(sdk));
       return (await resource.preflight!({ ...context, everywhere, thorough: false, inspect }))
         .map(({ status, symptom, code }) => symptom ?? code ?? status);
     };
     const [own, peer] = [instanceOf(bench, bench.eni), instanceOf(bench, bench.peerEni)];
-    assert.deepEqual(await look(own, peer), ["ok", "ok", "access-denied", "access-denied"]);
-    assert.deepEqual(await look(own), ["ok", FAULT_CODES.foreign, "ok", "access-denied", "access-denied"]);
+    assert.deepEqual(await preflightFor(own, peer), ["ok", "ok", "access-denied", "access-denied"]);
+    assert.deepEqual(await preflightFor(own), ["ok", FAULT_CODES.foreign, "ok", "access-denied", "access-denied"]);
     assert.equal(volumeOf(bench).attachment?.instanceId, peer);
     assert.deepEqual(bench.sandbox.region.snapshots, []);
   } finally {

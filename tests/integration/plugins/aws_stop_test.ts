@@ -272,6 +272,6 @@ async function sandboxStop({ sandbox, target }: FenceBench, action: "StopInstanc
 }
 
 async function until(met: () => boolean): Promise<void> {
-  for (let look = 0; look < 4_000 && !met(); look++) await new Promise((resolve) => setTimeout(resolve, 5));
+  for (let poll = 0; poll < 4_000 && !met(); poll++) await new Promise((resolve) => setTimeout(resolve, 5));
   assert.ok(met());
 }

@@ -105,7 +105,7 @@ Deno.test("fence script: its children are killed with it at the deadline", async
   assert.ok(threw);
   const pid = Number(await Deno.readTextFile(pidFile));
   assert.ok(pid > 1);
-  for (let look = 0; look < 2_000 && await isAlive(pid); look++) {
+  for (let poll = 0; poll < 2_000 && await isAlive(pid); poll++) {
     await new Promise((resolve) => setTimeout(resolve, 10));
   }
   assert.ok(!await isAlive(pid), "its child lives on");

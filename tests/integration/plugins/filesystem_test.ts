@@ -41,7 +41,7 @@ async function givenUp(bench: TestBench, reason: DeactivationReason, options: Pa
   const patience = new AbortController();
   const running = deactivate(bench, reason, options, patience.signal);
   running.catch(() => {});
-  for (let look = 0; look < 1_000 && bench.warnings.length === before; look++) await pause(10, signal);
+  for (let poll = 0; poll < 1_000 && bench.warnings.length === before; poll++) await pause(10, signal);
   // Time for more attempts.
   await pause(300, signal);
   patience.abort();

@@ -239,14 +239,14 @@ Deno.test("demotion: it keeps the disk if the link comes back while the users ar
 Deno.test("demotion: a shutdown waits for the other server's promotion only after a handover", async () => {
   const events = `n=$(grep -c events2 did); role=Secondary; [ "$n" -lt 3 ] || role=Primary
 echo "exists resource name:md role:Secondary"; echo "exists connection name:md connection:Connected role:$role"`;
-  for (const [hasHandedOver, looks] of [[false, 1], [true, 3]] as const) {
+  for (const [hasHandedOver, polls] of [[false, 1], [true, 3]] as const) {
     await using server = await Server.start(CONNECTED, { drbdsetup: events });
     if (hasHandedOver) await server.leave("move");
     await server.write("did", "");
     const env = { PATH: `${server.folder}:${Deno.env.get("PATH")}` };
     await new Deno.Command("sh", { args: ["-c", SHUTDOWN_SCRIPT, "shutdown", "md"], cwd: server.folder, env }).output();
     assert.deepEqual((await Deno.readTextFile(join(server.folder, "did"))).trim().split("\n"), [
-      ...Array(looks).fill("drbdsetup events2 --now md"),
+      ...Array(polls).fill("drbdsetup events2 --now md"),
       "drbdadm disconnect --force md",
     ]);
   }

@@ -83,11 +83,11 @@ Deno.test("iam-policy restricts resources wherever AWS allows it, to the cluster
 
 Deno.test("iam-policy requests no network inspection when all servers are on one machine", () =>
   onBench("eip", {}, ({ config }) => {
-    const looks = (host: string) => {
+    const inspectsNetwork = (host: string) => {
       const servers = config.servers.map((server) => ({ ...server, interconnect: [{ host, port: 7710 }] }));
       return JSON.stringify(iamPolicy({ ...config, servers }, {}).document).includes("ec2:DescribeNetworkAcls");
     };
-    assert.deepEqual(["10.0.110.10", "127.0.0.1", "::1"].map(looks), [true, false, false]);
+    assert.deepEqual(["10.0.110.10", "127.0.0.1", "::1"].map(inspectsNetwork), [true, false, false]);
     return Promise.resolve();
   }));
 

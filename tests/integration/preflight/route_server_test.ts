@@ -88,26 +88,26 @@ Deno.test("route server: the monitor reports what is installed, and never an err
   const { region, faults, calls } = bench.sandbox;
   const server = addRouteServer(region);
   const os = { nics: () => Promise.resolve([{ name: "eth0", mac: "", addresses: [{ ip: OWN, prefix: 24 }] }]) };
-  const look = async (memory = new Map()) => {
+  const checkOnce = async (memory = new Map()) => {
     const { status, message } = await installedRoute({ ...bench.context({ ip: IP }), os, memory } as never, ID);
     return `${status}: ${message}`;
   };
   const memory = new Map();
-  assert.match(await look(memory), /^warning: .* has no route for 10.1.0.30 yet/);
+  assert.match(await checkOnce(memory), /^warning: .* has no route for 10.1.0.30 yet/);
   server.routes = ["10.0.110.100", OWN].map((nextHop) => ({ destination: `${IP}/32`, nextHop }));
-  assert.match(await look(memory), /^warning: .* to 10.0.110.100, not to this server/);
+  assert.match(await checkOnce(memory), /^warning: .* to 10.0.110.100, not to this server/);
   server.routes.shift();
-  assert.match(await look(memory), /^normal: .* installed the route in rtb-0000ab01, rtb-0000a002, rtb-0000b002$/);
+  assert.match(await checkOnce(memory), /^normal: .* installed the route in rtb-0000ab01, rtb-0000a002, rtb-0000b002$/);
   const asked = calls.list().length;
-  await look(memory);
+  await checkOnce(memory);
   assert.equal(calls.list().length, asked, "a good verdict stands for a while");
   tableOf(region).routes.push(staticRoute);
-  assert.match(await look(), /^warning: rtb-0000ab01 has rejected the route .* a static route/);
+  assert.match(await checkOnce(), /^warning: rtb-0000ab01 has rejected the route .* a static route/);
   server.tableIds = [];
-  await wording(t, await look());
+  await wording(t, await checkOnce());
   faults.add({ kind: "hang" });
   assert.match(
-    await look(),
+    await checkOnce(),
     /^normal: .*: GetRouteServerRoutingDatabase/,
   );
 });

@@ -12,7 +12,7 @@ import { answers, withSandbox } from "./helpers.ts";
 
 /** Polls until the volume is in this state, because attaching and detaching take a while. */
 async function becomes(client: EC2Client, id: string, state: string): Promise<void> {
-  for (let look = 0; look < 400; look++) {
+  for (let poll = 0; poll < 400; poll++) {
     const { Volumes } = await client.send(new DescribeVolumesCommand({ VolumeIds: [id] }));
     if ((Volumes![0]!.Attachments![0]?.State ?? Volumes![0]!.State) === state) return;
     await new Promise((resolve) => setTimeout(resolve, 25));

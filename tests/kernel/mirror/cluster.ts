@@ -31,7 +31,7 @@ export const LOG_PARTITION = "/dev/ubdc1";
 
 /** The longest wait for anything, in milliseconds. */
 const WAIT_MS = 120_000;
-const LOOK_MS = 250;
+const POLL_INTERVAL_MS = 250;
 /** The last console output of a kernel that its agent has rebooted. */
 const REBOOTED = /reboot: Restarting system|sysrq: Resetting/;
 const SHUT_DOWN = /reboot: (?:Power down|System halted)/;
@@ -190,7 +190,7 @@ export class MirrorCluster implements AsyncDisposable {
 
   /** Waits until something is true. Throws with `what` if that takes too long. */
   async until(what: string, isTrue: () => boolean | Promise<boolean>): Promise<void> {
-    for (const endMs = performance.now() + WAIT_MS; !await isTrue(); await sleep(LOOK_MS)) {
+    for (const endMs = performance.now() + WAIT_MS; !await isTrue(); await sleep(POLL_INTERVAL_MS)) {
       assert.ok(performance.now() < endMs, `not within ${WAIT_MS / 1_000} s: ${what}`);
     }
   }
@@ -220,7 +220,11 @@ export class MirrorCluster implements AsyncDisposable {
       return kind.test(own?.why?.kind ?? "");
     };
     await this.until(`${guest.name} waits with ${kind}`, refuses);
-    for (const endMs = performance.now() + 1.5 * DETECTION_MS; performance.now() < endMs; await sleep(LOOK_MS)) {
+    for (
+      const endMs = performance.now() + 1.5 * DETECTION_MS;
+      performance.now() < endMs;
+      await sleep(POLL_INTERVAL_MS)
+    ) {
       assert.ok(!this.observer.of(guest)?.mounted, `${guest.name} has mounted its copy`);
     }
     assert.ok(await refuses(), `${guest.name} does not wait with ${kind} any more`);

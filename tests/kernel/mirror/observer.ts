@@ -7,7 +7,7 @@
 import { sleep } from "../../lab/commands.ts";
 import type { Guest } from "../../guests/guest.ts";
 import { addressOf } from "../../guests/network.ts";
-import { LOOK_PORT } from "./units.ts";
+import { SAMPLE_PORT } from "./units.ts";
 
 /** The interval between two samples. */
 const PAUSE_MS = 100;
@@ -62,7 +62,7 @@ export class Observer implements AsyncDisposable {
   async #run(guests: readonly Guest[]): Promise<void> {
     for (let inARow = 0; !this.#ended; await sleep(PAUSE_MS)) {
       const guest = guests[this.looks++ % guests.length]!;
-      const sight = guest.isOn ? await this.#look(guest).catch(() => undefined) : undefined;
+      const sight = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
       if (sight === undefined) this.#hangUp(guest);
       this.#sights.set(guest, sight);
       inARow = sight?.active && !this.excused.has(guest) ? inARow + 1 : 0;
@@ -70,10 +70,10 @@ export class Observer implements AsyncDisposable {
     }
   }
 
-  async #look(guest: Guest): Promise<Sight | undefined> {
+  async #takeSample(guest: Guest): Promise<Sight | undefined> {
     const connection = this.#connections.get(guest) ?? await Deno.connect({
       hostname: addressOf(guest.number, "shell"),
-      port: LOOK_PORT,
+      port: SAMPLE_PORT,
       signal: AbortSignal.timeout(ANSWER_MS),
     });
     this.#connections.set(guest, connection);

@@ -6,7 +6,7 @@
  */
 
 /** Each line to this port is answered with the mounts, the state of DRBD and of the database, and a NUL. */
-export const LOOK_PORT = 2223;
+export const SAMPLE_PORT = 2223;
 /** This port leads to the status endpoint. */
 export const STATUS_PORT = 2224;
 
@@ -51,7 +51,7 @@ export function filesOf(name: string): Record<string, string> {
       done <$db/cgroup.procs
       printf 'frozen:%s runnable:%s %s\\0' "$frozen" "$runnable" "\${mounts//$'\\n'/ } \${drbd//$'\\n'/ }"
     done`,
-    [`${units}/look.socket`]: socket(`ListenStream=${LOOK_PORT}\nAccept=yes\nNoDelay=yes`),
+    [`${units}/look.socket`]: socket(`ListenStream=${SAMPLE_PORT}\nAccept=yes\nNoDelay=yes`),
     [`${units}/look@.service`]:
       "[Service]\nExecStart=-/bin/bash /opt/lab/look\nStandardInput=socket\nStandardError=null\n",
     [`${units}/status.socket`]: socket(`ListenStream=${STATUS_PORT}`),

@@ -47,7 +47,7 @@ export interface Episode {
 /** The limit from the last repair until the cluster is healthy: the recovery, and a server that has just come back. */
 const WELL_MS = 2 * RECOVERY_MS;
 /** The number of consecutive polls that must find the cluster healthy. */
-const WELL_LOOKS = 5;
+const HEALTHY_POLLS = 5;
 /** The additional wait before the run is given up. */
 const HOPELESS_MS = 60_000;
 /** The greatest difference between a start or an end as the lab records it and as the client sees it. */
@@ -69,12 +69,12 @@ export interface Scene {
  * Waits until a cluster is healthy; false if that takes longer than `ms`. Adds servers whose agent exited to `ended`.
  */
 export async function becomesWell(cluster: LabCluster, ms: number, ended: Set<string>): Promise<boolean> {
-  let looks = 0;
+  let polls = 0;
   return await until(ms, async () => {
     for (const server of cluster.servers) if (server.died) ended.add(server.name);
     await cluster.revive();
-    looks = await cluster.settled() ? looks + 1 : 0;
-    return looks >= WELL_LOOKS;
+    polls = await cluster.settled() ? polls + 1 : 0;
+    return polls >= HEALTHY_POLLS;
   });
 }
 

@@ -15,7 +15,7 @@ Deno.test("activity: a crash recovery is progress, and logging or an earlier bur
     nowMs += ms;
     counters.diskBytes += diskKiB * KIB;
     counters.readBytes += readKiB * KIB;
-    return watch.look(signal);
+    return watch.measure(signal);
   };
   assert.equal(await after(1_000, 5_000), "busy");
   assert.equal(await after(1_000, 40, 200), undefined);

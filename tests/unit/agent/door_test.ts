@@ -13,7 +13,7 @@ const door = (me: string, key = KEY, cluster = "c") =>
 
 /** Passes a packet to the filter, and asserts that it is accepted. */
 function letIn(at: PacketFilter, packet: Uint8Array, path = 0, nowMs = 0): Guest {
-  const guest = at.look(packet, path, nowMs);
+  const guest = at.check(packet, path, nowMs);
   assert.equal(typeof guest, "object", String(guest));
   return guest as Guest;
 }
@@ -39,16 +39,18 @@ Deno.test("packet filter: random bytes, a changed header, and a wrong key, clust
   for (let bit = 0; bit < HEAD_BYTES * 8; bit++) {
     const changed = Uint8Array.from(packet);
     changed[bit >> 3]! ^= 1 << (bit & 7);
-    assert.equal(typeof at.look(changed, 0, 0), "string", `bit ${bit}`);
+    assert.equal(typeof at.check(changed, 0, 0), "string", `bit ${bit}`);
   }
-  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof at.look(bytes, 0, 0) === "string"));
-  for (let length = 0; length <= HEAD_BYTES; length++) assert.equal(at.look(packet.subarray(0, length), 0, 0), "shape");
+  fc.assert(fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => typeof at.check(bytes, 0, 0) === "string"));
+  for (let length = 0; length <= HEAD_BYTES; length++) {
+    assert.equal(at.check(packet.subarray(0, length), 0, 0), "shape");
+  }
   const others = [
     door("server2", new TextEncoder().encode("x".repeat(64))).wrap("server1", BODY),
     door("server2", KEY, "d").wrap("server1", BODY),
     door("server2").wrap("server3", BODY),
   ];
-  for (const other of others) assert.equal(at.look(other, 0, 0), "key");
+  for (const other of others) assert.equal(at.check(other, 0, 0), "key");
 });
 
 Deno.test("packet filter: a packet is accepted once per network path, in any order of arrival", () => {
@@ -66,7 +68,7 @@ Deno.test("packet filter: a packet is accepted once per network path, in any ord
     at.admit(copy);
   }
   for (const packet of packets) {
-    for (const path of [0, 1]) assert.equal(at.look(packet, path, 0), "repeated");
+    for (const path of [0, 1]) assert.equal(at.check(packet, path, 0), "repeated");
   }
 });
 
@@ -84,7 +86,7 @@ Deno.test("packet filter: a replay from the current incarnation is rejected, how
   acquaint(at, from, "server1");
   const recorded = Array.from({ length: 5_000 }, () => from.wrap("server1", BODY));
   for (const packet of recorded) at.admit(letIn(at, packet));
-  assert.deepEqual(new Set(recorded.map((packet) => at.look(packet, 0, 0))), new Set(["repeated"]));
+  assert.deepEqual(new Set(recorded.map((packet) => at.check(packet, 0, 0))), new Set(["repeated"]));
 });
 
 Deno.test("packet filter: replays from earlier incarnations are rate-limited, and block neither the current incarnation nor a new one", () => {
@@ -96,7 +98,7 @@ Deno.test("packet filter: replays from earlier incarnations are rate-limited, an
   // 20,000 replays a second for ten seconds, while the current incarnation sends every 200 ms.
   for (let nowMs = 0; nowMs < 10_000; nowMs += 10) {
     for (let packet = 0; packet < 200; packet++) {
-      if (typeof at.look(old[packet % 2]!.wrap("server1", BODY), 0, nowMs) === "object") came++;
+      if (typeof at.check(old[packet % 2]!.wrap("server1", BODY), 0, nowMs) === "object") came++;
     }
     if (nowMs % 200 === 0) at.admit(letIn(at, present.wrap("server1", BODY), 0, nowMs));
   }
@@ -114,8 +116,8 @@ Deno.test("packet filter: replays from earlier incarnations are rate-limited, an
 Deno.test("packet filter: a sender with the key that is no configured server is rate-limited, and has no name", () => {
   const at = door("server1");
   const other = new PacketFilter("c", "server9", ["server1"], new KeyRing([KEY]));
-  const looked = Array.from({ length: 1_000 }, () => at.look(other.wrap("server1", BODY), 0, 0));
-  const guests = looked.filter((one) => typeof one === "object");
+  const results = Array.from({ length: 1_000 }, () => at.check(other.wrap("server1", BODY), 0, 0));
+  const guests = results.filter((one) => typeof one === "object");
   assert.ok(guests.length >= 1 && guests.length <= 50, `${guests.length}`);
   assert.equal((guests[0] as Guest).from, undefined);
   assert.equal(at.admit(guests[0] as Guest), false);
@@ -124,12 +126,12 @@ Deno.test("packet filter: a sender with the key that is no configured server is 
 Deno.test("packet filter: an unnumbered packet is accepted at any age, but only from the current incarnation and at a limited rate", () => {
   const [at, from] = [door("server1"), door("server2")];
   const release = from.wrap("server1", BODY, UNNUMBERED);
-  assert.equal(at.look(release, 0, 0), "repeated");
+  assert.equal(at.check(release, 0, 0), "repeated");
   acquaint(at, from, "server1");
   for (let count = 0; count < 2_000; count++) at.admit(letIn(at, from.wrap("server1", BODY)));
-  const letIns = Array.from({ length: 5_000 }, () => at.look(release, 0, 0)).filter((guest) => guest !== "crowded");
+  const letIns = Array.from({ length: 5_000 }, () => at.check(release, 0, 0)).filter((guest) => guest !== "crowded");
   assert.deepEqual([letIns.length, typeof letIns[0]], [600, "object"]);
   letIn(at, from.wrap("server1", BODY));
   acquaint(at, door("server2"), "server1");
-  assert.equal(at.look(release, 0, 60_000), "repeated");
+  assert.equal(at.check(release, 0, 60_000), "repeated");
 });

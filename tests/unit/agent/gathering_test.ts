@@ -8,7 +8,7 @@ import { sleep } from "./helpers.ts";
  * Runs startup cleanups whose stop commands take these times. Returns when each may scan for leftover processes, or
  * null if it never scans.
  */
-function looks(stopsMs, skipping = []) {
+function scanTimes(stopsMs, skipping = []) {
   const [gathering, startedMs] = [new Gathering(), performance.now()];
   return Promise.all(stopsMs.map((ms, index) =>
     gathering.during(async () => {
@@ -21,14 +21,14 @@ function looks(stopsMs, skipping = []) {
 }
 
 timerTest("gathering: a single startup cleanup never waits, and several share one process scan", async () => {
-  assert.deepEqual(await looks([5]), [5]);
-  assert.deepEqual(await looks([5, 10, 20]), [20, 20, 20]);
+  assert.deepEqual(await scanTimes([5]), [5]);
+  assert.deepEqual(await scanTimes([5, 10, 20]), [20, 20, 20]);
 });
 
 timerTest("gathering: a slow stop command delays the others only briefly", async () => {
-  assert.deepEqual(await looks([5, 10, 30_000]), [65, 65, 30_000]);
+  assert.deepEqual(await scanTimes([5, 10, 30_000]), [65, 65, 30_000]);
 });
 
 timerTest("gathering: no cleanup waits for one that has ended without a scan", async () => {
-  assert.deepEqual(await looks([5, 10], [1]), [10, null]);
+  assert.deepEqual(await scanTimes([5, 10], [1]), [10, null]);
 });

@@ -14,7 +14,7 @@ Deno.test("status ages: problems, the verdict and the locations of groups show h
   perform("cluster servers=server1,server2 witness", "group failover1", "start all", "run 5s");
   const agent = { view: () => ({ view: toldView(world!.machine("server2").engine!.view()) }) as unknown as AgentView };
   const lasting = new StatusAges(agent, () => world!.nowMs);
-  const look = (seconds: number) => {
+  const agesAt = (seconds: number) => {
     for (let second = 0; second < seconds; second++) {
       perform("run 1s");
       lasting.view();
@@ -22,14 +22,14 @@ Deno.test("status ages: problems, the verdict and the locations of groups show h
     return lasting.view().lasting!;
   };
   lasting.view();
-  const first = look(3);
+  const first = agesAt(3);
   assert.deepEqual([first.verdict, first.groups], [{ forMs: 3_000, seen: false }, {
     failover1: { forMs: 3_000, seen: false },
   }]);
   assert.deepEqual(first.problems, {});
 
   perform("crash server1");
-  const after = look(10);
+  const after = agesAt(10);
   const { forMs, seen } = after.groups["failover1"]!;
   assert.ok(seen && forMs >= 4_000 && forMs <= 7_500, `${forMs}`);
   const silentMs = after.problems["server-silent server server1 "]!;

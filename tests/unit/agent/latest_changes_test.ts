@@ -33,27 +33,27 @@ function changesAt(cluster: Recorded, server: string) {
       return Promise.resolve(changesOf(records, server, group));
     },
   });
-  const look = async () => {
+  const refresh = async () => {
     for (const record of written().slice(noted)) if (record.server === server) changes.addRecord(record);
     noted = written().length;
-    await changes.look();
+    await changes.refresh();
     return changes.view()["failover1"]!;
   };
   const told = () => tellStory(cluster.records, server, { group: "failover1", nowMs: wallMs() }).story!;
-  return { look, told, asked };
+  return { look: refresh, told, asked };
 }
 
 Deno.test("latest changes: each server reports the same outage as baton why, and counts it once", async () => {
   const cluster = new Recorded();
   cluster.play(...FILE);
   const all = SERVERS.slice(1).map((server) => changesAt(cluster, server));
-  for (const { look } of all) {
-    const { latest, outages } = await look();
+  for (const { look: refresh } of all) {
+    const { latest, outages } = await refresh();
     assert.deepEqual([latest?.from, latest?.to, latest?.outageMs, outages], [null, "server1", null, 0]);
   }
   cluster.play("kill server1", "run 5s");
-  for (const { look, told, asked } of all) {
-    const { latest, outages, outagesMs, failovers } = await look();
+  for (const { look: refresh, told, asked } of all) {
+    const { latest, outages, outagesMs, failovers } = await refresh();
     const { outageMs } = told();
     assert.deepEqual([latest?.from, latest?.to, outages, failovers], ["server1", "server2", 1, 1]);
     assert.ok(Math.abs(latest!.outageMs! - outageMs!) <= 1, `${latest!.outageMs} and ${outageMs}`);
@@ -62,13 +62,13 @@ Deno.test("latest changes: each server reports the same outage as baton why, and
     assert.ok(asked.every((server) => server === "server1" || server === "server2"), "nobody else knows more");
   }
   cluster.play("run 20s");
-  for (const { look } of all) {
-    const { outages, failovers } = await look();
+  for (const { look: refresh } of all) {
+    const { outages, failovers } = await refresh();
     assert.deepEqual([outages, failovers], [1, 1]);
   }
   cluster.play("stop failover1", "run 3s", "start failover1", "run 3s");
-  for (const { look } of all) {
-    const { outages, failovers } = await look();
+  for (const { look: refresh } of all) {
+    const { outages, failovers } = await refresh();
     assert.deepEqual([outages, failovers], [2, 1], "the same server has it again");
   }
 
@@ -79,33 +79,33 @@ Deno.test("latest changes: each server reports the same outage as baton why, and
 Deno.test("latest changes: the history is not read again until something happens", async () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "move failover1 server2", "run 3s");
-  const { look, asked } = changesAt(cluster, "server3");
-  await look();
+  const { look: refresh, asked } = changesAt(cluster, "server3");
+  await refresh();
   const first = asked.length;
   assert.ok(first > 0);
   cluster.play("run 11s");
-  await look();
+  await refresh();
   const second = asked.length;
   assert.ok(second > first, "once more when the others have written everything");
   cluster.play("run 60s");
-  await look();
+  await refresh();
   assert.equal(asked.length, second);
 });
 
 Deno.test("latest changes: a frozen group whose agent is away has not gone down", async () => {
   const cluster = new Recorded();
   cluster.play(...FILE, "freeze failover1", "run 2s");
-  const { look } = changesAt(cluster, "server3");
-  const { latest } = await look();
+  const { look: refresh } = changesAt(cluster, "server3");
+  const { latest } = await refresh();
   cluster.play("kill server1", "run 15s");
-  const away = await look();
+  const away = await refresh();
   assert.deepEqual([away.latest?.to, away.latest?.outageMs, away.outages], ["server1", latest!.outageMs, 0]);
   cluster.play("start server1", "run 15s");
   for (const server of SERVERS) {
     const { latest: again, outages } = await changesAt(cluster, server).look();
     assert.deepEqual([again?.to, again?.from, outages], ["server1", null, 0], server);
   }
-  const back = await look();
+  const back = await refresh();
   assert.deepEqual([back.latest?.to, back.latest?.from, back.outages], ["server1", null, 0]);
 });
 
@@ -123,7 +123,7 @@ Deno.test("latest changes: a settled group is read again only after an update fr
   });
   const readsAfter = async (ms: number) => {
     [nowMs, reads] = [nowMs + ms, 0];
-    await changes.look();
+    await changes.refresh();
     return reads;
   };
   await readsAfter(1_000);

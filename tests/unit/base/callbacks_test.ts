@@ -49,7 +49,7 @@ Deno.test("callbacks: an interval continues after it has thrown, and every kind 
     clearTimeout(later("a timer", 1, () => late++));
     onAbort("a deadline", abort.signal, () => late++)();
     abort.abort();
-    for (let looks = 0; times < 5 && looks < 500; looks++) await sleep(5);
+    for (let polls = 0; times < 5 && polls < 500; polls++) await sleep(5);
     clearInterval(interval);
   });
   assert.equal(said.length, 2);

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { WorkError } from "../../../core/cli/command.ts";
 import { reportOf } from "../../../core/status/report.ts";
-import { type Look, picture, repeat } from "../../../core/cli/status/watch.ts";
+import { picture, type PollStatus, repeat } from "../../../core/cli/status/watch.ts";
 import { statusOf } from "./healthy_status.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -10,22 +10,22 @@ const wording = wordingOf(import.meta);
 /**
  * Runs the watch loop over these poll results. Returns each text that was drawn, and whether it was marked as a change.
  */
-async function drawn(looks: (string | Error)[]): Promise<[text: string, changed: boolean][]> {
+async function drawn(polls: (string | Error)[]): Promise<[text: string, changed: boolean][]> {
   const stop = new AbortController();
   const texts: [string, boolean][] = [];
   const report = reportOf(statusOf(), 0);
-  const look: Look = () => {
-    const next = looks.shift()!;
+  const poll: PollStatus = () => {
+    const next = polls.shift()!;
     return next instanceof Error ? Promise.reject(next) : Promise.resolve({ report, text: next });
   };
   const screen = {
     draw: (text: string, changed: boolean) => {
       texts.push([text, changed]);
-      if (looks.length === 0) stop.abort();
+      if (polls.length === 0) stop.abort();
     },
     close: () => {},
   };
-  await repeat(look, screen, stop.signal, 1);
+  await repeat(poll, screen, stop.signal, 1);
   return texts;
 }
 
@@ -41,18 +41,18 @@ Deno.test("watch: it continues while no agent answers, and keeps the last status
 
 Deno.test("watch: it ends at once, even if the agent hangs", async () => {
   const stop = new AbortController();
-  const look: Look = () => {
+  const poll: PollStatus = () => {
     queueMicrotask(() => stop.abort());
     return new Promise(() => {});
   };
-  await repeat(look, { draw: () => assert.fail("nothing was seen"), close: () => {} }, stop.signal);
+  await repeat(poll, { draw: () => assert.fail("nothing was seen"), close: () => {} }, stop.signal);
 });
 
 Deno.test("watch: error messages stay out of the output that programs parse", async () => {
   const stop = new AbortController();
   const [texts, told]: [string[], string[]] = [[], []];
   const report = reportOf(statusOf(), 0);
-  const looks: Look[] = [
+  const polls: PollStatus[] = [
     () => Promise.resolve({ report, text: "{}" }),
     () => Promise.reject(new WorkError("x")),
   ];
@@ -64,7 +64,7 @@ Deno.test("watch: error messages stay out of the output that programs parse", as
     },
     close: () => {},
   };
-  await repeat(() => looks.shift()!(), screen, stop.signal, 1);
+  await repeat(() => polls.shift()!(), screen, stop.signal, 1);
   assert.deepEqual(texts, ["{}"]);
   assert.match(told.join("\n"), /^No agent [^\n]*: x$/);
 });

@@ -48,7 +48,7 @@ Deno.test("blocks: only the blocked server accepts an operator's unblock, and on
     at.deliver({ type: "operator", request: { op: "unblock", group: "g", by: "alice" } })?.refused?.kind;
   assert.equal(unblock(one), "not-blocked");
   play("disk server1 200ms", "start g");
-  for (let looks = 0; looks < 500 && one.engine!.queries.status("g") !== "offline-failure"; looks++) play("run 10ms");
+  for (let polls = 0; polls < 500 && one.engine!.queries.status("g") !== "offline-failure"; polls++) play("run 10ms");
   assert.equal(unblock(one), "block-unconfirmed");
   play("run 3s");
   assert.equal(unblock(two), "is-blocked");

@@ -10,12 +10,12 @@ import type { Kind } from "../../sim/kinds.ts";
 export const QUICK_KINDS: readonly Kind[] = ["two-and-witness", "two-and-tie-breaker-and-fence", "three"];
 
 /** Runs `act` with every call of `Engine.step` redirected to `onStep`. */
-function intercept(look: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
+function intercept(onStep: (engine: Engine, ...given: Parameters<Engine["step"]>) => Output, act: () => void) {
   const { step } = Engine.prototype;
   Engine.prototype.step = function (...given) {
     Engine.prototype.step = step;
     try {
-      return look(this, ...given);
+      return onStep(this, ...given);
     } finally {
       Engine.prototype.step = watched;
     }

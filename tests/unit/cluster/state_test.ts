@@ -20,29 +20,29 @@ function remembered(kind: Kind, offsetMs: (index: number) => number): string[] {
   const clocks = new Map(world.machines.map((machine, index) => [machine.name, offsetMs(index)]));
   for (const machine of world.machines) machine.offsetMs = clocks.get(machine.name) ?? NaN;
   const texts: string[] = [];
-  const look = (forMs: number) => {
+  const sample = (forMs: number) => {
     world.run(forMs);
     // Round to the microsecond, because adding offsets loses any finer precision.
     const time = (ms: number, server: string) => Math.round((ms - (clocks.get(server) ?? NaN)) * 1_000);
     for (const { engine } of world.machines) if (engine) texts.push(stateText(engine.state(), { time }));
   };
   world.startAll();
-  look(5);
-  look(20_000);
+  sample(5);
+  sample(20_000);
   const suspend = { op: "suspend", monitor: "service2", forMs: 30_000, by: "operator" } as const;
   world.machine("server2").deliver({ type: "operator", request: suspend });
   world.machine("server1").deliver({ type: "verdict", monitor: "service1", verdict: { status: "error", message: "" } });
-  look(1);
+  sample(1);
   world.machine("server1").crash();
-  look(1_500);
-  look(20_000);
+  sample(1_500);
+  sample(20_000);
   world.machine("server1").start();
-  look(20_000);
+  sample(20_000);
   world.machine("server2").suspend(1_000);
-  look(1_001);
+  sample(1_001);
   world.machine("server2").deliver({ type: "operator", request: { op: "leave", by: "operator" } });
-  look(500);
-  look(20_000);
+  sample(500);
+  sample(20_000);
   return texts;
 }
 

@@ -225,7 +225,7 @@ for (const [name, [text, ...places]] of Object.entries(FILES)) {
 }
 
 Deno.test("config, bad file: the place is where the key or its value is written", async () => {
-  let looked = 0;
+  let checkedPlaces = 0;
   for (const [text] of Object.values(FILES)) {
     for (const { line, column, keyPath, message } of await problemsIn(text)) {
       // These keys are not written in the file, so the problem points to the enclosing key.
@@ -237,10 +237,10 @@ Deno.test("config, bad file: the place is where the key or its value is written"
       const atKey = written.slice(column - 1).replace(/^"/, "").startsWith(key);
       const inList = /^\d+$/.test(key) && /[[,]\s*$/.test(before);
       assert.ok(atKey || inList || before.trimEnd().endsWith(`${key}:`), `${keyPath}: ${message}\n${written}`);
-      looked++;
+      checkedPlaces++;
     }
   }
-  assert.ok(looked > 40, `only ${looked} places were looked at`);
+  assert.ok(checkedPlaces > 40, `only ${checkedPlaces} places were looked at`);
 });
 
 Deno.test("config, bad file: a server that is not configured", async (t) => {

@@ -38,7 +38,7 @@ Deno.test("console: a session ends with its token, its expiry or a logout, but n
   revoked.access.hashes = {};
   late.clock.ms = 13 * 3_600_000;
   left.sessions.close(left.headers());
-  for (let look = 0; look < 300; look++) {
+  for (let pageNumber = 0; pageNumber < 300; pageNumber++) {
     crowded.logIn("view");
     assert.deepEqual([revoked, late, left, crowded].map(({ right }) => right()), ["none", "none", "none", "view"]);
   }

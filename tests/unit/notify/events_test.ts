@@ -17,7 +17,7 @@ function kindsAfter(commands: string[], askedToLeave = false): string[] {
   );
   const view = () => cluster.world!.machine("server2").engine!.view();
   const events = new Events({ view, askedToLeave: () => askedToLeave });
-  events.look(view());
+  events.observe(view());
   cluster.play(...commands, "run 15s");
   return cluster.without("server1").flatMap((record) => {
     const reason = reasonIn(record);

@@ -6,7 +6,7 @@ import { alert, brief } from "./alerts.ts";
 
 /** Runs one round on a server: it observes its alerts, merges its peers' ledgers, and delivers what is due. */
 function round(ledger: Ledger, nowMs: number, alerts: Alert[], ...peers: Ledger[]): string[] {
-  ledger.look(alerts, nowMs);
+  ledger.observe(alerts, nowMs);
   const others = peers.map((peer) => peer.share());
   ledger.merge(others);
   const due = ledger.due(others);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { look, wayOutFinding } from "../../../plugins/lib/aws_findings.ts";
+import { runCheck, wayOutFinding } from "../../../plugins/lib/aws_findings.ts";
 
 Deno.test("findings: only the default route is the way out of a subnet", () => {
   const local = { destination: "10.0.0.0/16", target: "local", state: "active" };
@@ -13,6 +13,6 @@ Deno.test("findings: only the default route is the way out of a subnet", () => {
 });
 
 Deno.test("findings: a check that fails is a finding, so that the others still run", async () => {
-  const [finding] = await look("vip", () => Promise.reject(new Error("EC2 is away")));
+  const [finding] = await runCheck("vip", () => Promise.reject(new Error("EC2 is away")));
   assert.match(finding!.message, /EC2 is away/);
 });

@@ -22,10 +22,10 @@ for (
     bench.ec2.cutOff();
     await bench.os.addAddress("eth0", options.ip, signal);
     // deno-lint-ignore no-explicit-any -- each with the options of its own.
-    const look = () => monitor.look!(bench.context(options) as any);
-    assert.equal((await look()).status, "normal");
+    const probe = () => monitor.look!(bench.context(options) as any);
+    assert.equal((await probe()).status, "normal");
     await bench.os.removeAddress(options.ip, signal);
-    const verdict = await look();
+    const verdict = await probe();
     assert.deepEqual([verdict.status, verdict.code], ["error", FAULT_CODES.address]);
     assert.deepEqual(bench.ec2.calls, []);
   });

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { machineFindings } from "../../../core/features/preflight/machine.ts";
 import { inFolder } from "../agent/helpers.ts";
 
-const look = async (dir: string, running: boolean) => {
+const findingsFor = async (dir: string, running: boolean) => {
   const files = { stateDir: join(dir, "state"), keyFile: join(dir, "baton.key"), path: join(dir, "cluster.yaml") };
   return (await machineFindings(files, 60_000, running)).filter(({ subject }) => subject.startsWith("state "));
 };
@@ -11,17 +11,17 @@ const names = (dir: string) => [...Deno.readDirSync(dir)].map(({ name }) => name
 
 Deno.test("preflight: a state directory that does not exist yet is created as a test, and removed again", () =>
   inFolder(async (dir) => {
-    const found = await look(dir, false);
+    const found = await findingsFor(dir, false);
     assert.ok(found.length > 0 && found.every(({ code, message }) => code === null || /free/.test(message)));
     assert.deepEqual(names(dir), []);
     await Deno.mkdir(join(dir, "state"), { mode: 0o700 });
-    await look(dir, false);
+    await findingsFor(dir, false);
     assert.deepEqual(names(dir), ["state"], "one that is there stays");
   }));
 
 Deno.test("preflight: a running agent does not recreate a state directory that was deleted", () =>
   inFolder(async (dir) => {
-    const [found] = await look(dir, true);
+    const [found] = await findingsFor(dir, true);
     assert.deepEqual([found?.status, found?.code], ["error", 308]);
     assert.match(found!.message, /is not writable/);
     assert.deepEqual(names(dir), []);

@@ -42,17 +42,17 @@ Deno.test("preflight of a witness: a record held by an unknown server belongs to
     servers: [{ name: "server1" }, { name: "server2" }],
     witness: { name: "votes", plugin },
   } as unknown as ClusterConfig;
-  const look = async (text: string) => {
+  const findingsAfter = async (text: string) => {
     const found = await plugin.read(context(true), "web/g");
     await plugin.write(context(true), "web/g", found?.version ?? null, text);
     return await recordFindings({ config, readRecord }, "g", context(true));
   };
   assert.deepEqual(await recordFindings({ config, readRecord }, "g", context(true)), [], "there is no record yet");
-  const [found] = await look(heldBy("east1"));
+  const [found] = await findingsAfter(heldBy("east1"));
   assert.deepEqual([found?.status, found?.code, found?.subject], ["error", 44, "votes"]);
   assert.match(found!.message, /web\/g .*another cluster.*east1/);
   for (const text of [heldBy("server2"), heldBy("east1", true)]) {
-    assert.deepEqual(await look(text), [], text);
+    assert.deepEqual(await findingsAfter(text), [], text);
   }
 });
 

@@ -18,7 +18,7 @@ import type { Present } from "./present.ts";
 import { type Fault, MONITOR_INTERVAL_MS, type Question, wordsOf } from "./question.ts";
 
 /** The polling interval, in simulated time, while the cluster comes up. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 
 /** One simulated cluster. */
 export class Stage {
@@ -223,7 +223,7 @@ export class Stage {
       const serving = this.ledger.serving(group);
       return on === undefined ? serving.length > 0 : serving.includes(on);
     };
-    while (this.world.nowMs < boundMs && !groups.every(served)) this.world.run(LOOK_MS);
+    while (this.world.nowMs < boundMs && !groups.every(served)) this.world.run(POLL_INTERVAL_MS);
   }
 
   #mendFence(): void {

@@ -13,7 +13,7 @@ Deno.test("a server that learns of a newer configuration fetches it, and journal
     assert.equal(await Deno.readTextFile(three!.path), fileWith(1));
     three!.away = false;
     three!.applying.board.receive("server1", one!.applying.news);
-    three!.applying.look();
+    three!.applying.poll();
     try {
       await eventually("the newer file", () => three!.journal.length > 0);
     } finally {
@@ -30,7 +30,7 @@ async function missed([one, , three]: FileServer[], meanwhile: () => unknown): P
   await one!.coordinator.apply(request, AbortSignal.timeout(20_000));
   await meanwhile();
   three!.applying.board.receive("server1", one!.applying.news);
-  three!.applying.look();
+  three!.applying.poll();
   await eventually("a line in the journal", () => three!.journal.length > 0).finally(() => three!.applying.close());
 }
 
@@ -71,7 +71,7 @@ Deno.test("a stopping agent waits for a fetch in progress, so that nothing is wr
       return answer.promise;
     };
     board.receive("server2", { ...news, generation: 9 });
-    one!.applying.look();
+    one!.applying.poll();
     await asked.promise;
     let closed = false;
     const closing = one!.applying.close().then(() => closed = true);
@@ -109,7 +109,7 @@ Deno.test("a version that is fetched late does not replace a later one that the 
       return answer.promise;
     };
     board.receive("server1", one!.applying.news);
-    three!.applying.look();
+    three!.applying.poll();
     await asked.promise;
     const applied = { ...fetched.applied, generation: 2, digest: await digestOf(fileWith(3)) };
     await three!.applying.prepare("server1", { text: fileWith(3), applied });

@@ -14,13 +14,13 @@ Deno.test("first configuration: the step that gains quorum stores it, even right
     const { now } = performance, nowMs = performance.now();
     performance.now = () => nowMs;
     try {
-      applying.look();
+      applying.poll();
       // Without quorum, the periodic check ends by reporting the edited file.
       await eventually("the check has ended", () => applying.view.waits !== null);
       assert.equal(await store.committed(), undefined);
       assert.equal((await store.provisional())?.text, fileWith(1));
       server.lacksQuorum = false;
-      applying.look();
+      applying.poll();
     } finally {
       performance.now = now;
     }

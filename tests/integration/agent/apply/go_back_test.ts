@@ -70,7 +70,7 @@ async function rejecting(
       move: () => undefined,
       restart: () => {},
     });
-    applying.look();
+    applying.poll();
     try {
       const heard = () => silent !== undefined && void statuses.set(silent, "online");
       await work({ applying, asked, notes, heard });

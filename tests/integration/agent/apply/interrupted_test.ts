@@ -78,7 +78,7 @@ Deno.test("a server that has missed the commit fetches the configuration from an
     await two.applying.commit(await prepare(two));
     await three.restart();
     three.applying.board.receive("server2", two.applying.news);
-    three.applying.look();
+    three.applying.poll();
     await eventually("a line in the journal", () => three.journal.length > 0).finally(() => three.applying.close());
     assert.equal(await Deno.readTextFile(three.path), fileWith(2));
   }));
@@ -119,7 +119,7 @@ async function readsItsStamp(server: FileServer): Promise<void> {
   server.leaving = false;
   await server.restart();
   server.editions.seen({ generation: 1, changed: 1, servers, asked: servers });
-  server.applying.look();
+  server.applying.poll();
   await eventually("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
   assert.equal(await Deno.readTextFile(server.path), fileWith(2));
 }

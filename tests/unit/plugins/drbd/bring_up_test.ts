@@ -1,6 +1,12 @@
 /** Tests bringing a mirror up, and resuming its writes after the loss of the peer. */
 import assert from "node:assert/strict";
-import { bringUp, look, outdate, resumeWrites, withoutReconnecting } from "../../../../plugins/mirror-disk/bring_up.ts";
+import {
+  bringUp,
+  outdate,
+  readReplicaState,
+  resumeWrites,
+  withoutReconnecting,
+} from "../../../../plugins/mirror-disk/bring_up.ts";
 import { FOLDER, Played } from "./played.ts";
 
 Deno.test("drbd: a request to resume writes is for one loss of the peer, so it is tried only once", async () => {
@@ -32,10 +38,10 @@ Deno.test("drbd: a changed option reaches the kernel while the mirror runs, and 
   });
   // It reports success, and the kernel keeps its protocol.
   await assert.rejects(bringUp(server.context()), { symptom: "command-failed", message: /drbdadm adjust md/ });
-  assert.deepEqual((await look(server.context())).together, []);
+  assert.deepEqual((await readReplicaState(server.context())).together, []);
   server.does["drbdadm adjust md"] = () => server.becomes({ protocol: "C" });
   await bringUp(server.context());
-  assert.deepEqual((await look(server.context())).together, ["server2"]);
+  assert.deepEqual((await readReplicaState(server.context())).together, ["server2"]);
   server.did.length = 0;
   await bringUp(server.context());
   assert.deepEqual(server.did, []);
@@ -104,7 +110,7 @@ Deno.test("drbd: in asynchronous mode the replicas count as identical only while
   for (const [state, together] of [[{}, 1], [{ role: "Primary" }, 0], [{ peerRole: "Primary" }, 0]] as const) {
     const server = new Played({ mode: "async" });
     server.becomes(state);
-    assert.equal((await look(server.context())).together.length, together);
+    assert.equal((await readReplicaState(server.context())).together.length, together);
   }
 });
 

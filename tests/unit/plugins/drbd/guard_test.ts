@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { FOLDER, Played } from "./played.ts";
 
@@ -77,10 +77,10 @@ Deno.test("guard: two incomplete replicas get no file system if the local one ha
 Deno.test("identity: a replica of 0.1.0 keeps its id, and a running agent sees the new id after each create", async () => {
   const server = new Played();
   server.disk.superblock = superblock(8, USED);
-  assert.equal((await look(server.context())).volume, "server1");
+  assert.equal((await readReplicaState(server.context())).volume, "server1");
   for (const [version, id] of [[8, "ba70ba0000000001"], [9, "ba70ba0000000002"]]) {
     server.disk.superblock = superblock(version, NEW, id);
     server.files.set(`${FOLDER}/created`, id);
-    assert.equal((await look(server.context())).volume, `${id} server1`);
+    assert.equal((await readReplicaState(server.context())).volume, `${id} server1`);
   }
 });

@@ -1,6 +1,6 @@
 /** Tests the monitor of a mirror, and the progress of a resynchronization. */
 import assert from "node:assert/strict";
-import { look } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { readState } from "../../../../plugins/mirror-disk/commands.ts";
 import { stalledMs } from "../../../../plugins/mirror-disk/progress.ts";
 import monitor from "../../../../plugins/mirror-disk/monitor.ts";
@@ -31,11 +31,11 @@ Deno.test("mirror monitor: it reports what the agent has seen, and a connection 
   const server = new Played();
   server.becomes({ connection: "StandAlone" });
   server.files.set(`${FOLDER}/two-histories`, "");
-  await look(server.context());
+  await readReplicaState(server.context());
   server.becomes({ connection: "Connected", ...COPYING });
   const { symptom, measurements } = await check(server);
   assert.deepEqual([symptom, measurements?.connected], ["two-histories", 0]);
-  await look(server.context());
+  await readReplicaState(server.context());
   assert.equal((await check(server)).symptom, "copying");
   assert.equal(server.files.has(`${FOLDER}/two-histories`), false);
 });

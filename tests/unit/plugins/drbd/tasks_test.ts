@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { CopyLook } from "../../../../core/plugin/mirrored.ts";
-import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { mount } from "../../../../plugins/mirror-disk/linux/disks.ts";
 import { discard, MIRROR_TASKS } from "../../../../plugins/mirror-disk/tasks.ts";
 import { timerTest } from "../../fake_clock.ts";
@@ -31,11 +31,11 @@ Deno.test("drbd: create waits until DRBD knows the other replica, and then joins
   server.does["drbdadm primary md"] = () => server.becomes({ role: "Primary" });
   server.does["drbdadm secondary md"] = () => server.becomes({ role: "Secondary" });
   let seen: Promise<CopyLook> | undefined;
-  server.does["mkfs.ext4 -q /dev/drbd0"] = () => void (seen = look(server.context()));
+  server.does["mkfs.ext4 -q /dev/drbd0"] = () => void (seen = readReplicaState(server.context()));
   assert.match(await MIRROR_TASKS.create.run(server.context()), /the mirror is created/);
   assert.equal((await seen)?.state, "diskless", "the agent must not mount it before it has a file system");
   server.becomes({ disk: "UpToDate" });
-  assert.equal((await look(server.context())).state, "up-to-date");
+  assert.equal((await readReplicaState(server.context())).state, "up-to-date");
 });
 
 Deno.test("drbd: recover reconnects the replicas after a verification, if one of them is in use", async () => {
@@ -112,11 +112,11 @@ timerTest("drbd: only the named server discards its writes, and not while it use
 Deno.test("drbd: a discard fails with a remedy if DRBD then rejects the other replica", async () => {
   const server = new Played();
   const { exec: run, ...context } = server.context();
-  let looks = 0;
+  let polls = 0;
   server.becomes({ connection: "StandAlone" });
-  server.does["drbdadm adjust md"] = () => void (looks = 1, server.becomes({ connection: "Connecting" }));
+  server.does["drbdadm adjust md"] = () => void (polls = 1, server.becomes({ connection: "Connecting" }));
   const refusing = (command) => {
-    if (looks > 0 && command[1] === "events2" && looks++ > 1) server.becomes({ connection: "StandAlone" });
+    if (polls > 0 && command[1] === "events2" && polls++ > 1) server.becomes({ connection: "StandAlone" });
     return run(command);
   };
   await assert.rejects(discard({ ...context, exec: refusing }, "server2"), {

@@ -1,6 +1,6 @@
 /** Tests a mirror of several volumes. The mirror lab runs two volumes on real kernels. */
 import assert from "node:assert/strict";
-import { look, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState, volumeOf } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { isNew } from "../../../../plugins/mirror-disk/create.ts";
 import { guard } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
@@ -40,7 +40,7 @@ Deno.test("volumes: a replica is as good as its worst volume, in any position", 
 Deno.test("volumes: a replica with one complete volume is not new, and one of which DRBD has only some volumes is unknown", async () => {
   const blank = ["Inconsistent", "Established", "Inconsistent", 0];
   assert.deepEqual([isNew(stateOf(blank, blank)), isNew(stateOf(blank, WELL))], [true, false]);
-  assert.equal((await look(new Played(TWO).context())).state, "unknown");
+  assert.equal((await readReplicaState(new Played(TWO).context())).state, "unknown");
 });
 
 /** A server whose programs give `answer` for its last partition. */

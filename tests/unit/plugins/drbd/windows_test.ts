@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { Fault, FAULT_CODES } from "../../../../core/base/fault.ts";
 import type { Mount, Volumes } from "../../../../core/os/volumes.ts";
 import { activateContext } from "../../../../core/plugin/context.ts";
-import { look, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
+import { readReplicaState, writeFiles } from "../../../../plugins/mirror-disk/bring_up.ts";
 import { guard } from "../../../../plugins/mirror-disk/guard.ts";
 import { optionProblems } from "../../../../plugins/mirror-disk/options.ts";
 import { mirrorPreflight } from "../../../../plugins/mirror-disk/resource.ts";
@@ -25,14 +25,14 @@ function windows(more = {}, helper = "running", fsType = "") {
   const server = new Played({ ...WRITTEN, ...more });
   server.does["drbdadm --version"] = () => ({ stdout: "DRBDADM_VERSION=9.27.0\nWINDRBD_VERSION=windrbd-1.1.10\n" });
   server.does["drbdadm primary md"] = () => server.becomes({ role: "Primary" });
-  let [looks, paths] = [0, ["E:\\"]];
+  let [polls, paths] = [0, ["E:\\"]];
   const did = (text: string, now = paths) => Promise.resolve(void (server.did.push(text), paths = now));
   const volumes: Partial<Volumes> = {
     find(name) {
       if (name === GUID) {
         return Promise.resolve({ name: "below", number: "1:1", serial: "vol0a_00000001.", sizeKiB: 9, fsType });
       }
-      if (name === "DISK=WinDRBD3" && looks++ > 0) return Promise.resolve({ name: "data", number: "2:2" });
+      if (name === "DISK=WinDRBD3" && polls++ > 0) return Promise.resolve({ name: "data", number: "2:2" });
       return Promise.reject(new Fault(FAULT_CODES.fileSystem, "absent", { symptom: "not-on-server" }));
     },
     mountsOf: () => Promise.resolve(paths.map((path) => ({ path }) as Mount)),
@@ -62,7 +62,7 @@ Deno.test("windrbd: its resource file is in the installation directory, and call
   assert.match(server.did.splice(0).at(-1)!, /adopt-marks$/);
   await writeFiles(context);
   assert.deepEqual(server.did, []);
-  assert.equal((await look(context)).volume, "vol0a below");
+  assert.equal((await readReplicaState(context)).volume, "vol0a below");
   assert.throws(() => handlerIn("C:\\a & b"), /state directory .*`state`/);
   await assert.rejects(WINDOWS.install(new Played().context()), /WinDRBD is not installed/);
 });
