@@ -6,8 +6,8 @@
  */
 import { handler } from "../../core/agent/channel/question.ts";
 import { stay } from "../../core/features/history/agent_history.ts";
-import { stayQuestion } from "../../core/features/history/questions.ts";
-import { type PreflightAnswer, preflightQuestion } from "../../core/features/preflight/question.ts";
+import { longPollRpc } from "../../core/features/history/questions.ts";
+import { type PreflightAnswer, preflightRpc } from "../../core/features/preflight/question.ts";
 import { Inbox } from "../../core/agent/inbox.ts";
 import { Interconnect } from "../../core/agent/interconnect/interconnect.ts";
 import { KeyRing } from "../../core/agent/keys/key_ring.ts";
@@ -54,7 +54,7 @@ export class StandIn implements AsyncDisposable {
       own: [at],
       peers: new Map([[agent.name, [agent.at]]]),
       intervalMs,
-      handlers: [handler(stayQuestion, stay), handler(preflightQuestion, () => standIn.#preflight())],
+      handlers: [handler(longPollRpc, stay), handler(preflightRpc, () => standIn.#preflight())],
       onHeartbeat: (heartbeat) => inbox.put({ type: "heartbeat", heartbeat }),
       onUnclear: () => {},
       onTrouble: () => {},
@@ -67,7 +67,7 @@ export class StandIn implements AsyncDisposable {
   async #preflight(): Promise<PreflightAnswer> {
     const { name: server, agent } = this.parts;
     const ask = () =>
-      this.#interconnect!.ask(agent.name, preflightQuestion, { fresh: false }, AbortSignal.timeout(ANSWER_MS));
+      this.#interconnect!.ask(agent.name, preflightRpc, { fresh: false }, AbortSignal.timeout(ANSWER_MS));
     // Each real agent also sends this request once a minute.
     const { state } = await ask();
     return { wallMs: Date.now(), state: { ...state, report: state.report && { ...state.report, server } } };

@@ -128,7 +128,7 @@ export class Agent {
   /** Called when a line is written to the journal, or another server's state changes. */
   onChange = (): void => {};
   /** Sends an RPC to another server. */
-  readonly ask: Ask = (...question) => this.#interconnect!.ask(...question);
+  readonly ask: Ask = (...rpc) => this.#interconnect!.ask(...rpc);
   /** Routes operators' requests to the server that must handle them. */
   readonly operations: Operations;
   #interconnect: Interconnect | null = null;

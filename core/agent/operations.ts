@@ -13,7 +13,7 @@ import { blockingObstacle, type Obstacle } from "../cluster/protocol/obstacle.ts
 import type { Why } from "../cluster/reasons/why.ts";
 import type { Field, PassedRequest, Values } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import { type AnyQuestion, type Ask, type Handler, handler } from "./channel/question.ts";
+import { type AnyRpc, type Ask, type Handler, handler } from "./channel/question.ts";
 import type { Clock } from "./clock.ts";
 import type { Readiness } from "./readiness/readiness.ts";
 import { clockMs, name, reasonSchema, words } from "./schemas.ts";
@@ -64,28 +64,28 @@ const asked = z.discriminatedUnion(
 ) as z.ZodMiniType<PassedRequest>;
 
 /** Forwards an operator's request. The response is the reason for a refusal, or null. */
-export const operateQuestion = {
+export const operateRpc = {
   name: "operate",
   asked,
   answered: z.nullable(reasonSchema<Why>()),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** Queries how long the latest start and stop of a group took on a server. */
-const tookQuestion = {
+const tookRpc = {
   name: "took",
   asked: z.object({ group: name }),
   answered: z.object({ startMs: z.nullable(clockMs), stopMs: z.nullable(clockMs) }),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** Makes a server repeat its preflight. The response says whether it could run the group. */
-const recheckQuestion = {
+const recheckRpc = {
   name: "recheck",
   asked: z.object({ group: name }),
   answered: z.boolean(),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** How long the latest start and stop of a group took, in milliseconds; null if there was none. */
-export type Took = z.output<typeof tookQuestion.answered>;
+export type Took = z.output<typeof tookRpc.answered>;
 
 /** The result of a dry run. */
 export interface Rehearsed {
@@ -117,9 +117,9 @@ export class Operations {
   ) {
     this.statuses = new Statuses(server, () => engine.view().servers.map(({ name }) => name), status, ask);
     this.handlers = [
-      handler(operateQuestion, async (request) => this.here(await this.#rechecked(request)) ?? null),
-      handler(recheckQuestion, ({ group }) => this.#isFit(group)),
-      handler(tookQuestion, ({ group }) => this.#took(group)),
+      handler(operateRpc, async (request) => this.here(await this.#rechecked(request)) ?? null),
+      handler(recheckRpc, ({ group }) => this.#isFit(group)),
+      handler(tookRpc, ({ group }) => this.#took(group)),
       this.statuses.handler,
     ];
   }
@@ -167,7 +167,7 @@ export class Operations {
     const activeServer = this.engine.view().groups.find(({ name }) => name === request.group)?.carrier ?? this.server;
     const took = activeServer === this.server
       ? this.#took(request.group)
-      : await this.ask(activeServer, tookQuestion, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
+      : await this.ask(activeServer, tookRpc, { group: request.group }, AbortSignal.timeout(ANSWER_MS))
         .catch(() => this.#took(request.group));
     return refused === undefined ? { took } : { refused, took };
   }
@@ -182,7 +182,7 @@ export class Operations {
     if (this.#obstacle(to, group)?.kind !== "preflight") return request;
     const isFit = to === this.server
       ? await this.#isFit(group)
-      : await this.ask(to, recheckQuestion, { group }, AbortSignal.timeout(RECHECK_MS)).catch(() => false);
+      : await this.ask(to, recheckRpc, { group }, AbortSignal.timeout(RECHECK_MS)).catch(() => false);
     return isFit ? { ...request, force: true } : request;
   }
 
@@ -219,7 +219,7 @@ export class Operations {
 
   async #pass(on: string, request: PassedRequest): Promise<Operated> {
     try {
-      const refused = await this.ask(on, operateQuestion, request, AbortSignal.timeout(ANSWER_MS));
+      const refused = await this.ask(on, operateRpc, request, AbortSignal.timeout(ANSWER_MS));
       return refused === null ? { on } : { on, refused };
     } catch (thrown) {
       throw new Error(`${on} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });
@@ -241,18 +241,18 @@ export interface AllStatuses {
 }
 
 /** Queries a server's status. */
-export const statusQuestion = {
+export const statusRpc = {
   name: "status",
   asked: z.null(),
   answered: z.record(z.string(), z.unknown()),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /**
  * Collects the status of every server, and serves this server's status to the others. In a network partition each side
  * sees a different cluster, and troubleshooting needs both views.
  */
 export class Statuses {
-  readonly handler: Handler = handler(statusQuestion, () => ({ ...this.own() }));
+  readonly handler: Handler = handler(statusRpc, () => ({ ...this.own() }));
 
   /** `servers` returns the names of all servers, `own` the status of this one. */
   constructor(
@@ -270,7 +270,7 @@ export class Statuses {
     await Promise.all(
       this.servers().filter((server) => server !== me).map(async (server) => {
         try {
-          const status = await this.ask(server, statusQuestion, null, AbortSignal.timeout(ANSWER_MS));
+          const status = await this.ask(server, statusRpc, null, AbortSignal.timeout(ANSWER_MS));
           statuses[server] = status as unknown as AgentStatus;
         } catch (thrown) {
           missing.push({ server, why: thrown instanceof Error ? thrown.message : String(thrown) });

@@ -233,14 +233,14 @@ export class AgentClient {
     return token.trim();
   }
 
-  async #ask(path: string, question: Omit<AgentQuestion, "timeoutMs"> & Patience): Promise<AgentAnswer> {
-    const { timeoutMs = TIMEOUT_MS, what = `the agent at ${this.url}`, ...rest } = question;
+  async #ask(path: string, request: Omit<AgentRequest, "timeoutMs"> & Patience): Promise<AgentAnswer> {
+    const { timeoutMs = TIMEOUT_MS, what = `the agent at ${this.url}`, ...rest } = request;
     try {
       const answer = await this.waiting.for(what, () => askAgent(`${this.url}${path}`, { ...rest, timeoutMs }));
       this.answered = true;
       return answer;
     } catch (error) {
-      const changes = question.method === "POST";
+      const changes = request.method === "POST";
       this.gone = isClosed(error) || (this.answered && isRefused(error));
       throw new WorkError(await silence(this.url, error, { waitedMs: timeoutMs, changes }), FAULT_CODES.noAgent);
     }
@@ -282,7 +282,7 @@ function parsed(text: string): Record<string, unknown> | undefined {
 // Sends requests to an agent's endpoint, never through a proxy, which could read the operator's token.
 
 /** An HTTP request to an agent. */
-interface AgentQuestion {
+interface AgentRequest {
   method: "GET" | "POST";
   headers?: Record<string, string>;
   body?: string;
@@ -304,7 +304,7 @@ const BROKEN_OFF = "the connection closed before the response was complete";
 /**
  * Sends a request without following redirects. Rejects with a `TimeoutError` if the response is not complete in time.
  */
-export async function askAgent(url: string, { timeoutMs, body, ...options }: AgentQuestion): Promise<AgentAnswer> {
+export async function askAgent(url: string, { timeoutMs, body, ...options }: AgentRequest): Promise<AgentAnswer> {
   const signal = AbortSignal.timeout(timeoutMs);
   const length = body === undefined ? {} : { "Content-Length": String(Buffer.byteLength(body)) };
   const headers = { "User-Agent": "baton", ...length, ...options.headers };

@@ -23,7 +23,7 @@ export function presentOptions(command: string, argv: readonly string[]): string
 }
 
 /** The parts of a simulated scenario's result whose format has changed. */
-interface Question {
+interface ScenarioResult {
   faults: readonly { fault: { kind: string } }[];
   startedByHand: Record<string, { text: string } | null>;
   groups: { waits: { why: { text: string } }[] }[];
@@ -34,8 +34,8 @@ interface Question {
  * Adds the preview's fields to the JSON result of a simulated scenario. Two fields have a different form now. They get
  * the old one only if `old` is true: an old option has shown that the command line was written for the preview.
  */
-export function previewQuestion(today: object, old: boolean): object {
-  const { faults, startedByHand, groups, trace } = today as Question;
+export function previewScenario(today: object, old: boolean): object {
+  const { faults, startedByHand, groups, trace } = today as ScenarioResult;
   const added = {
     ...today,
     groups: groups.map((group) => ({ ...group, waits: group.waits.map((wait) => ({ ...wait, text: wait.why.text })) })),

@@ -44,7 +44,7 @@ interface Kept {
   record: WitnessRecord;
 }
 
-type Question = Extract<Command, { do: "witness-read" | "witness-write" }>;
+type WitnessCommand = Extract<Command, { do: "witness-read" | "witness-write" }>;
 
 /** The number of earlier records that a stale read can return. */
 const MAX_PAST = 8;
@@ -92,7 +92,7 @@ export class WitnessStore extends Reach {
    * Executes a request of `machine` and responds within the time limit, unless its agent has exited. A slow request
    * gets a timeout first, and its real result later.
    */
-  ask(machine: Server, question: Question): void {
+  ask(machine: Server, command: WitnessCommand): void {
     const { world, manners } = this;
     const random = this.#random(machine.name);
     // Every request consumes all random values, so that changed conditions don't shift those of later requests.
@@ -107,12 +107,12 @@ export class WitnessStore extends Reach {
     const answer = (inMs: number, outcome: () => WitnessOutcome) => {
       world.after(inMs, () => {
         if (machine.life !== life) return;
-        machine.deliver({ type: "witness", group: question.group, request: question.request, outcome: outcome() });
+        machine.deliver({ type: "witness", group: command.group, request: command.request, outcome: outcome() });
       });
     };
     const unreached = (inMs: number, message: string) => answer(inMs, () => ({ kind: "unreached", message }));
     const execute = () =>
-      this.#execute(place === 0 ? question : { ...question, group: `${place}/${question.group}` }, stale);
+      this.#execute(place === 0 ? command : { ...command, group: `${place}/${command.group}` }, stale);
     const { lost, replyLost, slow, throttled } = manners;
     if (this.outage || !this.reachedBy(machine.name) || kind < lost) return unreached(deadlineMs, "it timed out");
     if (kind < lost + throttled) return unreached(latencyMs, "it asks for fewer requests");
@@ -134,18 +134,18 @@ export class WitnessStore extends Reach {
     });
   }
 
-  #execute(question: Question, stale: boolean): WitnessOutcome {
-    const { group } = question;
+  #execute(command: WitnessCommand, stale: boolean): WitnessOutcome {
+    const { group } = command;
     const kept = this.#records.get(group) ?? null;
-    if (question.do === "witness-read") {
+    if (command.do === "witness-read") {
       const past = this.#past.get(group) ?? [];
       const seen = stale ? past.at(-1) ?? kept : kept;
       return seen ? { kind: "record", version: seen.version, record: { ...seen.record } } : { kind: "none" };
     }
-    if ((kept?.version ?? null) !== question.expected) return { kind: "conflict" };
+    if ((kept?.version ?? null) !== command.expected) return { kind: "conflict" };
     this.#versions += 1;
     const version = `version ${this.#versions}`;
-    this.#keep(group, { version, record: { ...question.record } });
+    this.#keep(group, { version, record: { ...command.record } });
     return { kind: "written", version };
   }
 

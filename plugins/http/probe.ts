@@ -110,12 +110,12 @@ export async function httpProbe(context: PluginContext<HttpOptions>, expected: E
   try {
     signal.throwIfAborted();
     const ca = caFile === undefined ? undefined : await readCa(caFile);
-    const question = {
+    const probeRequest = {
       url,
       method,
       ...defined({ ca, contains }),
     };
-    const answer = await withDeadline(signal, requestTimeout, (both) => askHttp(question, both));
+    const answer = await withDeadline(signal, requestTimeout, (both) => askHttp(probeRequest, both));
     const right = status === undefined ? expected.holds(answer.status) : status.includes(answer.status);
     if (!right) {
       const wanted = status === undefined ? expected.text : status.join(", ");
@@ -155,7 +155,7 @@ export { shownUrl };
 export const MAX_BODY_BYTES = 64 * 1024;
 
 /** A request. */
-interface HttpQuestion {
+interface ProbeRequest {
   url: string;
   method: "HEAD" | "GET";
   /** Certificates in PEM that the server's certificate must be signed by. */
@@ -177,17 +177,17 @@ interface HttpAnswer {
  * Sends a request. Throws a `Fault` if the server does not respond properly, and marks it `uncertain` if the request
  * could not be sent. Throws the reason of `signal` if that aborts.
  */
-export async function askHttp(question: HttpQuestion, signal: AbortSignal): Promise<HttpAnswer> {
+export async function askHttp(probeRequest: ProbeRequest, signal: AbortSignal): Promise<HttpAnswer> {
   signal.throwIfAborted();
   try {
-    return await exchange(question, signal);
+    return await exchange(probeRequest, signal);
   } catch (error) {
     if (signal.aborted) throw signal.reason;
-    throw httpFault(question.url, error);
+    throw httpFault(probeRequest.url, error);
   }
 }
 
-function exchange({ url, method, ca, contains }: HttpQuestion, signal: AbortSignal): Promise<HttpAnswer> {
+function exchange({ url, method, ca, contains }: ProbeRequest, signal: AbortSignal): Promise<HttpAnswer> {
   const startedMs = performance.now();
   const options = {
     method,

@@ -1,4 +1,4 @@
-import { checkCases, type CheckSubject as Subject, type Question } from "../../core/plugin/conformance/check.ts";
+import { checkCases, type CheckSubject as Subject, type CheckUnderTest } from "../../core/plugin/conformance/check.ts";
 import { register } from "./register.ts";
 
 /** A plugin type under test, in an environment that starts out healthy. */
@@ -10,7 +10,7 @@ export type Without = readonly ("hideIt" | "hang")[];
 /** Registers the tests that every check passes. */
 export function checkSuite(
   title: string,
-  question: Question,
+  question: CheckUnderTest,
   create: () => Promise<CheckSubject>,
   without: Without = [],
 ): void {

@@ -1,4 +1,4 @@
-import { monitorDeclaration, questionOf } from "../../core/plugin/conformance/check.ts";
+import { checkUnderTest, monitorDeclaration } from "../../core/plugin/conformance/check.ts";
 import type { PluginOf } from "../../core/plugin/registry.ts";
 import { type CheckSubject, checkSuite, type Without } from "./check_suite.ts";
 
@@ -9,7 +9,7 @@ export function monitorSuite(
   create: () => Promise<CheckSubject>,
   without: Without = [],
 ): void {
-  checkSuite(`monitor ${type}`, questionOf(plugin), create, without);
+  checkSuite(`monitor ${type}`, checkUnderTest(plugin), create, without);
 
   Deno.test(`monitor ${type}: its default timing is complete, and its timeout leaves time for a check`, () => {
     monitorDeclaration(plugin);

@@ -1,4 +1,4 @@
-import { questionOf, tieBreakerDeclaration } from "../../core/plugin/conformance/check.ts";
+import { checkUnderTest, tieBreakerDeclaration } from "../../core/plugin/conformance/check.ts";
 import type { TieBreakerPlugin } from "../../core/plugin/contract.ts";
 import { type CheckSubject, checkSuite, type Without } from "./check_suite.ts";
 
@@ -10,7 +10,7 @@ export function quorumSuite(
   create: () => Promise<CheckSubject>,
   without: Without = [],
 ): void {
-  checkSuite(`quorum ${type}`, questionOf(plugin), create, without);
+  checkSuite(`quorum ${type}`, checkUnderTest(plugin), create, without);
 
   Deno.test(`quorum ${type}: declares a weak vote, and one probe ends before the next begins`, () => {
     tieBreakerDeclaration(plugin);

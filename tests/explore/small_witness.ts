@@ -5,7 +5,7 @@ import type { Command, Event, WitnessRecord } from "../../core/cluster/events.ts
 export const PAGE = "page";
 
 /** A request to the witness, and its outcome. */
-type Question = Extract<Command, { do: "witness-read" | "witness-write" }>;
+type WitnessCommand = Extract<Command, { do: "witness-read" | "witness-write" }>;
 type Outcome = Extract<Event, { type: "witness" }>["outcome"];
 
 /** The record and its version. It is replaced, never mutated. */
@@ -15,18 +15,18 @@ export interface Page {
 }
 
 /** Returns the record after a request, and the outcome. */
-export function answerOf(page: Page, question: Question): { page: Page; outcome: Outcome } {
+export function answerOf(page: Page, command: WitnessCommand): { page: Page; outcome: Outcome } {
   const { version, record } = page;
   const named = record === null ? null : versionOf(version);
-  if (question.do === "witness-read") {
+  if (command.do === "witness-read") {
     return {
       page,
       outcome: record === null ? { kind: "none" } : { kind: "record", version: versionOf(version), record },
     };
   }
-  if (question.expected !== named) return { page, outcome: { kind: "conflict" } };
+  if (command.expected !== named) return { page, outcome: { kind: "conflict" } };
   return {
-    page: { version: version + 1, record: question.record },
+    page: { version: version + 1, record: command.record },
     outcome: { kind: "written", version: versionOf(version + 1) },
   };
 }

@@ -91,8 +91,8 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     const { from } = ticket;
     const message = await context.env.body();
     if (!message) return new Response(null, { status: 413 });
-    const question = await opened("question", [cluster, from, me, written], message);
-    if (!question) return refuse(context, STATUS.key, { kind: "not-sealed" });
+    const rpc = await opened("question", [cluster, from, me, written], message);
+    if (!rpc) return refuse(context, STATUS.key, { kind: "not-sealed" });
     if (!tickets.use(ticket)) return new Response(null, { status: STATUS.ticket });
     try {
       context.env.work();
@@ -100,7 +100,7 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
       // The connection is closed, so the response could not be delivered.
       return new Response(null, { status: 408 });
     }
-    const { name, asked } = question.content as { name: string; asked: unknown };
+    const { name, asked } = rpc.content as { name: string; asked: unknown };
     let reply: Reply;
     try {
       const handler = handlers.get(name);
@@ -109,7 +109,7 @@ export function createChannelApp(parts: AppParts): Hono<{ Bindings: Bindings }> 
     } catch (error) {
       reply = { ok: false, error: error instanceof Error ? error.message : String(error) };
     }
-    return await sealed(question.key, "answer", [cluster, me, from, digest(message)], reply);
+    return await sealed(rpc.key, "answer", [cluster, me, from, digest(message)], reply);
   });
   app.notFound(() => new Response(null, { status: 404 }));
   return app;

@@ -12,8 +12,8 @@ import { type HttpLimits, HttpServer } from "../../base/http_server.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { createChannelApp } from "./app.ts";
-import { Client, type HeldConnection, MAX_QUESTION_BYTES } from "./client.ts";
-import type { Handler, Question } from "./question.ts";
+import { Client, type HeldConnection, MAX_REQUEST_BYTES } from "./client.ts";
+import type { Handler, Rpc } from "./question.ts";
 import { Sealer } from "./sealer.ts";
 
 /** The settings of a channel. */
@@ -88,7 +88,7 @@ export class Channel {
         return await app.fetch(new Request(url, { method, headers }), {
           from,
           work,
-          body: () => body(MAX_QUESTION_BYTES),
+          body: () => body(MAX_REQUEST_BYTES),
         });
       },
     });
@@ -101,16 +101,16 @@ export class Channel {
    */
   ask<Asked, Answered>(
     server: string,
-    question: Question<Asked, Answered>,
+    rpc: Rpc<Asked, Answered>,
     asked: Asked,
     signal: AbortSignal,
   ): Promise<Answered> {
-    return this.client.ask(server, question, asked, AbortSignal.any([signal, this.stop.signal]));
+    return this.client.ask(server, rpc, asked, AbortSignal.any([signal, this.stop.signal]));
   }
 
   /** Holds a connection to another server open; see {@linkcode Client.hold}. */
-  hold(server: string, question: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
-    return this.client.hold(server, question, AbortSignal.any([signal, this.stop.signal]));
+  hold(server: string, rpc: Rpc<null, null>, signal: AbortSignal): Promise<HeldConnection> {
+    return this.client.hold(server, rpc, AbortSignal.any([signal, this.stop.signal]));
   }
 
   /** Closes the channel and rejects pending RPCs. */

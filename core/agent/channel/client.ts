@@ -15,7 +15,7 @@ import type { Endpoint } from "../../plugin/options.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { digest, type Reply, STATUS } from "./app.ts";
-import { Declined, type Question } from "./question.ts";
+import { Declined, type Rpc } from "./question.ts";
 import type { Sealer } from "./sealer.ts";
 
 /** The dependencies of a client. */
@@ -36,7 +36,7 @@ const HOLD_PATIENCE_MS = 10_000;
 /** The delay between two rounds. */
 const AGAIN_MS = 200;
 /** The maximum size of a sealed request. */
-export const MAX_QUESTION_BYTES: number = 2 * 1024 * 1024;
+export const MAX_REQUEST_BYTES: number = 2 * 1024 * 1024;
 /** The maximum size of a sealed response. Larger results are requested in parts. */
 const MAX_ANSWER_BYTES = 4 * 1024 * 1024;
 
@@ -56,14 +56,14 @@ export class Client {
    */
   async ask<Asked, Answered>(
     server: string,
-    question: Question<Asked, Answered>,
+    rpc: Rpc<Asked, Answered>,
     asked: Asked,
     signal: AbortSignal,
   ): Promise<Answered> {
-    const { name } = question;
+    const { name } = rpc;
     const reply = await this.#send(server, { name, asked }, signal);
     if (!reply.ok) throw new Declined(reply.error);
-    const answered = question.answered.safeParse(reply.answer);
+    const answered = rpc.answered.safeParse(reply.answer);
     if (!answered.success) {
       throw new Error(
         `the servers run different versions of Baton, so the response (request type "${name}") can't be parsed`,
@@ -76,7 +76,7 @@ export class Client {
    * Sends an RPC once, only to hold a connection open. Resolves with the outcome: the other end has responded, or has
    * closed the connection without a response. Never rejects.
    */
-  async hold(server: string, { name }: Question<null, null>, signal: AbortSignal): Promise<HeldConnection> {
+  async hold(server: string, { name }: Rpc<null, null>, signal: AbortSignal): Promise<HeldConnection> {
     const key = this.parts.keys.for(server);
     for (const [path, endpoint] of (this.parts.peers.get(server) ?? []).entries()) {
       const to = { server, endpoint, from: this.#ownFor(endpoint, path), greetingMs: HOLD_PATIENCE_MS };
@@ -152,8 +152,8 @@ export class Client {
     const { cluster, me, sealer } = this.parts;
     const ticket = await this.#greet(to, key, signal);
     const sealed = await sealer.seal(key, "question", [cluster, me, to.server, ticket], content);
-    if (sealed.length > MAX_QUESTION_BYTES) {
-      throw new Answered(`the request has ${sealed.length} bytes; the limit between servers is ${MAX_QUESTION_BYTES}`);
+    if (sealed.length > MAX_REQUEST_BYTES) {
+      throw new Answered(`the request has ${sealed.length} bytes; the limit between servers is ${MAX_REQUEST_BYTES}`);
     }
     return { ticket, sealed };
   }

@@ -7,7 +7,7 @@
 import * as z from "zod/mini";
 
 /** The declaration of one RPC. `asked` is the schema of the request, and `answered` that of the response. */
-export interface Question<Asked, Answered> {
+export interface Rpc<Asked, Answered> {
   /** The unique name on the wire. */
   name: string;
   asked: z.ZodMiniType<Asked>;
@@ -15,7 +15,7 @@ export interface Question<Asked, Answered> {
 }
 
 /** Declare an RPC with `satisfies AnyRpc`, so that its types are inferred from its schemas. */
-export type AnyQuestion = Question<unknown, unknown>;
+export type AnyRpc = Rpc<unknown, unknown>;
 
 /** The response schema of an RPC that returns nothing. */
 export const done: z.ZodMiniType<null> = z.null();
@@ -45,24 +45,24 @@ export class Declined extends Error {
 /** Sends an RPC to another server; see {@linkcode Channel.ask}. */
 export type Ask = <Asked, Answered>(
   server: string,
-  question: Question<Asked, Answered>,
+  rpc: Rpc<Asked, Answered>,
   asked: Asked,
   signal: AbortSignal,
 ) => Promise<Answered>;
 
 /** Creates a handler that validates the request and calls `work`. Errors that `work` throws are sent to the caller. */
 export function handler<Asked, Answered>(
-  question: Question<Asked, Answered>,
+  rpc: Rpc<Asked, Answered>,
   work: (asked: Asked, by: Asker) => Answered | Promise<Answered>,
 ): Handler {
   const answer = async (asked: unknown, by: Asker) => {
-    const parsed = question.asked.safeParse(asked);
+    const parsed = rpc.asked.safeParse(asked);
     if (!parsed.success) {
       throw new Error(
-        `the servers run different versions of Baton, so the request (type "${question.name}") can't be parsed`,
+        `the servers run different versions of Baton, so the request (type "${rpc.name}") can't be parsed`,
       );
     }
     return await work(parsed.data, by);
   };
-  return { name: question.name, answer };
+  return { name: rpc.name, answer };
 }

@@ -318,15 +318,15 @@ export class Interconnect {
   }
 
   /** Sends an RPC to another server; see {@linkcode Channel.ask}. */
-  readonly ask: Ask = (...question) =>
+  readonly ask: Ask = (...rpc) =>
     this.settings.isolated?.()
       ? Promise.reject(
         new Error(`a failover drill has cut the local server (${this.settings.me}) off from the cluster`),
       )
-      : this.#channel?.ask(...question) ?? Promise.reject(new Error("the interconnect is not open"));
+      : this.#channel?.ask(...rpc) ?? Promise.reject(new Error("the interconnect is not open"));
 
   /** Holds a connection to another server open; see {@linkcode Channel.hold}. */
-  readonly hold: Channel["hold"] = (...question) => this.#channel?.hold(...question) ?? Promise.resolve("unreached");
+  readonly hold: Channel["hold"] = (...rpc) => this.#channel?.hold(...rpc) ?? Promise.resolve("unreached");
 
   async close(): Promise<void> {
     this.#closed.abort();

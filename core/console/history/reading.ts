@@ -12,16 +12,16 @@ export interface Reading<Answer> {
  * the same query stays visible meanwhile.
  */
 export function useReading<Answer>(path: string, query: Record<string, string>, news?: unknown): Reading<Answer> {
-  const question = JSON.stringify(query);
-  const [state, setState] = useState<Reading<Answer> & { question: string }>({ answer: null, problem: null, question });
+  const queryKey = JSON.stringify(query);
+  const [state, setState] = useState<Reading<Answer> & { queryKey: string }>({ answer: null, problem: null, queryKey });
   useEffect(() => {
     const left = new AbortController();
     void settle(
       read<Answer>(path, query, left.signal),
-      (answer) => setState({ answer, problem: null, question }),
-      (thrown) => left.signal.aborted || setState({ answer: null, problem: errorText(thrown), question }),
+      (answer) => setState({ answer, problem: null, queryKey }),
+      (thrown) => left.signal.aborted || setState({ answer: null, problem: errorText(thrown), queryKey }),
     );
     return () => left.abort();
-  }, [question, news]);
-  return state.question === question ? state : { answer: null, problem: null };
+  }, [queryKey, news]);
+  return state.queryKey === queryKey ? state : { answer: null, problem: null };
 }

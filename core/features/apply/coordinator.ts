@@ -9,7 +9,7 @@
  *
  * @module
  */
-import type { Question } from "../../agent/channel/question.ts";
+import type { Rpc } from "../../agent/channel/question.ts";
 import { elapsed, isTimeout } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Proposal } from "../../cluster/files/edition.ts";
@@ -366,7 +366,7 @@ export class Coordinator {
   /** Sends an RPC to all servers in parallel. Resolves with each server's response or failure. */
   async #ask<Asked, Answered>(
     servers: readonly string[],
-    question: Question<Asked, Answered>,
+    rpc: Rpc<Asked, Answered>,
     asked: Asked,
     ms: number,
     signal: AbortSignal,
@@ -375,7 +375,7 @@ export class Coordinator {
     await Promise.all(servers.map(async (server) => {
       try {
         const within = AbortSignal.any([signal, AbortSignal.timeout(ms)]);
-        answers.set(server, { answer: await this.applying.host.ask(server, question, asked, within) });
+        answers.set(server, { answer: await this.applying.host.ask(server, rpc, asked, within) });
       } catch (error) {
         answers.set(server, { why: isTimeout(error) ? { kind: "silent", withinMs: ms } : refusalOf(error) });
       }

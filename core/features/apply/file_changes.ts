@@ -18,7 +18,7 @@ import { type Ask, type Handler, handler } from "../../agent/channel/question.ts
 import { Applying, type ApplyingHost } from "./participant.ts";
 import { type ApplyOutcome, ApplyRefused, Coordinator } from "./coordinator.ts";
 import { digestOf } from "../../base/synced_files.ts";
-import { type Admission, joinQuestion, withAddresses } from "./joining.ts";
+import { type Admission, joinRpc, withAddresses } from "./joining.ts";
 
 /** What {@linkcode ConfigChanges} needs from the agent. */
 export interface FileChangesParts extends
@@ -122,7 +122,7 @@ export class FileChanges {
   get handlers(): Handler[] {
     return [
       ...this.applying.handlers,
-      handler(joinQuestion, (endpoints, { server }) => this.#admit(server, endpoints)),
+      handler(joinRpc, (endpoints, { server }) => this.#admit(server, endpoints)),
     ];
   }
 

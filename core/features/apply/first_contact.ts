@@ -9,7 +9,7 @@ import { identify } from "../../agent/identity.ts";
 import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import { readKeys } from "../../agent/keys/key.ts";
 import { KeyRing } from "../../agent/keys/key_ring.ts";
-import { type AgentStatus, statusQuestion } from "../../agent/operations.ts";
+import { type AgentStatus, statusRpc } from "../../agent/operations.ts";
 import { elapsed } from "../../base/deadline.ts";
 import { openConfig } from "../../cli/config_file.ts";
 import type { ClusterConfig } from "../../config/config.ts";
@@ -82,7 +82,7 @@ async function ask(interconnect: Interconnect, server: string): Promise<Contact>
   const signal = AbortSignal.timeout(ANSWER_MS);
   interconnect.knock(server);
   await elapsed(KNOCK_MS, signal);
-  const { view } = await interconnect.ask(server, statusQuestion, null, signal) as unknown as AgentStatus;
+  const { view } = await interconnect.ask(server, statusRpc, null, signal) as unknown as AgentStatus;
   const { dropIns = {} } = await interconnect.ask(server, fetchFile, null, signal);
   return { server, isEstablished: view.groups.some(({ voteRecord }) => voteRecord.won), dropIns };
 }

@@ -13,7 +13,7 @@ import { editedText, valuesIn } from "../../config/edited_text.ts";
 import { readConfigText } from "../../config/load.ts";
 import { endpointText } from "../../config/servers.ts";
 import type { Endpoint } from "../../plugin/options.ts";
-import type { AnyQuestion } from "../../agent/channel/question.ts";
+import type { AnyRpc } from "../../agent/channel/question.ts";
 import { Interconnect, interconnectOf } from "../../agent/interconnect/interconnect.ts";
 import type { KeyRing } from "../../agent/keys/key_ring.ts";
 import { ConfigStore } from "./config_store.ts";
@@ -23,17 +23,17 @@ import { type FileVersion, versionSchema } from "./questions.ts";
  * The response to a join request: the configuration with the new address, or a refusal. `waits`: the refusal is
  * temporary.
  */
-export type Admission = z.output<typeof joinQuestion.answered>;
+export type Admission = z.output<typeof joinRpc.answered>;
 
 /** The RPC with which a new instance asks to replace the server of the same name. The payload is its addresses. */
-export const joinQuestion = {
+export const joinRpc = {
   name: "join",
   asked: z.array(z.object({
     host: z.string().check(z.refine((host) => isIP(host) !== 0)),
     port: z.int().check(z.minimum(1), z.maximum(65_535)),
   })).check(z.minLength(1), z.maxLength(8)),
   answered: z.union([z.object({ file: versionSchema }), z.object({ refused: z.string(), waits: z.boolean() })]),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** The RPC timeout. A server that has responded before gets the longer one, so that it can apply the configuration. */
 const ANSWER_MS = { first: 3_000, later: 45_000 };
@@ -100,7 +100,7 @@ export async function join({ config, server, keys, own, refused, signal }: Newco
           signal,
           AbortSignal.timeout(said.has(peer) ? ANSWER_MS.later : ANSWER_MS.first),
         ]);
-        const answer = await interconnect.ask(peer, joinQuestion, own, within).catch(() => undefined);
+        const answer = await interconnect.ask(peer, joinRpc, own, within).catch(() => undefined);
         if (answer === undefined) continue;
         if ("file" in answer) return await install(config, answer.file).then(() => true);
         if (said.get(peer) !== answer.refused) {

@@ -6,7 +6,7 @@
  */
 import * as z from "zod/mini";
 import type { FileRefusal, Mistake } from "../../cluster/reasons/file.ts";
-import { type AnyQuestion, done } from "../../agent/channel/question.ts";
+import { type AnyRpc, done } from "../../agent/channel/question.ts";
 import { reasonSchema } from "../../agent/schemas.ts";
 import { appliedSchema } from "./config_store.ts";
 import { dropInFilesSchema } from "./drop_in_files.ts";
@@ -33,20 +33,20 @@ export const prepareFile = {
   name: "prepare file",
   asked: versionSchema,
   answered: z.object({ refused: z.nullable(reasonSchema<FileRefusal>()) }),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** Commits the prepared configuration on a server. */
-export const commitFile = { name: "commit file", asked: appliedSchema, answered: done } satisfies AnyQuestion;
+export const commitFile = { name: "commit file", asked: appliedSchema, answered: done } satisfies AnyRpc;
 
 /** Discards the prepared configuration with this digest. */
 export const abortFile = {
   name: "abort file",
   asked: z.string().check(z.maxLength(64)),
   answered: done,
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** Fetches a server's committed configuration. */
-export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyQuestion;
+export const fetchFile = { name: "fetch file", asked: done, answered: versionSchema } satisfies AnyRpc;
 
 /** The time for the test of a configuration on one server, in milliseconds. */
 export const PRETEST_MS = 15_000;
@@ -70,4 +70,4 @@ export const pretestFile = {
     /** The place to which the commit would move an unapplied edit of its `cluster.yaml`. */
     setsAside: z.optional(z.string()),
   }),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;

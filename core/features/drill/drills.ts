@@ -14,7 +14,7 @@ import { longestOutage } from "../../config/longest_outage.ts";
 import type { PassedRequest } from "../../operations/operation.ts";
 import { type DrillHindrance, type DrillPlan, hindranceText, planDrill } from "./refusals.ts";
 import type { Seen } from "../../problems/seen.ts";
-import { type AnyQuestion, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
+import { type AnyRpc, type Ask, Declined, done, type Handler, handler } from "../../agent/channel/question.ts";
 import type { FenceAnswer } from "../../agent/power/fence_runner.ts";
 import { clockMs, name, words } from "../../agent/schemas.ts";
 import type { Isolation } from "../../agent/interconnect/isolation.ts";
@@ -44,10 +44,10 @@ export interface DrillBegun {
 }
 
 /** The announcement of a drill, which each server receives. */
-type Part = z.output<typeof drillQuestion.asked>;
+type Part = z.output<typeof drillRpc.asked>;
 
 /** The RPC that announces a drill. `carrier` is the group's active server. */
-const drillQuestion = {
+const drillRpc = {
   name: "drill",
   asked: z.object({
     group: name,
@@ -59,7 +59,7 @@ const drillQuestion = {
     isolationMs: clockMs,
   }),
   answered: done,
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** The RPC timeouts for the servers that only record the drill, and for the actor. */
 const NOTE_MS = 1_000;
@@ -98,7 +98,7 @@ export interface DrillPorts {
 export class Drills {
   /** Handles other servers' announcements. */
   readonly handlers: readonly Handler[] = [
-    handler(drillQuestion, (part) => {
+    handler(drillRpc, (part) => {
       const hindrance = this.#hindrance(part.group);
       if (hindrance !== undefined) throw new Error(hindranceText(hindrance));
       // No other server can end an isolation, so cap it at the length that this server would choose itself.
@@ -215,7 +215,7 @@ export class Drills {
 
   async #sendPart(server: string, part: Part, withinMs: number): Promise<void> {
     try {
-      await this.ports.ask(server, drillQuestion, part, AbortSignal.timeout(withinMs));
+      await this.ports.ask(server, drillRpc, part, AbortSignal.timeout(withinMs));
     } catch (thrown) {
       if (thrown instanceof Declined) throw thrown;
       throw new Error(`${server} did not confirm the request: ${(thrown as Error).message}`, { cause: thrown });

@@ -19,7 +19,7 @@ import { subjectOf } from "./check_evidence.ts";
 import { HistoryFile } from "./history_file.ts";
 import type { JoinedHistory, JoinedQuery } from "./joined_history.ts";
 import { LatestChanges, type LatestChangesParts } from "./latest_changes.ts";
-import { historyQuestion, inTimeOf, MOST_RECORDS, stayQuestion } from "./questions.ts";
+import { historyRpc, inTimeOf, longPollRpc, MOST_RECORDS } from "./questions.ts";
 import type { Calm } from "../../agent/inbox.ts";
 import { recordsIn } from "./record_schema.ts";
 import { Recorder, type RecorderParts } from "./recorder.ts";
@@ -92,8 +92,8 @@ export class AgentHistory {
   #ask: Ask = () => Promise.reject(new Error("the interconnect is not open"));
   /** The handlers for other servers' RPCs. */
   readonly handlers: readonly Handler[] = [
-    handler(historyQuestion, (query, { signal }) => this.#own(inTimeOf(Date.now(), query), signal)),
-    handler(stayQuestion, stay),
+    handler(historyRpc, (query, { signal }) => this.#own(inTimeOf(Date.now(), query), signal)),
+    handler(longPollRpc, stay),
   ];
 
   readonly #watched = new Set<string>();
@@ -150,7 +150,7 @@ export class AgentHistory {
       this.parts.others.filter((server) => !this.#watched.has(server)).map((server) => {
         this.#watched.add(server);
         return watchEnd(
-          (within) => interconnect.hold(server, stayQuestion, within),
+          (within) => interconnect.hold(server, longPollRpc, within),
           () => this.recorder.connectionClosed(server),
           signal,
           () => this.parts.isHeard(server),
@@ -175,7 +175,7 @@ export class AgentHistory {
         const told = await bounded(
           this.#signal,
           ANSWER_MS,
-          (within) => this.#ask(server, historyQuestion, asked, within),
+          (within) => this.#ask(server, historyRpc, asked, within),
         );
         return await this.#checking.check(told, this.#signal);
       } catch (thrown) {

@@ -4,7 +4,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import { type AnyQuestion, done } from "../../agent/channel/question.ts";
+import { type AnyRpc, done } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import type { HistoryQuery } from "./store.ts";
 
@@ -12,10 +12,10 @@ import type { HistoryQuery } from "./store.ts";
 export const MOST_RECORDS = 2_000;
 
 /** A query with the sender's wall-clock time, so that the receiver can correct for its clock offset. */
-export type AskedQuery = z.output<typeof historyQuestion.asked>;
+export type AskedQuery = z.output<typeof historyRpc.asked>;
 
 /** Fetches a server's own records. The response is validated record by record (`record_schema.ts`). */
-export const historyQuestion = {
+export const historyRpc = {
   name: "history",
   asked: z.object({
     nowMs: clockMs,
@@ -24,13 +24,13 @@ export const historyQuestion = {
     limit: count,
   }),
   answered: z.array(z.unknown()),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /**
  * A long poll: the receiver delays its response, so that the sender sees the connection close if the receiver's agent
  * exits.
  */
-export const stayQuestion = { name: "stay", asked: z.null(), answered: done } satisfies AnyQuestion;
+export const longPollRpc = { name: "stay", asked: z.null(), answered: done } satisfies AnyRpc;
 
 /** Converts the times of a query to the local wall clock, which shows `nowMs`. */
 export function inTimeOf(nowMs: number, { nowMs: askedMs, fromMs, toMs, limit }: AskedQuery): HistoryQuery {

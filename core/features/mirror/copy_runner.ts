@@ -16,7 +16,7 @@ import { bounded, elapsed } from "../../base/deadline.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import type { CopyLook, MirroredData } from "../../plugin/mirrored.ts";
 import { saidOf } from "../../agent/fault_text.ts";
-import type { Questions } from "./questions.ts";
+import type { ResumeRequests } from "./questions.ts";
 import { localTime } from "../../base/local_time.ts";
 
 /** The polling interval while nothing changes in the mirror's directory. Each poll spawns processes. */
@@ -36,7 +36,7 @@ type Mirror = MirroredData<PluginContext>;
 /** What a runner needs from the agent. */
 export interface ReplicaRunnerParts {
   resource: ResourceConfig;
-  questions: Questions;
+  resumeRequests: ResumeRequests;
   /** Returns the context of a call of the resource. */
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
   handle(event: Event): void;
@@ -80,16 +80,16 @@ export class ReplicaRunner {
 
   /** Brings the mirror up and polls it until `signal` aborts. The mirror itself keeps running after that. */
   async run(signal: AbortSignal): Promise<void> {
-    const { questions } = this.parts;
-    await questions.open();
+    const { resumeRequests } = this.parts;
+    await resumeRequests.open();
     try {
       await Promise.all([
-        questions.watch(() => this.#soon.abort(), signal),
+        resumeRequests.watch(() => this.#soon.abort(), signal),
         this.#keepUp(signal),
         this.#keepPolling(signal),
       ]);
     } finally {
-      await questions.close();
+      await resumeRequests.close();
     }
   }
 
@@ -101,7 +101,7 @@ export class ReplicaRunner {
   /** Resumes the writes that the mirror holds back in hold number `held`. A later hold needs its own order. */
   async resumeWrites(held: number, signal: AbortSignal): Promise<void> {
     while (this.#hold?.number === held && !signal.aborted) {
-      await this.parts.questions.allow(this.#hold.asked, ENDED_MS, signal);
+      await this.parts.resumeRequests.allow(this.#hold.asked, ENDED_MS, signal);
       await this.#next(() => this.#release(held, signal));
       if (this.#hold?.number === held) await elapsed(AGAIN_MS, signal);
     }
@@ -155,11 +155,11 @@ export class ReplicaRunner {
   }
 
   async #pollNow(signal: AbortSignal): Promise<void> {
-    const { questions } = this.parts;
+    const { resumeRequests } = this.parts;
     while (!signal.aborted) {
-      const before = await questions.pending();
+      const before = await resumeRequests.pending();
       const seen = await this.#call(readState, CALL_MS, signal);
-      const asked = await questions.pending();
+      const asked = await resumeRequests.pending();
       if (signal.aborted) return;
       if (asked.every((id) => before.includes(id))) return this.#report(seen, asked);
     }

@@ -19,7 +19,7 @@ import type { ExecResult } from "../../os/exec_result.ts";
 import { REMOVAL_BATCH, REMOVAL_FILE } from "../../plugin/mirrored.ts";
 import { mirroredIn, mirrorHome } from "./context.ts";
 import { ReplicaRunner } from "./copy_runner.ts";
-import { Questions } from "./questions.ts";
+import { ResumeRequests } from "./questions.ts";
 
 /** What the mirrors need from the agent. */
 export interface MirrorsParts {
@@ -51,7 +51,7 @@ export class Mirrors implements Replicas {
     contexts.mirrors.set(resource.name, home);
     const runner = new ReplicaRunner({
       resource,
-      questions: new Questions(home.folder),
+      resumeRequests: new ResumeRequests(home.folder),
       context: ({ name, options }, within) =>
         contexts.of({ name, options, group: group.name, servers: group.servers }, within),
       handle,

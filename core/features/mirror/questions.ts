@@ -19,7 +19,7 @@ const EXIT_POLL_INTERVAL_MS = 20;
 const UNWATCHED_MS = 200;
 
 /** The requests of one mirror's handlers to resume writes. */
-export class Questions {
+export class ResumeRequests {
   constructor(readonly folder: string) {}
 
   /** Registers this process as the one that responds, and removes the files of an earlier agent's handlers. */

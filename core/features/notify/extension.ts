@@ -13,7 +13,7 @@ import { atMost } from "../../base/deadline.ts";
 import { info, warning } from "../../cluster/reasons.ts";
 import { NO_MEMORY, StoredMemory } from "./memory.ts";
 import type { Notifier } from "./notifier.ts";
-import { receiverQuestion } from "./question.ts";
+import { receiverRpc } from "./question.ts";
 
 /** The time allowed for saving the notifier's state when the agent stops. */
 const KEEP_MS = 1_000;
@@ -74,7 +74,7 @@ export function extend(agent: ExtensionHost): Extension {
     background.spawn(run(fromStart));
   };
   return {
-    handlers: [handler(receiverQuestion, (asked, { server }) => notifier?.answer(asked, server) ?? null)],
+    handlers: [handler(receiverRpc, (asked, { server }) => notifier?.answer(asked, server) ?? null)],
     start: () => begin(true),
     reconfigured: () => begin(false),
     farewell: async () => await notifier?.farewell(),

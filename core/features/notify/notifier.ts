@@ -15,7 +15,7 @@ import type { Seen } from "../../problems/seen.ts";
 import { type Alert, alertOf, withoutLog } from "./alert.ts";
 import { Events, type EventsParts } from "./events.ts";
 import type { Memory } from "./memory.ts";
-import { type ReceiverAsked, receiverQuestion, type ReceiverState } from "./question.ts";
+import { type ReceiverAsked, receiverRpc, type ReceiverState } from "./question.ts";
 import { Receiver } from "./receiver.ts";
 import { RequestedOutages } from "./requested.ts";
 import type { Sender } from "./senders/sender.ts";
@@ -199,7 +199,7 @@ export class Notifier {
     const heard = view().view.servers.filter(({ name, status }) => name !== server && status === "online");
     const states = new Map<string, ReceiverState>();
     await Promise.allSettled(heard.map(async ({ name }) => {
-      const state = await withDeadline(signal, ANSWER_MS, (within) => ask(name, receiverQuestion, asked, within));
+      const state = await withDeadline(signal, ANSWER_MS, (within) => ask(name, receiverRpc, asked, within));
       if (state !== null) states.set(name, state);
     }));
     return states;

@@ -5,7 +5,7 @@
  * @module
  */
 import * as z from "zod/mini";
-import type { AnyQuestion } from "../../agent/channel/question.ts";
+import type { AnyRpc } from "../../agent/channel/question.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 import type { Alert } from "./alert.ts";
 
@@ -47,8 +47,8 @@ const askedSchema = z.object({ name: z.string(), ledger: z.nullable(ledger) });
 export type ReceiverAsked = z.output<typeof askedSchema>;
 
 /** Queries a server's state for a receiver. The response is null if it has no receiver of this name. */
-export const receiverQuestion = {
+export const receiverRpc = {
   name: "receiver",
   asked: askedSchema,
   answered: z.nullable(stateSchema),
-} satisfies AnyQuestion;
+} satisfies AnyRpc;

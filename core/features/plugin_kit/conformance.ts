@@ -11,8 +11,8 @@ import { type ConformanceCase, lacking } from "../../plugin/conformance/case.ts"
 import {
   checkCases,
   type CheckSubject,
+  checkUnderTest,
   monitorDeclaration,
-  questionOf,
   tieBreakerDeclaration,
 } from "../../plugin/conformance/check.ts";
 import { fenceCases, fenceDeclaration, type FenceSubject } from "../../plugin/conformance/fence.ts";
@@ -67,7 +67,7 @@ export async function conformance(
   });
   switch (plugin.kind) {
     case "monitor":
-      return [declared(() => monitorDeclaration(plugin)), ...await runAll(checkCases(questionOf(plugin)), check)];
+      return [declared(() => monitorDeclaration(plugin)), ...await runAll(checkCases(checkUnderTest(plugin)), check)];
     case "quorum": {
       if (plugin.vote === "sound") {
         return [
@@ -77,7 +77,10 @@ export async function conformance(
           ),
         ];
       }
-      return [declared(() => tieBreakerDeclaration(plugin)), ...await runAll(checkCases(questionOf(plugin)), check)];
+      return [
+        declared(() => tieBreakerDeclaration(plugin)),
+        ...await runAll(checkCases(checkUnderTest(plugin)), check),
+      ];
     }
     case "resource": {
       const subject = (): ResourceSubject => ({

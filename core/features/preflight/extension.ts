@@ -1,7 +1,7 @@
 import type { Extension, ExtensionHost } from "../../agent/extension.ts";
 import type { PreflightState } from "../../agent/reports.ts";
 import { pathViews, unclearServers } from "../../agent/view.ts";
-import { preflightQuestion } from "./question.ts";
+import { preflightRpc } from "./question.ts";
 import { PreflightRunner } from "./runner.ts";
 declare module "../../agent/extension.ts" {
   interface AgentApi {
@@ -21,7 +21,7 @@ export function extend(host: ExtensionHost): Extension {
     version: parts.version ?? "unknown",
     os: parts.os,
     contexts,
-    ask: (peer, asked, signal) => ask(peer, preflightQuestion, asked, signal),
+    ask: (peer, asked, signal) => ask(peer, preflightRpc, asked, signal),
     paths: () => pathViews(interconnect()?.paths() ?? []),
     unclear: () => unclearServers(engine.view()),
     view: () => engine.view(),

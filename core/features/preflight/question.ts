@@ -8,7 +8,7 @@ import * as z from "zod/mini";
 import type { PreflightReport } from "../../agent/reports.ts";
 import { MAX_COUNT } from "../../cluster/numbers.ts";
 import type { HeardPath } from "./peers.ts";
-import type { AnyQuestion } from "../../agent/channel/question.ts";
+import type { AnyRpc } from "../../agent/channel/question.ts";
 import { clockMs, count } from "../../agent/schemas.ts";
 import { schemaOf } from "../../agent/schema_of.ts";
 
@@ -70,11 +70,11 @@ export type PreflightAnswer = z.output<typeof answerSchema>;
  * Requests an agent's latest preflight report. With `fresh`, an operator is waiting for a new one: the agent starts a
  * new preflight, but still responds with the latest report.
  */
-export const preflightQuestion = {
+export const preflightRpc = {
   name: "preflight",
   asked: z.object({ fresh: z.boolean() }),
   answered: answerSchema,
-} satisfies AnyQuestion;
+} satisfies AnyRpc;
 
 /** Builds a response, with the current wall clock time. */
 export function preflightAnswer(state: PeerState): PreflightAnswer {

@@ -25,7 +25,7 @@ import type { Calm } from "../../agent/inbox.ts";
 import type { Contexts } from "../../agent/contexts.ts";
 import { type Handler, handler } from "../../agent/channel/question.ts";
 import { pathDownMs } from "../../agent/interconnect/interconnect.ts";
-import { askPreflight, type PeerReply, type PreflightAnswer, preflightAnswer, preflightQuestion } from "./question.ts";
+import { askPreflight, type PeerReply, type PreflightAnswer, preflightAnswer, preflightRpc } from "./question.ts";
 import { readRecord } from "../../agent/votes/witness_record.ts";
 
 /** The dependencies of a runner. */
@@ -79,7 +79,7 @@ const VALID_MS = 600_000;
 /** Runs the preflights of one agent. */
 export class PreflightRunner {
   /** Handles the RPCs of other agents. */
-  readonly handler: Handler = handler(preflightQuestion, (asked) => this.answer(asked));
+  readonly handler: Handler = handler(preflightRpc, (asked) => this.answer(asked));
   /** The latest report of each peer, and how far its wall clock is ahead of ours. */
   readonly #peers = new Map<string, { report: PreflightReport; offsetMs: number }>();
   readonly #told = new Map<string, boolean | null>();

@@ -18,12 +18,12 @@ import { faultsIn, type Foreseen, type WhatIf } from "./question.ts";
 import { Refused } from "../../http/refusal.ts";
 import { exec } from "../../os/exec.ts";
 import { presentOf } from "./model/present.ts";
-import { DEFAULT_TIMES, type Question } from "./model/question.ts";
+import { DEFAULT_TIMES, type Scenario } from "./model/question.ts";
 
 declare module "../../agent/extension.ts" {
   interface AgentApi {
     /** Simulates faults in the cluster as it is now. */
-    whatIf(question: WhatIf): Promise<Foreseen>;
+    whatIf(request: WhatIf): Promise<Foreseen>;
   }
 }
 
@@ -49,7 +49,7 @@ const SIMULATION_MS = 50_000;
 
 /** Simulates the faults in the cluster of `view`. Throws a {@linkcode Refused} if the simulation fails. */
 export async function askWhatIf(config: ClusterConfig, view: View, { faults, group }: WhatIf): Promise<Foreseen> {
-  const question: Question = {
+  const question: Scenario = {
     spec: toSpec(config),
     present: presentOf(view),
     faults: faults.map((fault) => ({ atMs: 0, fault })),

@@ -10,10 +10,10 @@ import { describeRelease } from "../../config/group_times.ts";
 import { toSpec } from "../../config/spec.ts";
 import { zonesOf } from "../../config/servers.ts";
 import { type Present, presentOf } from "./model/present.ts";
-import type { Question } from "./model/question.ts";
+import type { Scenario } from "./model/question.ts";
 import { type Report, report } from "./model/report.ts";
 import { askedServers, MAX_ASKED, standardFaults } from "./model/standard.ts";
-import { presentOptions, previewQuestion } from "../../compat/commands.ts";
+import { presentOptions, previewScenario } from "../../compat/commands.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { type Command, print, printMessage, UsageError } from "../../cli/command.ts";
 import { openConfig } from "../../cli/config_file.ts";
@@ -106,7 +106,7 @@ export async function simulated(
   const present = options.boolean("running")
     ? presentOf((await (await AgentClient.find(options)).status()).view)
     : undefined;
-  const questions = ask(argv, options, config, present);
+  const scenarios = ask(argv, options, config, present);
   const file: SimulatedFile = {
     label: options.string("config") ?? basename(config.path),
     text: await Deno.readTextFile(config.path),
@@ -114,15 +114,15 @@ export async function simulated(
   // With many servers each simulation is slow, so each piece of advice is tested only with the first scenario in which
   // it helps.
   const made = config.servers.length > MAX_ASKED ? new Set<string>() : undefined;
-  const reports = await new Waiting(options.boolean("json")).for("the simulation", () => reportsOf(questions, made));
+  const reports = await new Waiting(options.boolean("json")).for("the simulation", () => reportsOf(scenarios, made));
   const status = reports.some(({ failed }) => failed) ? 1 : 0;
   const trace = options.boolean("trace");
   if (options.boolean("json")) {
     const old = argv.some((arg, index) => arg !== written[index]);
-    const told = reports.map((each) => previewQuestion(reportData(each, file, trace), old));
-    return { text: JSON.stringify({ file: file.label, seed: questions[0]?.seed, questions: told }, null, 2), status };
+    const told = reports.map((each) => previewScenario(reportData(each, file, trace), old));
+    return { text: JSON.stringify({ file: file.label, seed: scenarios[0]?.seed, questions: told }, null, 2), status };
   }
-  const releases = releaseLines(config, questions).map((line) => `\n${folded(line)}`).join("");
+  const releases = releaseLines(config, scenarios).map((line) => `\n${folded(line)}`).join("");
   if (asksFaults(argv)) {
     return { text: reports.map((each) => renderReport(each, file, style, trace)).join("\n\n") + releases, status };
   }
@@ -137,8 +137,8 @@ export async function simulated(
  * Lists the real takeover delays after the death of an agent. They depend on what a start leaves behind, which the
  * simulation can't know, so it assumes the longer one.
  */
-function releaseLines(config: ClusterConfig, questions: readonly Question[]): string[] {
-  if (!questions.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
+function releaseLines(config: ClusterConfig, scenarios: readonly Scenario[]): string[] {
+  if (!scenarios.some(({ faults }) => faults.some(({ fault }) => fault.kind === "kill"))) return [];
   const lines = config.groups.flatMap((group) => describeRelease(config, group) ?? []);
   return lines.length === 0 ? [] : [
     "",
@@ -147,10 +147,10 @@ function releaseLines(config: ClusterConfig, questions: readonly Question[]): st
   ];
 }
 
-async function reportsOf(questions: readonly Question[], made: Set<string> | undefined): Promise<Report[]> {
+async function reportsOf(scenarios: readonly Scenario[], made: Set<string> | undefined): Promise<Report[]> {
   const reports: Report[] = [];
-  for (const question of questions) {
-    reports.push(report(question, made));
+  for (const scenario of scenarios) {
+    reports.push(report(scenario, made));
     // Yield between two simulations, so that timers can fire.
     await new Promise((resolve) => setTimeout(resolve));
   }
@@ -162,7 +162,7 @@ export function simulateOptions(argv: readonly string[]): Options {
   return readOptions("simulate", presentOptions("simulate", argv), simulate.options);
 }
 
-function ask(argv: readonly string[], options: Options, config: ClusterConfig, present?: Present): Question[] {
+function ask(argv: readonly string[], options: Options, config: ClusterConfig, present?: Present): Scenario[] {
   const spec = toSpec(config);
   const seed = Number(options.string("seed") ?? 1);
   if (!Number.isSafeInteger(seed) || seed < 0) {

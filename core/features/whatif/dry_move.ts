@@ -9,7 +9,7 @@ import { toSpec } from "../../config/spec.ts";
 import type { Took } from "../../agent/operations.ts";
 import { answer } from "./model/outcome.ts";
 import { presentOf } from "./model/present.ts";
-import { DEFAULT_TIMES, type Question } from "./model/question.ts";
+import { DEFAULT_TIMES, type Scenario } from "./model/question.ts";
 import { outageText } from "./model/tell.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { openConfig } from "../../cli/config_file.ts";
@@ -29,7 +29,7 @@ export async function dryMove(options: Options): Promise<number> {
   const spec = toSpec(config);
   const resources = spec.groups.find(({ name }) => name === group)?.resources.length ?? 1;
   const each = (ms: number | null) => ms === null ? null : Math.round(ms / resources);
-  const question: Question = {
+  const scenario: Scenario = {
     spec,
     present: presentOf(view),
     faults: [{ atMs: 0, fault: { kind: "move", group, to } }],
@@ -37,7 +37,7 @@ export async function dryMove(options: Options): Promise<number> {
     times: { ...DEFAULT_TIMES, activationMs: each(took.startMs), deactivationMs: each(took.stopMs) },
     monitorIntervals: new Map(),
   };
-  const outcome = answer(question);
+  const outcome = answer(scenario);
   const moved = outcome.groups.find((each) => each.group === group);
   const activeServer = view.groups.find(({ name }) => name === group)?.carrier ?? null;
   const outage = moved ? outageText(moved) : "unknown";

@@ -15,7 +15,7 @@ import type { HistoryRecord } from "../history/story/record.ts";
 import { tellStory } from "../history/story/story.ts";
 import { toldStory } from "../history/story/text.ts";
 import { answer } from "./model/outcome.ts";
-import { nameOf, type Question } from "./model/question.ts";
+import { nameOf, type Scenario } from "./model/question.ts";
 import { afterText, outageText, twoText } from "./model/tell.ts";
 import type { Foreseen } from "./question.ts";
 
@@ -31,19 +31,19 @@ export async function main(): Promise<number> {
  * Simulates a scenario, and returns the outcome for each group. `wanted`: the group that gets an outage report;
  * default: the worst affected one.
  */
-export function foresee(question: Question, wanted?: string): Foreseen {
+export function foresee(scenario: Scenario, wanted?: string): Foreseen {
   const history = new SimulatedHistory(() => 0);
-  const { groups, runMs, off } = answer(question, (world) => history.follow(world));
+  const { groups, runMs, off } = answer(scenario, (world) => history.follow(world));
   const harm = ({ two, down, stopped, outageMs }: typeof groups[number]) =>
     two !== null ? 3 * runMs : stopped ? 0 : down ? 2 * runMs : outageMs;
   const chosen = groups.find(({ group }) => group === wanted) ?? groups.toSorted((a, b) => harm(b) - harm(a))[0];
   const { nowMs } = history.world!;
-  const reference = question.spec.servers.find((server) => !off.includes(server)) ?? question.spec.servers[0]!;
+  const reference = scenario.spec.servers.find((server) => !off.includes(server)) ?? scenario.spec.servers[0]!;
   const { story } = tellStory(history.records, reference, { nowMs, ...chosen && { group: chosen.group } });
   // The simulated history also has the cluster's initial start, which is not the outage of interest.
   const isNew = story !== null && chosen !== undefined && chosen.outages.length > 0 && chosen.before.length > 0;
   return {
-    question: sentence(nameOf(question)),
+    question: sentence(nameOf(scenario)),
     groups: groups.map((one) => ({
       name: one.group,
       before: one.before.join(" and ") || "no server",

@@ -96,12 +96,12 @@ export function traceData({ trace }: Pick<Outcome, "trace">): object[] {
 
 /** Returns everything as data. */
 export function reportData(report: Report, file: SimulatedFile, trace: boolean): Record<string, unknown> {
-  const { name, question, outcome, advice, failed } = report;
+  const { name, scenario, outcome, advice, failed } = report;
   return {
     name,
     failed,
-    faults: question.faults,
-    ...defined({ healMs: question.healMs }),
+    faults: scenario.faults,
+    ...defined({ healMs: scenario.healMs }),
     runMs: outcome.runMs,
     startedByHand: Object.fromEntries([...outcome.startedByHand].map(([group, why]) => [group, why && toldWhy(why)])),
     groups: outcome.groups.map((group) => ({

@@ -29,26 +29,26 @@ export interface CheckSubject extends AsyncDisposable {
 }
 
 /** The plugin's check function, and its options. */
-export interface Question {
+export interface CheckUnderTest {
   options: OptionSpecs;
   ask(context: PluginContext<Record<string, unknown>>): Promise<Verdict>;
 }
 
 /** Returns the check function of a monitor or tie-breaker. */
 // deno-lint-ignore no-explicit-any -- option types differ from plugin to plugin
-export function questionOf(plugin: MonitorPlugin<any> | TieBreakerPlugin<any>): Question {
+export function checkUnderTest(plugin: MonitorPlugin<any> | TieBreakerPlugin<any>): CheckUnderTest {
   const { options } = plugin;
   return { options, ask: (context) => plugin.kind === "monitor" ? plugin.check(context) : plugin.probe(context) };
 }
 
 /** Returns the cases for every check. */
-export function checkCases(question: Question): ConformanceCase<CheckSubject>[] {
+export function checkCases(tested: CheckUnderTest): ConformanceCase<CheckSubject>[] {
   // The agent turns errors of a check into verdicts with the same function.
   const ask = async (subject: CheckSubject, signal?: AbortSignal) => {
-    const { values, problems } = parseOptions(question.options, subject.options, { baseDir: "/etc" });
+    const { values, problems } = parseOptions(tested.options, subject.options, { baseDir: "/etc" });
     assert.deepEqual(problems, []);
     try {
-      return await question.ask(subject.context(values, signal));
+      return await tested.ask(subject.context(values, signal));
     } catch (error) {
       signal?.throwIfAborted();
       return unknownVerdict(error);

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { ReplicaRunner } from "../../../core/features/mirror/copy_runner.ts";
-import { Questions } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
 import type { Replica } from "../../../core/cluster/copies/copy.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import type { PluginContext } from "../../../core/plugin/contract.ts";
@@ -51,7 +51,7 @@ class Played implements AsyncDisposable {
     };
     this.runner = new ReplicaRunner({
       resource: { name: "md", group: "failover1", plugin: { mirrored } } as unknown as ResourceConfig,
-      questions: new Questions(folder),
+      resumeRequests: new ResumeRequests(folder),
       context: () => ({}) as PluginContext,
       cleared: Promise.resolve(),
       handle: (event) => event.type === "copy" && this.heard.push(event.copy),

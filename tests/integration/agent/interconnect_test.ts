@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { Happening, Refusal } from "../../../core/cluster/reasons/happening.ts";
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
-import { handler, type Question } from "../../../core/agent/channel/question.ts";
+import { handler, type Rpc } from "../../../core/agent/channel/question.ts";
 import { PacketFilter } from "../../../core/agent/interconnect/packet_filter.ts";
 import {
   Interconnect,
@@ -242,7 +242,7 @@ Deno.test("a heartbeat that is not acknowledged is sent again within its interva
 
 Deno.test("an isolated server sends nothing, receives nothing and answers no RPC, until the isolation ends", async (t) => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
-  const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
+  const question: Rpc<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const handlers = [handler(question, (text: string) => text)];
   let isolated = true;
   const one = await open("server1", [a], "server2", [b], KEY, { handlers, isolated: () => isolated });
@@ -268,7 +268,7 @@ Deno.test("an isolated server sends nothing, receives nothing and answers no RPC
 
 Deno.test("RPCs use the same addresses as heartbeats; a server without a handler reports that", async (t) => {
   const [a, b] = freePorts(2).map(at) as [Endpoint, Endpoint];
-  const question: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
+  const question: Rpc<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
   const one = await open("server1", [a], "server2", [b], KEY, { handlers: [handler(question, (text) => text)] });
   const two = await open("server2", [b], "server1", [a]);
   try {

@@ -1,18 +1,18 @@
 /** The handler script that DRBD runs to ask the agent whether writes may continue, tested with a real shell. */
 import assert from "node:assert/strict";
 import { join } from "node:path";
-import { Questions } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
 import { HANDLER } from "../../../plugins/mirror-disk/linux/handler.ts";
 import { LEAVING_FILE } from "../../../plugins/mirror-disk/metadata.ts";
 
 const { signal } = new AbortController();
 
 /** Runs `work` with a mirror's directory that contains the handler. */
-async function withFolder(work: (folder: string, questions: Questions) => Promise<void>): Promise<void> {
+async function withFolder(work: (folder: string, questions: ResumeRequests) => Promise<void>): Promise<void> {
   const folder = await Deno.makeTempDir({ prefix: "baton-mirror-" });
   try {
     await Deno.writeTextFile(join(folder, "handler"), HANDLER);
-    await work(folder, new Questions(folder));
+    await work(folder, new ResumeRequests(folder));
   } finally {
     await Deno.remove(folder, { recursive: true });
   }
@@ -29,7 +29,7 @@ async function ask(folder: string, seconds: number): Promise<number> {
   return code;
 }
 
-async function firstQuestion(questions: Questions): Promise<string> {
+async function firstQuestion(questions: ResumeRequests): Promise<string> {
   for (;;) {
     const [id] = await questions.pending();
     if (id !== undefined) return id;
@@ -119,7 +119,7 @@ Deno.test("mirror: a disk failure and a split brain each leave a marker file", a
 Deno.test("handler requests: those to an earlier agent are removed before this one answers any", async () => {
   const folder = await Deno.makeTempDir({ prefix: "baton-questions-" });
   try {
-    const questions = new Questions(folder);
+    const questions = new ResumeRequests(folder);
     for (let round = 0; round < 20; round++) {
       for (const name of ["asked.old", "yes.old", "no.old"]) await Deno.writeTextFile(join(folder, name), "");
       await questions.open();
@@ -135,7 +135,7 @@ Deno.test("handler requests: they are found without a file system watch, until t
   const parent = await Deno.makeTempDir({ prefix: "baton-questions-" });
   try {
     // A directory that does not exist can't be watched.
-    const questions = new Questions(join(parent, "md"));
+    const questions = new ResumeRequests(join(parent, "md"));
     const found = new AbortController();
     const watching = questions.watch(() => {
       assert.ok(!found.signal.aborted);

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Agent } from "../../../core/agent/agent.ts";
-import { askPreflight, preflightAnswer, preflightQuestion } from "../../../core/features/preflight/question.ts";
+import { askPreflight, preflightAnswer, preflightRpc } from "../../../core/features/preflight/question.ts";
 import { pluginLoader } from "../../../core/config/context.ts";
 import { loadConfig } from "../../../core/config/load.ts";
 import { Machine, startOwnAgent, withAgents } from "./own_agents.ts";
@@ -168,7 +168,7 @@ Deno.test("a peer's malformed response is rejected, and overlong text is truncat
   assert.equal(reply.report?.findings[0]?.message.length, 600);
   assert.ok(Math.abs(reply.offsetMs) < 1_000);
   for (const strange of [null, {}, { wallMs: "now" }, { wallMs: 1, state: { version: 1 } }]) {
-    assert.equal(preflightQuestion.answered.safeParse(strange).success, false);
+    assert.equal(preflightRpc.answered.safeParse(strange).success, false);
   }
   assert.equal(await askPreflight(() => Promise.reject(new Error("no"))), "no");
 });

@@ -1,6 +1,6 @@
 /** The helper that acts for a mirror on Windows outside the agent, tested in a real directory with a fake DRBD. */
 import assert from "node:assert/strict";
-import { Questions } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
 import { filesOf } from "../../../core/plugin/files.ts";
 import { WRITTEN_BY_BATON } from "../../../plugins/mirror-disk/resource_file.ts";
 import { GO_ON } from "../../../plugins/mirror-disk/windows/batch.ts";
@@ -38,7 +38,7 @@ async function mirror() {
 
 Deno.test("windrbd: writes resume after an approval, but not without an agent, after a timeout, or during a demotion", async () => {
   await using one = await mirror();
-  const questions = new Questions(one.folder);
+  const questions = new ResumeRequests(one.folder);
   const asked = async (answer: (ids: string[]) => Promise<unknown>) => {
     const status = help(one.parts, "fence-peer", "600");
     await until(60_000, async () => (await questions.pending()).length > 0);

@@ -3,7 +3,7 @@ import type { ClusterSpec, MonitorSpec } from "../../../core/cluster/spec.ts";
 import { TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { advise } from "../../../core/features/whatif/model/advice.ts";
 import { answer } from "../../../core/features/whatif/model/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
 import { gather, report } from "../../../core/features/whatif/model/report.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 import { wordingOf } from "../../wording.ts";
@@ -11,13 +11,13 @@ import { wordingOf } from "../../wording.ts";
 const wording = wordingOf(import.meta);
 
 /** Returns the changes that were tried and helped, by configuration key. */
-function adviceOn(question: Question): Record<string, string[]> {
+function adviceOn(question: Scenario): Record<string, string[]> {
   const advice = advise(question, answer(question));
   return Object.fromEntries(advice.map(({ keyPath, tried }) => [keyPath.join("."), tried.map(({ label }) => label)]));
 }
 
 /** Returns all advice as lines for a snapshot. */
-function adviceLines(question: Question): string[] {
+function adviceLines(question: Scenario): string[] {
   return Object.entries(adviceOn(question)).flatMap(([key, labels]) => labels.map((label) => `${key}: ${label}`));
 }
 
@@ -135,7 +135,7 @@ Deno.test("monitors: advice when no server is healthy, and when a final action s
   const monitorIntervals = new Map([["azw", 1_000]]);
   const healthy = { monitors: ["azw"], otherwise: "none" as const };
   const spec = withGroup({ ...specOf("three"), monitors: [MONITOR] }, { healthy });
-  const ill: Question = {
+  const ill: Scenario = {
     ...whatIf(spec, [says("server2"), says("server3")], { monitorIntervals }),
   };
   const crashed = { ...ill, faults: [...ill.faults, { atMs: 5_000, fault: CRASH }] };

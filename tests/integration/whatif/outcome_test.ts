@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import * as fc from "fast-check";
 import { ROUND_TRIP_MS, type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import { answer, failed, type GroupOutcome } from "../../../core/features/whatif/model/outcome.ts";
-import { DEFAULT_TIMES, type Fault, type Question } from "../../../core/features/whatif/model/question.ts";
+import { DEFAULT_TIMES, type Fault, type Scenario } from "../../../core/features/whatif/model/question.ts";
 import type { Kind } from "../../sim/kinds.ts";
 import { CRASH, CUT, specOf, whatIf } from "../../unit/whatif/bench.ts";
 import "../../property_seed.ts";
@@ -12,7 +12,7 @@ const wording = wordingOf(import.meta);
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8];
 
 /** The outcome of the only group. */
-function groupOf(question: Question): GroupOutcome {
+function groupOf(question: Scenario): GroupOutcome {
   const { groups, broken } = answer(question);
   assert.deepEqual(broken, []);
   assert.equal(groups.length, 1);
@@ -163,7 +163,7 @@ Deno.test("a failing monitor counts at its own interval, and a server that it re
   };
   const spec = { ...specOf("three"), monitors: [monitor] };
   const fault = { kind: "monitor", monitor: "dbw", server: "server1", status: "error" } as const;
-  const question: Question = {
+  const question: Scenario = {
     ...whatIf(spec, [], { monitorIntervals: new Map([["dbw", 4_000]]), runMs: 90_000 }),
     // The monitor recovers before the server comes back.
     faults: [{ atMs: 0, fault }, { atMs: 8_100, fault: { ...fault, status: "normal" } }],
@@ -185,7 +185,7 @@ Deno.test("a fence that does not work keeps the group down, and says so", () => 
 });
 
 Deno.test("later faults are timed from the beginning, and the same scenario gives the same result", () => {
-  const question: Question = {
+  const question: Scenario = {
     ...whatIf(specOf("two-and-witness"), []),
     faults: [{ atMs: 0, fault: { kind: "tie-breaker" } }, { atMs: 20_000, fault: CRASH }],
     runMs: 40_000,

@@ -38,13 +38,13 @@ async function cluster({ noPower = "" } = {}) {
   const clock = { nowMs: 0 };
   const silent = new Set<string>();
   const isolations: number[] = [];
-  const ask: Ask = async (server, question, asked, signal) => {
+  const ask: Ask = async (server, rpc, asked, signal) => {
     if (silent.has(server)) throw new Error("nobody answers");
-    const handler = all.get(server)!.handlers.find(({ name }) => name === question.name)!;
+    const handler = all.get(server)!.handlers.find(({ name }) => name === rpc.name)!;
     // Simulate the network: a short delay and a JSON round trip.
     await Promise.resolve();
     const answer = Promise.resolve(handler.answer(JSON.parse(JSON.stringify(asked)), { server, signal }));
-    return question.answered.parse(
+    return rpc.answered.parse(
       await answer.catch((thrown) => {
         throw new Declined(thrown.message);
       }),

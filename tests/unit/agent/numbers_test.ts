@@ -6,7 +6,7 @@ import { recordsIn } from "../../../core/features/history/record_schema.ts";
 import { commitFile, prepareFile } from "../../../core/features/apply/questions.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import { type BeaconPacket, packSign, unpackSign } from "../../../core/agent/interconnect/beacon_packet.ts";
-import { preflightAnswer, preflightQuestion } from "../../../core/features/preflight/question.ts";
+import { preflightAnswer, preflightRpc } from "../../../core/features/preflight/question.ts";
 import { durableSchema } from "../../../core/agent/schemas.ts";
 import { StateFile } from "../../../core/agent/state/state_file.ts";
 import { readRecord, recordText } from "../../../core/agent/votes/witness_record.ts";
@@ -186,7 +186,7 @@ Deno.test("an impossible number in a preflight report from another server is rej
   });
   const paths = [...numbersIn(answer)];
   assert.ok(paths.length >= 5);
-  const taken = (value: unknown) => preflightQuestion.answered.safeParse(JSON.parse(JSON.stringify(value))).success;
+  const taken = (value: unknown) => preflightRpc.answered.safeParse(JSON.parse(JSON.stringify(value))).success;
   assert.ok(taken(answer));
   for (const path of paths) {
     for (const bad of IMPOSSIBLE) {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type AgentStatus, operateQuestion, Operations } from "../../../core/agent/operations.ts";
+import { type AgentStatus, operateRpc, Operations } from "../../../core/agent/operations.ts";
 import type { Ask } from "../../../core/agent/channel/question.ts";
 import { pack, unpack } from "../../../core/agent/interconnect/packet.ts";
 import type { GroupNews } from "../../../core/cluster/protocol/message.ts";
@@ -22,12 +22,12 @@ function cluster() {
       received.push(request);
       return machine.deliver({ type: "operator", request })?.refused;
     };
-    const ask: Ask = async (server, question, asked, signal) => {
+    const ask: Ask = async (server, rpc, asked, signal) => {
       if (silent.has(server)) throw new Error("nobody listens there");
-      const handler = all.get(server)!.handlers.find(({ name }) => name === question.name)!;
+      const handler = all.get(server)!.handlers.find(({ name }) => name === rpc.name)!;
       // A JSON round trip, as over the network.
       const answer = await handler.answer(JSON.parse(JSON.stringify(asked)), { server: machine.name, signal });
-      return question.answered.parse(answer);
+      return rpc.answered.parse(answer);
     };
     const status = () => ({ server: machine.name, version: "1" }) as AgentStatus;
     all.set(
@@ -102,7 +102,7 @@ Deno.test("operations: a dry run reports the outcome of a request, and changes n
 });
 
 Deno.test("operations: a request to leave is not accepted from another server, nor is an impossible number", () => {
-  const taken = (asked: unknown) => operateQuestion.asked.safeParse(asked).success;
+  const taken = (asked: unknown) => operateRpc.asked.safeParse(asked).success;
   assert.ok(taken({ op: "suspend", monitor: "m", forMs: 1_000, by: "alice" }));
   assert.ok(!taken({ op: "leave", by: "alice" }));
   for (const forMs of [-1, 2 ** 60, null, "1"]) {
@@ -113,7 +113,7 @@ Deno.test("operations: a request to leave is not accepted from another server, n
 Deno.test("operations: an operator's long text is truncated, so that no server rejects the heartbeat", () => {
   const long = "because ".repeat(1_000);
   const asked = { op: "freeze", group: "g", note: { reason: long }, by: long } as const;
-  const { note: { reason }, by } = operateQuestion.asked.parse(asked) as typeof asked;
+  const { note: { reason }, by } = operateRpc.asked.parse(asked) as typeof asked;
   assert.match(reason, /^because .*\.\.\.$/);
   assert.equal(reason, by);
   const heartbeat = (text: string) => {

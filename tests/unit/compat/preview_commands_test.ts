@@ -8,14 +8,14 @@ import { REASONS } from "../../../core/explain/reasons.ts";
 
 const FILE = fileURLToPath(new URL("../../../examples/guide-vip.yaml", import.meta.url));
 
-async function question(words: string) {
+async function simulate(words: string) {
   const argv = ["-c", FILE, "--json", ...words.split(" ")];
   return JSON.parse((await simulated(argv, simulateOptions(argv), styleFor(false))).text).questions[0];
 }
 
 Deno.test("preview: simulate accepts the old options, and answers with the old field names", async () => {
-  const old = await question("--freeze=server2=1s --device all --isolate server1 --story");
-  const today = await question("--hang=server2=1s --third-vote all --isolate server1 --trace");
+  const old = await simulate("--freeze=server2=1s --device all --isolate server1 --story");
+  const today = await simulate("--hang=server2=1s --third-vote all --isolate server1 --trace");
   assert.deepEqual(old.groups, today.groups);
   assert.deepEqual(old.faults.map(({ fault }) => fault.kind), ["freeze", "device", "isolate"]);
   assert.deepEqual(today.faults.map(({ fault }) => fault.kind), ["hang", "tie-breaker", "isolate"]);

@@ -28,19 +28,19 @@ function bench() {
   const machine = new Listener("server1", world, CALM);
   let request = 0;
   const ask = (
-    question: { expected: string | null; epoch?: number } | "read",
+    operation: { expected: string | null; epoch?: number } | "read",
     waitMs = 5_000,
   ): WitnessOutcome | undefined => {
     request += 1;
     const group = "failover1";
     world.witness.ask(
       machine,
-      question === "read" ? { do: "witness-read", group, request } : {
+      operation === "read" ? { do: "witness-read", group, request } : {
         do: "witness-write",
         group,
         request,
-        expected: question.expected,
-        record: { ...RECORD, epoch: question.epoch ?? 1 },
+        expected: operation.expected,
+        record: { ...RECORD, epoch: operation.epoch ?? 1 },
       },
     );
     const before = answers.length;

@@ -1,6 +1,6 @@
 /** The helper programs of a mirror disk, as `cmd` starts them. Wine has no WinDRBD, so the test simulates it. */
 import assert from "node:assert/strict";
-import { Questions } from "../../../core/features/mirror/questions.ts";
+import { ResumeRequests } from "../../../core/features/mirror/questions.ts";
 import { ownCommand, WINDRBD_COMMAND } from "../../../core/base/own_command.ts";
 import { handlerBatch, handlerIn, removalBatch } from "../../../plugins/mirror-disk/windows/batch.ts";
 import { eventually, IS_WINE, os, signal, test } from "./on_windows.ts";
@@ -14,7 +14,7 @@ test("the handler resumes writes only if the agent allows it", async (folder) =>
   await Deno.writeTextFile(`${folder}\\handler.cmd`, handlerBatch([Deno.execPath(), "eval", "Deno.exit(5)"]));
   assert.equal(await ask(), 1);
   await Deno.writeTextFile(`${folder}\\handler.cmd`, handlerBatch(ownCommand([WINDRBD_COMMAND, folder])));
-  const questions = new Questions(folder);
+  const questions = new ResumeRequests(folder);
   await questions.open();
   const asking = ask();
   await eventually(async () => (await questions.pending()).length === 1);

@@ -5,7 +5,7 @@
  * @module
  */
 import { answer, type Outcome } from "./outcome.ts";
-import type { Question } from "./question.ts";
+import type { Scenario } from "./question.ts";
 import { type Proposal, proposals } from "./rules.ts";
 
 /** An outage counts as better only if it is shorter than this share of the former one. */
@@ -27,12 +27,12 @@ export interface Advice extends Omit<Proposal, "remedies" | "certain"> {
  * Returns the changes that would have helped. It omits proposals that did not help, and skips those in `givenAdvice`,
  * because testing them is most of the work. It adds its own advice to `givenAdvice`.
  */
-export function advise(question: Question, outcome: Outcome, made?: Set<string>): Advice[] {
-  return proposals(question, outcome).flatMap(({ remedies, certain, ...proposal }) => {
+export function advise(scenario: Scenario, outcome: Outcome, made?: Set<string>): Advice[] {
+  return proposals(scenario, outcome).flatMap(({ remedies, certain, ...proposal }) => {
     const key = adviceKey(proposal);
     if (made?.has(key)) return [];
     const tried = remedies
-      .map(({ label, question: changed }) => ({ label, outcome: answer(changed) }))
+      .map(({ label, scenario: changed }) => ({ label, outcome: answer(changed) }))
       .filter(({ outcome: after }) => certain ? !worse(outcome, after) : better(outcome, after));
     if (tried.length === 0) return [];
     made?.add(key);

@@ -10,7 +10,7 @@ import { clause, voters } from "../../../sentences/why.ts";
 import { type Line, textOf } from "../../../simulation/trace.ts";
 import type { World } from "../../../simulation/world.ts";
 import type { Both, ServingSpan, Span } from "./ledger.ts";
-import type { Question } from "./question.ts";
+import type { Scenario } from "./question.ts";
 import { settleMs, Stage } from "./stage.ts";
 
 /** A split brain: the time in which two or more servers held a group at once. */
@@ -68,15 +68,15 @@ export interface Outcome {
 }
 
 /** Simulates a scenario. `watch` is called after each simulated event. */
-export function answer(question: Question, watch?: (world: World) => void): Outcome {
-  const stage = new Stage(question, watch);
+export function answer(scenario: Scenario, watch?: (world: World) => void): Outcome {
+  const stage = new Stage(scenario, watch);
   const { world, ledger } = stage;
   const zeroMs = stage.settle();
-  const steps = question.faults.map(({ atMs, fault }) => ({ atMs, act: () => stage.strike(fault) }));
-  const { healMs } = question;
+  const steps = scenario.faults.map(({ atMs, fault }) => ({ atMs, act: () => stage.strike(fault) }));
+  const { healMs } = scenario;
   if (healMs !== undefined) steps.push({ atMs: healMs, act: () => stage.heal() });
   steps.sort((a, b) => a.atMs - b.atMs);
-  const runMs = question.runMs ?? lastMs(question) + settleMs(question);
+  const runMs = scenario.runMs ?? lastMs(scenario) + settleMs(scenario);
   for (const { atMs, act } of steps) {
     if (atMs > runMs) break;
     world.runUntil(zeroMs + atMs);
@@ -86,7 +86,7 @@ export function answer(question: Question, watch?: (world: World) => void): Outc
   ledger.follow();
   const trace = world.trace.filter(({ ms }) => ms >= zeroMs).map((line) => ({ ...line, ms: line.ms - zeroMs }));
   return {
-    groups: world.spec.groups.map(({ name }) => groupOutcome(stage, question, name, { zeroMs, runMs, trace })),
+    groups: world.spec.groups.map(({ name }) => groupOutcome(stage, scenario, name, { zeroMs, runMs, trace })),
     trace,
     startedByHand: stage.startedByHand,
     off: world.machines.filter(({ running }) => !running).map(({ name }) => name),
@@ -103,7 +103,7 @@ export function failed({ groups, broken }: Outcome): boolean {
 }
 
 /** Returns when the last fault has occurred and, if it has a duration, has ended. */
-function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Question): number {
+function lastMs({ faults, healMs = 0, monitorIntervals, spec }: Scenario): number {
   const ends = faults.map(({ atMs, fault }) => {
     if ("forMs" in fault) return atMs + fault.forMs;
     if (fault.kind !== "monitor") return atMs;
@@ -123,7 +123,7 @@ interface Told {
   trace: readonly Line[];
 }
 
-function groupOutcome(stage: Stage, question: Question, group: string, told: Told): GroupOutcome {
+function groupOutcome(stage: Stage, scenario: Scenario, group: string, told: Told): GroupOutcome {
   const { before, carried, outages, both } = stage.ledger.account(group);
   const { zeroMs, runMs } = told;
   const moved = <S extends Span>(span: S): S => ({
@@ -133,7 +133,7 @@ function groupOutcome(stage: Stage, question: Question, group: string, told: Tol
   });
   const gaps = outages.map(moved).filter(({ fromMs, untilMs }) => untilMs !== fromMs);
   const after = stage.ledger.serving(group);
-  const stopped = question.faults.some(({ fault }) => fault.kind === "stop" && fault.group === group);
+  const stopped = scenario.faults.some(({ fault }) => fault.kind === "stop" && fault.group === group);
   const two = splitBrainOf(both.map(moved), group, told);
   const waits = stage.waiting(group);
   const base = { group, before, after, stopped, two, waits, down: after.length === 0 };

@@ -69,7 +69,7 @@ export const DEFAULT_TIMES: Times = {
 export const MONITOR_INTERVAL_MS = 30_000;
 
 /** A scenario. Its simulation is deterministic. */
-export interface Question {
+export interface Scenario {
   spec: ClusterSpec;
   /** The state of the cluster when the faults begin. Default: everything is healthy. */
   present?: Present;
@@ -89,7 +89,7 @@ export interface Question {
 }
 
 /** Describes the faults of a scenario in a few words. */
-export function nameOf({ faults }: Pick<Question, "faults">): string {
+export function nameOf({ faults }: Pick<Scenario, "faults">): string {
   if (faults.length === 0) return "nothing happens";
   let atMs = 0;
   return faults.map((timed, index) => {

@@ -5,14 +5,14 @@
  */
 import { type Advice, adviceKey, advise } from "./advice.ts";
 import { answer, failed, type Outcome } from "./outcome.ts";
-import { nameOf, type Question } from "./question.ts";
+import { nameOf, type Scenario } from "./question.ts";
 import { splitBrainGroups } from "./tell.ts";
 
 /** A scenario with its outcome. */
 export interface Report {
   /** The faults in a few words. */
   name: string;
-  question: Question;
+  scenario: Scenario;
   outcome: Outcome;
   advice: Advice[];
   /** True if a guarantee was violated, there was a split brain, or a group stays down that no operator stopped. */
@@ -22,10 +22,10 @@ export interface Report {
 /**
  * Simulates a scenario and tests the changes that could help, except those in `givenAdvice`, which were tested before.
  */
-export function report(question: Question, made?: Set<string>): Report {
-  const outcome = answer(question);
-  const advice = advise(question, outcome, made);
-  return { name: nameOf(question), question, outcome, advice, failed: failed(outcome) };
+export function report(scenario: Scenario, made?: Set<string>): Report {
+  const outcome = answer(scenario);
+  const advice = advise(scenario, outcome, made);
+  return { name: nameOf(scenario), scenario, outcome, advice, failed: failed(outcome) };
 }
 
 /** The advice of several reports, without repetitions. */

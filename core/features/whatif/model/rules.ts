@@ -11,7 +11,7 @@ import { timingFor } from "../../../cluster/timing.ts";
 import { EMERGENCY_STOP_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
 import { list } from "../../../sentences/words.ts";
 import type { GroupOutcome, Outcome } from "./outcome.ts";
-import type { Question } from "./question.ts";
+import type { Scenario } from "./question.ts";
 import * as remedies from "./remedies.ts";
 import type { Remedy } from "./remedies.ts";
 import { longestStopMs } from "./stage.ts";
@@ -31,12 +31,12 @@ export interface Proposal {
   certain?: boolean;
 }
 
-type Rule = (question: Question, outcome: Outcome, group: GroupOutcome) => Proposal | undefined;
+type Rule = (scenario: Scenario, outcome: Outcome, group: GroupOutcome) => Proposal | undefined;
 
 /** Returns the proposals of every rule for every group, without repetitions. */
-export function proposals(question: Question, outcome: Outcome): Proposal[] {
+export function proposals(scenario: Scenario, outcome: Outcome): Proposal[] {
   const found = outcome.groups.flatMap((group) =>
-    RULES.map((rule) => rule(question, outcome, group)).filter((proposal) => proposal !== undefined)
+    RULES.map((rule) => rule(scenario, outcome, group)).filter((proposal) => proposal !== undefined)
   );
   const key = ({ keyPath, text }: Proposal) => JSON.stringify([keyPath, text]);
   return [...new Map(found.map((proposal) => [key(proposal), proposal])).values()];
@@ -45,23 +45,23 @@ export function proposals(question: Question, outcome: Outcome): Proposal[] {
 const QUORUM = { keyPath: ["quorum"], near: ["servers"] } as const;
 
 /** Both sides of a partition had the tie-breaker's vote. */
-const weakVote: Rule = (question, _outcome, { two }) => {
+const weakVote: Rule = (scenario, _outcome, { two }) => {
   if (two?.why !== "weak vote") return undefined;
   return {
     ...QUORUM,
     text: "a tie-breaker (a ping, TCP or HTTP check) counts as a vote for every server that passes it, so both " +
       "sides of the partition had quorum",
     remedies: [
-      remedies.witness(question),
-      remedies.anotherServer(question),
-      ...(question.spec.fence ? [] : [remedies.fence(question, "auto")]),
+      remedies.witness(scenario),
+      remedies.anotherServer(scenario),
+      ...(scenario.spec.fence ? [] : [remedies.fence(scenario, "auto")]),
     ],
   };
 };
 
 /** Too few votes are left. */
-const noMajority: Rule = (question, _outcome, group) => {
-  const { spec } = question;
+const noMajority: Rule = (scenario, _outcome, group) => {
+  const { spec } = scenario;
   if (!group.down || group.stopped || !(waitsFor(group, "too-few-agree") || waitsFor(group, "sees-minority"))) {
     return undefined;
   }
@@ -70,7 +70,7 @@ const noMajority: Rule = (question, _outcome, group) => {
       keyPath: ["servers"],
       near: [],
       text: "too many servers failed together, so the remaining servers have no quorum",
-      remedies: [...remedies.elsewhere(question), ...(spec.fence ? [] : [remedies.fence(question, "auto")])],
+      remedies: [...remedies.elsewhere(scenario), ...(spec.fence ? [] : [remedies.fence(scenario, "auto")])],
     };
   }
   const alone = !spec.tieBreaker && !spec.witness;
@@ -82,12 +82,12 @@ const noMajority: Rule = (question, _outcome, group) => {
         spec.witness ? "witness (a vote stored in S3, DynamoDB or etcd)" : "tie-breaker (a ping, TCP or HTTP check)"
       } was unreachable when its vote was needed for quorum`,
     remedies: [
-      ...(spec.witness ? [] : [remedies.witness(question)]),
-      ...(alone ? [remedies.tieBreaker(question)] : []),
-      remedies.anotherServer(question),
-      ...remedies.elsewhere(question),
+      ...(spec.witness ? [] : [remedies.witness(scenario)]),
+      ...(alone ? [remedies.tieBreaker(scenario)] : []),
+      remedies.anotherServer(scenario),
+      ...remedies.elsewhere(scenario),
       ...(spec.fence ? [] : [{
-        ...remedies.fence(question, "auto"),
+        ...remedies.fence(scenario, "auto"),
         label: "with fencing, which lets a server take over after it has powered off the other",
       }]),
     ],
@@ -95,13 +95,13 @@ const noMajority: Rule = (question, _outcome, group) => {
 };
 
 /** A machine stalled for longer than the timing tolerates. */
-const standstill: Rule = (question, _outcome, { two }) => {
+const standstill: Rule = (scenario, _outcome, { two }) => {
   if (two?.why !== "standstill") return undefined;
-  const { pauseMs } = question.spec.timing;
-  const longestMs = Math.max(...question.faults.map(({ fault }) => "forMs" in fault ? fault.forMs : 0));
-  const longer = question.faults.some(({ fault }) => fault.kind === "pause") && 10 * longestMs <= 600_000
+  const { pauseMs } = scenario.spec.timing;
+  const longestMs = Math.max(...scenario.faults.map(({ fault }) => "forMs" in fault ? fault.forMs : 0));
+  const longer = scenario.faults.some(({ fault }) => fault.kind === "pause") && 10 * longestMs <= 600_000
     ? [remedies.withTiming(
-      question,
+      scenario,
       timingFor(10 * longestMs),
       `with \`timing: { detection: ${10 * longestMs / 1_000}s }\`, which delays takeover enough for this ` +
         `stall of ${duration(longestMs)}`,
@@ -113,13 +113,13 @@ const standstill: Rule = (question, _outcome, { two }) => {
     text: `the current timing tolerates a stall of up to ${duration(pauseMs)}. After a longer stall, a machine ` +
       "resumes with its groups still running, even if a standby has taken over. Only fencing protects against " +
       "stalls of any length",
-    remedies: [remedies.fence(question, "always"), ...longer],
+    remedies: [remedies.fence(scenario, "always"), ...longer],
   };
 };
 
 /** Most of the outage was the detection time. */
-const slowDetection: Rule = (question, outcome, group) => {
-  const { detectionMs } = question.spec.timing;
+const slowDetection: Rule = (scenario, outcome, group) => {
+  const { detectionMs } = scenario.spec.timing;
   if (group.two || group.down) return undefined;
   const outage = group.outages.find(({ untilMs }) => untilMs !== null);
   const won = outage && line(outcome, "won", group, outage.fromMs, outage.untilMs);
@@ -129,24 +129,24 @@ const slowDetection: Rule = (question, outcome, group) => {
     near: ["servers"],
     text: "most of the outage was the wait before a standby may take over; a shorter detection time reduces it, " +
       "but leaves less time to stop groups, and shorter server stalls then cause a failover",
-    remedies: remedies.fasterTimings(question),
+    remedies: remedies.fasterTimings(scenario),
   };
 };
 
 /** Most of the outage was waiting for the fence. */
-const slowFence: Rule = (question, outcome, group) => {
-  const { spec } = question;
+const slowFence: Rule = (scenario, outcome, group) => {
+  const { spec } = scenario;
   const waitedMs = fenceMs(outcome, group);
   if (!spec.fence || group.down || waitedMs === 0 || waitedMs < group.outageMs / 2) return undefined;
   return {
     ...(spec.fence.wait === "always" ? { keyPath: ["fence", "wait"], near: ["fence"] } : QUORUM),
     text: "most of the outage was the wait for fencing to confirm that the unreachable server was off",
-    remedies: soundVotes(question),
+    remedies: soundVotes(scenario),
   };
 };
 
 /** Fencing never confirmed that the server was off. */
-const fenceStuck: Rule = (question, _outcome, group) => {
+const fenceStuck: Rule = (scenario, _outcome, group) => {
   if (!group.down || !waitsFor(group, "fencing")) return undefined;
   return {
     keyPath: ["fence"],
@@ -154,45 +154,45 @@ const fenceStuck: Rule = (question, _outcome, group) => {
     text: "the failover waits until fencing confirms that the server is off, or until you run " +
       "`baton confirm-stopped`. This wait is needed only if quorum alone can't rule out a split brain, or if you " +
       "set `fence.wait: always`",
-    remedies: soundVotes(question),
+    remedies: soundVotes(scenario),
   };
 };
 
-const failoverByHand: Rule = (question, _outcome, group) => {
+const failoverByHand: Rule = (scenario, _outcome, group) => {
   if (!group.down || !waitsFor(group, "manual-failover")) return undefined;
   return {
     ...keyOf(group, "failover"),
     text: "failover is manual, so the group stays down until an operator starts the group on another server",
-    remedies: [remedies.group(question, group.group, "with `failover: auto`", { failover: "auto" })],
+    remedies: [remedies.group(scenario, group.group, "with `failover: auto`", { failover: "auto" })],
   };
 };
 
-const startedByHand: Rule = (question, outcome, group) => {
+const startedByHand: Rule = (scenario, outcome, group) => {
   if (!outcome.startedByHand.has(group.group)) return undefined;
   return {
     ...keyOf(group, "startup"),
     text: "the group does not start with the cluster; the simulation started it manually before the first fault",
-    remedies: [remedies.group(question, group.group, "with `startup: auto`", { startup: "auto" })],
+    remedies: [remedies.group(scenario, group.group, "with `startup: auto`", { startup: "auto" })],
     certain: true,
   };
 };
 
-const noServerOfIt: Rule = (question, outcome, group) => {
-  const spec = question.spec.groups.find(({ name }) => name === group.group);
-  const left = question.spec.servers.filter((server) => !outcome.off.includes(server));
-  const others = question.spec.servers.filter((server) => !spec?.servers.includes(server));
+const noServerOfIt: Rule = (scenario, outcome, group) => {
+  const spec = scenario.spec.groups.find(({ name }) => name === group.group);
+  const left = scenario.spec.servers.filter((server) => !outcome.off.includes(server));
+  const others = scenario.spec.servers.filter((server) => !spec?.servers.includes(server));
   const could = left.filter((server) => others.includes(server));
   if (!spec || !group.down || group.stopped || could.length === 0) return undefined;
   return {
     ...keyOf(group, "servers"),
     text: `${list(could)} could take over but ${could.length === 1 ? "is" : "are"} not among the group's servers`,
-    remedies: [remedies.group(question, group.group, `with ${list(others)} among the group's servers`, {
+    remedies: [remedies.group(scenario, group.group, `with ${list(others)} among the group's servers`, {
       servers: [...spec.servers, ...others],
     })],
   };
 };
 
-const excluded: Rule = (question, _outcome, group) => {
+const excluded: Rule = (scenario, _outcome, group) => {
   const rule = waitsFor(group, "excluded")?.rule;
   if (!group.down || rule === undefined) return undefined;
   return {
@@ -200,40 +200,40 @@ const excluded: Rule = (question, _outcome, group) => {
     near: ["exclusions", rule],
     text: `the groups in exclusion rule "${rule}" must never share a server (\`kind: absolute\`), and there are ` +
       "too few servers left to keep them apart",
-    remedies: [remedies.normalExclusion(question, rule)],
+    remedies: [remedies.normalExclusion(scenario, rule)],
   };
 };
 
-const unwell: Rule = (question, _outcome, group) => {
+const unwell: Rule = (scenario, _outcome, group) => {
   const monitor = waitsFor(group, "unwell")?.monitor;
-  const healthy = question.spec.groups.find(({ name }) => name === group.group)?.healthy;
+  const healthy = scenario.spec.groups.find(({ name }) => name === group.group)?.healthy;
   if (!group.down || monitor === undefined || !healthy) return undefined;
   return {
     ...keyOf(group, "healthy"),
     text: `the group may run only where the monitor "${monitor}" passes, but that monitor is failing on every ` +
       "remaining server",
     remedies: [
-      remedies.group(question, group.group, "with `otherwise: any`, which starts the group anyway", {
+      remedies.group(scenario, group.group, "with `otherwise: any`, which starts the group anyway", {
         healthy: { ...healthy, otherwise: "any" },
       }),
     ],
   };
 };
 
-const nobodySurvives: Rule = (question, _outcome, group) => {
-  const [first] = question.spec.servers;
+const nobodySurvives: Rule = (scenario, _outcome, group) => {
+  const [first] = scenario.spec.servers;
   if (!group.down || first === undefined || !waitsFor(group, "dual-active")) return undefined;
   return {
     keyPath: ["survivor"],
     near: ["quorum"],
     text: "after a split brain, the group stays down until an operator starts it. The setting `survivor` names a " +
       "server on which the group restarts automatically",
-    remedies: [{ label: `with \`survivor: ${first}\``, question: remedies.withSpec(question, { survivor: first }) }],
+    remedies: [{ label: `with \`survivor: ${first}\``, scenario: remedies.withSpec(scenario, { survivor: first }) }],
   };
 };
 
 /** A monitor has switched a server off. */
-const switchedOff: Rule = (question, { trace }, group) => {
+const switchedOff: Rule = (scenario, { trace }, group) => {
   const monitor = trace.map(({ reason }) => reason.kind === "final-action" ? reason.monitor : undefined)
     .find((name) => name !== undefined);
   if (!group.down || monitor === undefined) return undefined;
@@ -242,13 +242,13 @@ const switchedOff: Rule = (question, { trace }, group) => {
     near: ["monitors", monitor],
     text: "the monitor's last recovery step (`finalAction`) took a server down, and no remaining server could run " +
       "the group",
-    remedies: [remedies.harmless(question, monitor)],
+    remedies: [remedies.harmless(scenario, monitor)],
   };
 };
 
 /** Stopping took longer than self-fencing allows. */
-const slowStop: Rule = (question, { trace }, group) => {
-  const { spec, times } = question;
+const slowStop: Rule = (scenario, { trace }, group) => {
+  const { spec, times } = scenario;
   const failed = trace.some(({ reason }) => reason.code === "emergency-stop-failed" && reason.group === group.group);
   if (!failed || times.deactivationMs === null) return undefined;
   const needMs = longestStopMs(spec, times.deactivationMs);
@@ -263,16 +263,16 @@ const slowStop: Rule = (question, { trace }, group) => {
       } to stop them. After that, the server takes its emergency action (\`emergencyStop: ${spec.emergencyStop}\`). ` +
       "A longer detection time leaves more time to stop the groups",
     remedies: [
-      remedies.withTiming(question, timingFor(detectionMs), `with \`timing: { detection: ${detectionMs / 1_000}s }\``),
+      remedies.withTiming(scenario, timingFor(detectionMs), `with \`timing: { detection: ${detectionMs / 1_000}s }\``),
     ],
     certain: true,
   };
 };
 
 /** A server shut down after failed self-fencing, did not return, and is needed. */
-const staysOff: Rule = (question, { trace }, group) => {
+const staysOff: Rule = (scenario, { trace }, group) => {
   const failed = trace.some(({ reason }) => reason.code === "emergency-stop-failed");
-  if (!failed || !group.down || question.spec.emergencyStop === "reboot") return undefined;
+  if (!failed || !group.down || scenario.spec.emergencyStop === "reboot") return undefined;
   return {
     keyPath: ["emergencyStop"],
     near: ["timing"],
@@ -280,19 +280,19 @@ const staysOff: Rule = (question, { trace }, group) => {
       "depending on `emergencyStop`). The server stays out of the cluster until an operator starts it again",
     remedies: [{
       label: "with `emergencyStop: reboot`",
-      question: remedies.withSpec(question, { emergencyStop: "reboot" }),
+      scenario: remedies.withSpec(scenario, { emergencyStop: "reboot" }),
     }],
   };
 };
 
 /** There is no other server that could take over. */
-const alone: Rule = (question, _outcome, group) => {
-  if (question.spec.servers.length > 1 || group.stopped || group.outages.length === 0) return undefined;
+const alone: Rule = (scenario, _outcome, group) => {
+  if (scenario.spec.servers.length > 1 || group.stopped || group.outages.length === 0) return undefined;
   return {
     keyPath: ["servers"],
     near: [],
     text: "there is no other server that could take over",
-    remedies: [remedies.secondServer(question)],
+    remedies: [remedies.secondServer(scenario)],
   };
 };
 
@@ -316,15 +316,15 @@ const RULES: readonly Rule[] = [
 ];
 
 /** Returns the remedies that rule out split brain with strong votes, so that a failover need not wait for fencing. */
-function soundVotes(question: Question): Remedy[] {
-  const { spec } = question;
+function soundVotes(scenario: Scenario): Remedy[] {
+  const { spec } = scenario;
   const auto = (remedy: Remedy): Remedy => ({
     ...remedy,
-    question: remedies.withSpec(remedy.question, { fence: { wait: "auto" } }),
+    scenario: remedies.withSpec(remedy.scenario, { fence: { wait: "auto" } }),
   });
   const sound = spec.witness || spec.servers.length % 2 === 1;
-  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with `fence.wait: auto`", question })] : [];
-  return [auto(remedies.witness(question)), auto(remedies.anotherServer(question))];
+  if (sound) return spec.fence?.wait === "always" ? [auto({ label: "with `fence.wait: auto`", scenario })] : [];
+  return [auto(remedies.witness(scenario)), auto(remedies.anotherServer(scenario))];
 }
 
 /**

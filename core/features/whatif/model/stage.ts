@@ -15,7 +15,7 @@ import { CALM, type Conditions } from "../../../simulation/conditions.ts";
 import { World } from "../../../simulation/world.ts";
 import { Ledger } from "./ledger.ts";
 import type { Present } from "./present.ts";
-import { type Fault, MONITOR_INTERVAL_MS, type Question, wordsOf } from "./question.ts";
+import { type Fault, MONITOR_INTERVAL_MS, type Scenario, wordsOf } from "./question.ts";
 
 /** The polling interval, in simulated time, while the cluster comes up. */
 const POLL_INTERVAL_MS = 100;
@@ -31,9 +31,9 @@ export class Stage {
   /** Monitor and server -> the fault that determines the verdict. */
   readonly #speaks = new Map<string, Pick<Extract<Fault, { kind: "monitor" }>, "status">>();
 
-  constructor(private readonly question: Question, watch?: (world: World) => void) {
-    const { spec, seed, times } = question;
-    this.world = new World(spec, seed, mannersOf(question));
+  constructor(private readonly scenario: Scenario, watch?: (world: World) => void) {
+    const { spec, seed, times } = scenario;
+    this.world = new World(spec, seed, mannersOf(scenario));
     this.world.keepTrace = true;
     this.world.tolerated = [];
     this.world.rebootMs = times.rebootMs;
@@ -58,7 +58,7 @@ export class Stage {
   settle(): number {
     const { world } = this;
     const { timing, groups } = world.spec;
-    const { present } = this.question;
+    const { present } = this.scenario;
     world.startAll();
     this.#untilServed(groups.filter(({ startup }) => startup === "auto").map(({ name }) => name));
     const byHand = groups.filter(({ name, startup }) => startup === "manual" && this.ledger.serving(name).length === 0);
@@ -194,7 +194,7 @@ export class Stage {
     const key = `${monitor}\n${server}`;
     const fault = { status };
     this.#speaks.set(key, fault);
-    const everyMs = this.question.monitorIntervals.get(monitor) ?? MONITOR_INTERVAL_MS;
+    const everyMs = this.scenario.monitorIntervals.get(monitor) ?? MONITOR_INTERVAL_MS;
     const speak = () => {
       if (this.#speaks.get(key) !== fault) return;
       this.world.after(everyMs, speak);
@@ -218,7 +218,7 @@ export class Stage {
 
   /** Lets time pass until the groups are served, on the server `on` if it is given. */
   #untilServed(groups: readonly string[], on?: string): void {
-    const boundMs = this.world.nowMs + settleMs(this.question);
+    const boundMs = this.world.nowMs + settleMs(this.scenario);
     const served = (group: string) => {
       const serving = this.ledger.serving(group);
       return on === undefined ? serving.length > 0 : serving.includes(on);
@@ -227,13 +227,13 @@ export class Stage {
   }
 
   #mendFence(): void {
-    const { fenceMs, fenceTimeoutMs } = this.question.times;
+    const { fenceMs, fenceTimeoutMs } = this.scenario.times;
     this.world.fence.manners = { ...SURE, stopMs: [fenceMs, fenceMs], deadlineMs: fenceTimeoutMs, spares: true };
   }
 }
 
 /** Returns the time without a fault after which everything that can run must run, in milliseconds. */
-export function settleMs({ spec, times }: Pick<Question, "spec" | "times">): number {
+export function settleMs({ spec, times }: Pick<Scenario, "spec" | "times">): number {
   const workMs = (times.activationMs ?? 0) + (times.deactivationMs ?? 0);
   const resources = Math.max(0, ...spec.groups.map((group) => group.resources.length));
   const fenceMs = spec.fence ? 3 * Math.min(times.fenceMs, times.fenceTimeoutMs) : 0;
@@ -244,7 +244,7 @@ export function settleMs({ spec, times }: Pick<Question, "spec" | "times">): num
  * Returns the simulated durations of starts and stops. All groups of a server have the same stop time, that of the
  * largest.
  */
-function mannersOf({ spec, times }: Question): Conditions {
+function mannersOf({ spec, times }: Scenario): Conditions {
   const manners = { ...CALM };
   if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];
   if (times.deactivationMs !== null) {

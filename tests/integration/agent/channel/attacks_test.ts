@@ -13,7 +13,7 @@ const wording = wordingOf(import.meta);
 const BODY = "\r\n\r\n";
 
 /** Closes the connection of the next RPC as soon as data flows in this direction. */
-function cutFirstQuestion(relay: Relay, way: "out" | "back"): void {
+function cutFirstRpc(relay: Relay, way: "out" | "back"): void {
   let cuts = 0;
   relay.alter = (part, going, connection) =>
     going === way && relay.stepOf(connection) === "question" && cuts++ === 0 ? undefined : part;
@@ -68,7 +68,7 @@ Deno.test("channel: a replayed request is not executed again, nor is a retry aft
     }
     assert.equal(handled, 1);
     // The request arrives, but the connection breaks before the response, so the client resends it.
-    cutFirstQuestion(relay, "back");
+    cutFirstRpc(relay, "back");
     await wording(t, await rejectionOf(one.ask("server2", echo, "x", soon())));
     assert.equal(handled, 2);
   });
@@ -91,7 +91,7 @@ Deno.test("channel: a request that did not arrive is resent, and executed once",
   let handled = 0;
   const counting = handler(echo, () => String(++handled));
   return overRelay([counting], async (one, relay) => {
-    cutFirstQuestion(relay, "out");
+    cutFirstRpc(relay, "out");
     assert.equal(await one.ask("server2", echo, "x", soon()), "1");
   });
 });
@@ -99,8 +99,8 @@ Deno.test("channel: a request that did not arrive is resent, and executed once",
 Deno.test("channel: a replayed response to another request is rejected", (t) =>
   overRelay([echoing], async (one, relay) => {
     assert.equal(await one.ask("server2", echo, "yes", soon()), "yes");
-    const [hello, question] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
-    for (const [step, recorded] of Object.entries({ hello, question })) {
+    const [hello, rpc] = relay.passed.slice(-2).map(({ back }) => Buffer.concat(back));
+    for (const [step, recorded] of Object.entries({ hello, question: rpc })) {
       relay.alter = (part, way, connection) => way === "back" && relay.stepOf(connection) === step ? recorded : part;
       await wording(t, await rejectionOf(one.ask("server2", echo, "no?", soon())));
     }

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Socket } from "node:net";
 import * as z from "zod/mini";
-import { done, handler, type Question } from "../../../../core/agent/channel/question.ts";
+import { done, handler, type Rpc } from "../../../../core/agent/channel/question.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts, heartbeatOf } from "../../../unit/agent/helpers.ts";
@@ -32,11 +32,11 @@ Deno.test("channel: a handler knows its caller; its errors, unknown request type
   ], async (one) => {
     assert.equal(await one.ask("server2", echo, "hello", soon()), "hello, server1");
     await assert.rejects(one.ask("server2", echo, "", soon()), { message: "there is nothing to say" });
-    const unknown: Question<null, null> = { name: "dance", asked: done, answered: done };
+    const unknown: Rpc<null, null> = { name: "dance", asked: done, answered: done };
     await wording(t, await rejectionOf(one.ask("server2", unknown, null, soon())));
-    const asked = { ...echo, asked: z.number() } as unknown as Question<number, string>;
+    const asked = { ...echo, asked: z.number() } as unknown as Rpc<number, string>;
     await wording(t, await rejectionOf(one.ask("server2", asked, 1, soon())));
-    const answered = { ...echo, answered: z.number() } as unknown as Question<string, number>;
+    const answered = { ...echo, answered: z.number() } as unknown as Rpc<string, number>;
     await wording(t, await rejectionOf(one.ask("server2", answered, "x", soon())));
     await wording(t, await rejectionOf(one.ask("server3", echo, "x", soon())));
   }));

@@ -4,7 +4,7 @@
 import type { Trouble } from "../../../../core/cluster/reasons/happening.ts";
 import * as z from "zod/mini";
 import { Channel, type ChannelSettings } from "../../../../core/agent/channel/channel.ts";
-import { type Handler, handler, type Question } from "../../../../core/agent/channel/question.ts";
+import { type Handler, handler, type Rpc } from "../../../../core/agent/channel/question.ts";
 import { KeyRing } from "../../../../core/agent/keys/key_ring.ts";
 import type { Endpoint } from "../../../../core/plugin/options.ts";
 import { freePorts } from "../../../unit/agent/helpers.ts";
@@ -12,7 +12,7 @@ import { freePorts } from "../../../unit/agent/helpers.ts";
 export const KEY = new TextEncoder().encode("k".repeat(64));
 
 /** An RPC that returns its argument. */
-export const echo: Question<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
+export const echo: Rpc<string, string> = { name: "echo", asked: z.string(), answered: z.string() };
 
 /** Returns a timeout that no passing test reaches. */
 export const soon = (): AbortSignal => AbortSignal.timeout(60_000);
