@@ -40,7 +40,7 @@ async function measure(count: number, seconds: number, host: string | undefined)
   const quiet = { debug: () => {}, info: () => {}, warn: () => {} };
   const dropIns = new DropIns({
     log: () => quiet,
-    report: (happening) => console.log(`note: ${JSON.stringify(happening)}`),
+    report: (journalEvent) => console.log(`note: ${JSON.stringify(journalEvent)}`),
     ...(host === undefined ? {} : { command: [host, HOST_COMMAND] as const }),
   });
   const listener = Deno.listen({ hostname: "127.0.0.1", port: 0 });

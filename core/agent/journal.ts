@@ -9,7 +9,7 @@
  */
 import { join } from "node:path";
 import { type Reason, warning } from "../cluster/reasons.ts";
-import type { Happening, Unprepared } from "../cluster/reasons/happening.ts";
+import type { JournalEvent, Unprepared } from "../cluster/reasons/happening.ts";
 import { soon } from "../base/callbacks.ts";
 import { plainValue } from "../base/plain_text.ts";
 import { sentenceOf } from "../sentences/reason.ts";
@@ -100,7 +100,7 @@ export class Journal {
   }
 
   /** Logs an event as a warning. */
-  readonly warn = (happening: Happening): void => this.record([warning(happening)]);
+  readonly warn = (journalEvent: JournalEvent): void => this.record([warning(journalEvent)]);
 
   /** Logs a failure to preload a plugin, if there was one. */
   readonly unprepared = (failed?: Unprepared): void => {

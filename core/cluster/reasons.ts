@@ -6,7 +6,7 @@
  * @module
  */
 import type { ReasonCode } from "./reasons/code.ts";
-import type { Happening, OperatorKind } from "./reasons/happening.ts";
+import type { JournalEvent, OperatorKind } from "./reasons/happening.ts";
 import { FAILED_STOP_CODES } from "./reasons/failed_stop.ts";
 import { NOTIFY_CODES } from "./reasons/notify.ts";
 import { RECOVERY_CODES } from "./reasons/recovery.ts";
@@ -15,7 +15,7 @@ import { SERVICE_CODES } from "./reasons/service.ts";
 import { SWITCH_CODES } from "./reasons/switch.ts";
 
 /** A journal entry: one decision or observation. */
-export type Reason = Happening & {
+export type Reason = JournalEvent & {
   /**
    * A stable name for `baton explain`, such as `claim` or `lease-lost`. Several kinds may share one code.
    *
@@ -34,7 +34,7 @@ export type Reason = Happening & {
 };
 
 /** The code of each kind that is not a code itself. */
-const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKind | "not-prepared">, ReasonCode>> = {
+const CODES: Readonly<Record<Exclude<JournalEvent["kind"], ReasonCode | OperatorKind | "not-prepared">, ReasonCode>> = {
   "peer-understood": "peer-heard",
   "peer-impossible": "peer-unclear",
   "votes-same": "voter-set",
@@ -171,23 +171,23 @@ const CODES: Readonly<Record<Exclude<Happening["kind"], ReasonCode | OperatorKin
 };
 
 /** Returns the code of a journal event. */
-function codeOf(happening: Happening): ReasonCode {
-  if ("about" in happening) return happening.about;
-  if (happening.kind.startsWith("operator-")) return "operator";
-  return CODES[happening.kind as keyof typeof CODES] ?? happening.kind as ReasonCode;
+function codeOf(journalEvent: JournalEvent): ReasonCode {
+  if ("about" in journalEvent) return journalEvent.about;
+  if (journalEvent.kind.startsWith("operator-")) return "operator";
+  return CODES[journalEvent.kind as keyof typeof CODES] ?? journalEvent.kind as ReasonCode;
 }
 
 /** Returns a journal entry for an ordinary event. */
-export function info(happening: Happening): Reason {
-  return { code: codeOf(happening), level: "info", ...happening };
+export function info(journalEvent: JournalEvent): Reason {
+  return { code: codeOf(journalEvent), level: "info", ...journalEvent };
 }
 
 /** Returns a journal entry that needs an operator's attention. */
-export function warning(happening: Happening): Reason {
-  return { code: codeOf(happening), level: "warning", ...happening };
+export function warning(journalEvent: JournalEvent): Reason {
+  return { code: codeOf(journalEvent), level: "warning", ...journalEvent };
 }
 
 /** Returns a journal entry for a failure. */
-export function error(happening: Happening): Reason {
-  return { code: codeOf(happening), level: "error", ...happening };
+export function error(journalEvent: JournalEvent): Reason {
+  return { code: codeOf(journalEvent), level: "error", ...journalEvent };
 }

@@ -15,7 +15,7 @@ import { every } from "../base/callbacks.ts";
 import { pause, until } from "../base/deadline.ts";
 import { Fault } from "../base/fault.ts";
 import { DEACTIVATE_COMMAND, FORM, ownCommand } from "../base/own_command.ts";
-import type { Happening } from "../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../cluster/reasons/happening.ts";
 import type { Plugin, PluginContext, PluginKind, PluginLog } from "../plugin/contract.ts";
 import { DEFAULT_SETTINGS, NOTHING_ALLOWED, type PluginSettings } from "../plugin/settings.ts";
 import { importedFiles } from "../plugin/stripped_copy.ts";
@@ -35,7 +35,7 @@ import { type Usage, usageOf } from "./usage.ts";
 export interface DropInsParts {
   log: (name: string) => PluginLog;
   /** Receives the events for the journal. */
-  report?: (happening: Happening) => void;
+  report?: (journalEvent: JournalEvent) => void;
   /** The command line of a host. Default: this program. */
   command?: readonly [string, ...string[]];
   /** Throws if one of these files is not safe to run. Default: every file is trusted. */
@@ -58,7 +58,7 @@ const DEACTIVATE = ownCommand([DEACTIVATE_COMMAND]);
 /** The drop-ins of one agent. */
 export class DropIns {
   /** Receives the events for the journal; may be set later. */
-  report: (happening: Happening) => void;
+  report: (journalEvent: JournalEvent) => void;
   readonly #cells = new Set<HostSupervisor>();
   readonly #types = new Map<string, DropIn>();
   readonly #hosts = new Set<HostProcess>();
@@ -75,7 +75,7 @@ export class DropIns {
     trust: (dropIn) => this.#trust(dropIn),
     within: () => this.#within(),
     retire: (host) => this.#retire(host),
-    report: (happening) => this.report(happening),
+    report: (journalEvent) => this.report(journalEvent),
     stop: this.#stop.signal,
   });
   #measures = false;
@@ -433,7 +433,7 @@ export interface NewVersionsParts {
   /** Lets a host finish its calls, and then shuts it down. */
   retire(host: HostProcess): void;
   /** Reports an event to the operator. */
-  report(happening: Happening): void;
+  report(journalEvent: JournalEvent): void;
   /** Aborts when the agent stops. */
   stop: AbortSignal;
 }

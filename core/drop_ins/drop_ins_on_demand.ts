@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Happening } from "../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../cluster/reasons/happening.ts";
 import type { DropInState } from "./drop_in.ts";
 import type { DropIns, DropInsParts } from "./drop_ins.ts";
 
@@ -13,7 +13,7 @@ export type DropInHosts = Pick<DropIns, "load" | "report" | "watch" | "renew" | 
 
 /** A lazy wrapper that creates the {@linkcode DropIns} on the first `load`. */
 export class DropInsOnDemand implements DropInHosts {
-  report: (happening: Happening) => void;
+  report: (journalEvent: JournalEvent) => void;
   #making: Promise<DropIns> | undefined;
   #made: DropIns | undefined;
   #watches = false;
@@ -45,7 +45,7 @@ export class DropInsOnDemand implements DropInHosts {
 
   async #make(): Promise<DropIns> {
     const { DropIns } = await import("./drop_ins.ts");
-    const made = this.#made = new DropIns({ ...this.parts, report: (happening) => this.report(happening) });
+    const made = this.#made = new DropIns({ ...this.parts, report: (journalEvent) => this.report(journalEvent) });
     if (this.#closed) await made.close();
     else if (this.#watches) made.watch();
     return made;

@@ -5,7 +5,7 @@
  * @module
  */
 import type { OperatorRequest } from "../cluster/events.ts";
-import type { Happenings, OperatorKind } from "../cluster/reasons/happening.ts";
+import type { JournalEvents, OperatorKind } from "../cluster/reasons/happening.ts";
 import type { View } from "../cluster/view.ts";
 
 /** A request that may be forwarded to another server. `leave` (shut the agent down) is always local. */
@@ -60,7 +60,7 @@ export interface Operation<Some extends Fields = Fields> {
 }
 
 /** The message for each kind of journal entry about an operator's request. */
-export type OperatorWording = { [Kind in OperatorKind]: (facts: Happenings[Kind]) => string };
+export type OperatorWording = { [Kind in OperatorKind]: (facts: JournalEvents[Kind]) => string };
 
 /** The CLI command of an operation. Its texts have lines of at most 80 characters. */
 export interface CommandWords<Some extends Fields = Fields> {

@@ -1,6 +1,6 @@
 /** The messages about the consequences of a failed stop, such as a blocked group or a reboot. */
 import { measured } from "../base/durations.ts";
-import type { FailedCommand, FailedStopHappenings, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
+import type { FailedCommand, FailedStopJournalEvents, FailedStopWhys } from "../cluster/reasons/failed_stop.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { list, type Wording } from "./words.ts";
 
@@ -22,7 +22,7 @@ export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
 /** Returns the messages for these journal entries. */
 export function failedStopSentences(
   clause: (why: Why) => string,
-): Wording<Omit<FailedStopHappenings<Why>, "operator-unblocks">> {
+): Wording<Omit<FailedStopJournalEvents<Why>, "operator-unblocks">> {
   return {
     "blocked": ({ group, me, why }) =>
       `${group} is blocked on ${me}: ${clause(why)}. ` +

@@ -3,7 +3,7 @@
  * the cleanup of a fenced group.
  */
 import { measured } from "../base/durations.ts";
-import type { PauseHappenings, PauseWhys } from "../cluster/reasons/pause.ts";
+import type { PauseJournalEvents, PauseWhys } from "../cluster/reasons/pause.ts";
 import type { Why } from "../cluster/reasons/why.ts";
 import { quoted, type Wording } from "./words.ts";
 
@@ -29,7 +29,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
 };
 
 /** Returns the messages for these journal entries. */
-export function pauseSentences(clause: (why: Why) => string): Wording<PauseHappenings<Why>> {
+export function pauseSentences(clause: (why: Why) => string): Wording<PauseJournalEvents<Why>> {
   return {
     "paused": ({ group, limitMs }) =>
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,

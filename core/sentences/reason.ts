@@ -6,10 +6,10 @@
  */
 import { duration, exactly, measured } from "../base/durations.ts";
 import type { Reason } from "../cluster/reasons.ts";
-import type { DrillHappenings, DrillHow, DrillResult } from "../cluster/reasons/drill.ts";
-import type { Credentials, Happenings, HistoryTrouble, Refusals } from "../cluster/reasons/happening.ts";
+import type { DrillHow, DrillJournalEvents, DrillResult } from "../cluster/reasons/drill.ts";
+import type { Credentials, HistoryTrouble, JournalEvents, Refusals } from "../cluster/reasons/happening.ts";
 import type { Said } from "../cluster/reasons/kinds.ts";
-import type { NotifyHappenings } from "../cluster/reasons/notify.ts";
+import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopSentences } from "./failed_stop.ts";
@@ -24,7 +24,7 @@ import { capital, inSentences, list, quoted, sentence, worded, type Wording } fr
 import { RESTART_SENTENCES } from "./restart.ts";
 
 /** The messages about notifications. */
-const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
+const NOTIFY_SENTENCES: Wording<NotifyJournalEvents> = {
   "receiver-fails": ({ receiver, message }) =>
     `A notification could not be delivered to ${receiver}; Baton keeps retrying. ${message}`,
   "receiver-works": ({ receiver }) => `Notifications are being delivered to ${receiver} again.`,
@@ -35,7 +35,7 @@ const NOTIFY_SENTENCES: Wording<NotifyHappenings> = {
 type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
 
 /** The messages about the processes of drop-in plugins. */
-const DROP_IN_SENTENCES: Wording<Pick<Happenings, Kinds>> = {
+const DROP_IN_SENTENCES: Wording<Pick<JournalEvents, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
     sentence(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
@@ -63,7 +63,7 @@ const DEEDS: Readonly<Record<DrillHow, (activeServer: string, forMs: number | nu
 };
 
 /** The messages about drills. */
-const DRILL_SENTENCES: Wording<DrillHappenings> = {
+const DRILL_SENTENCES: Wording<DrillJournalEvents> = {
   "drill": ({ group, by, how, carrier: activeServer, forMs }) =>
     `${by} started a failover drill of ${group}: ${DEEDS[how](activeServer, forMs)}.`,
   "drill-ended": (result) => {
@@ -86,7 +86,7 @@ function outageText({ probed, outageMs }: DrillResult): string {
 
 /** The messages about mirrored data. */
 const REPLICA_MESSAGES: Wording<
-  Pick<Happenings, "data-current" | "goes-on-without">
+  Pick<JournalEvents, "data-current" | "goes-on-without">
 > = {
   "data-current": ({ group, current }) =>
     current.length === 1
@@ -108,7 +108,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
 
 /** The messages about requests to the API. */
 const ACCESS_SENTENCES: Wording<
-  Pick<Happenings, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
+  Pick<JournalEvents, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
 > = {
   "operation": ({ operation, by, from, token, asked, refused }) => {
     const fields = Object.entries(asked).map(([name, value]) => `${name} ${value}`);
@@ -139,7 +139,7 @@ const REFUSALS: Wording<Refusals> = {
     `it does not come from the address that cluster.yaml lists for ${peer}, so a second machine is using that name`,
 };
 
-const SENTENCES: Wording<Happenings> = {
+const SENTENCES: Wording<JournalEvents> = {
   ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorWording,
 
   // Servers.

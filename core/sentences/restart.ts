@@ -1,6 +1,6 @@
 /** The messages about restarting an agent while its groups keep running. */
 import { measured } from "../base/durations.ts";
-import type { RestartHappenings, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
+import type { RestartJournalEvents, RestartObstacle, RestartWhys } from "../cluster/reasons/restart.ts";
 import type { Wording } from "./words.ts";
 
 const INSTEAD = "To keep the groups running, use `baton restart` instead of the service manager";
@@ -20,7 +20,7 @@ export const RESTART_CLAUSES: Wording<RestartWhys> = {
 };
 
 /** The messages for these journal entries. */
-export const RESTART_SENTENCES: Wording<RestartHappenings> = {
+export const RESTART_SENTENCES: Wording<RestartJournalEvents> = {
   "restart-keeps": ({ group, withinMs }) =>
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,

@@ -1,11 +1,11 @@
-import type { SwitchHappenings } from "../cluster/reasons/switch.ts";
+import type { SwitchJournalEvents } from "../cluster/reasons/switch.ts";
 import type { Blindness } from "../cluster/stopping/sight.ts";
 import { sentence, type Wording } from "./words.ts";
 
 /**
  * The journal messages about dead man's switches: the helper processes that stop a group if its agent dies or hangs.
  */
-export const SWITCH_SENTENCES: Wording<SwitchHappenings> = {
+export const SWITCH_SENTENCES: Wording<SwitchJournalEvents> = {
   "peer-died": ({ peer, group }) =>
     `The agent of ${peer} has died. Its helper process has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>

@@ -2,7 +2,7 @@
  * The part of an agent that runs drop-ins, with real host processes, and a fake heartbeat timer that measures whether
  * the agent's thread is blocked.
  */
-import type { Happening } from "../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../core/cluster/reasons/happening.ts";
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { Contexts } from "../../core/agent/contexts.ts";
@@ -25,7 +25,7 @@ const QUIET = { debug: () => {}, info: () => {}, warn: () => {} };
 
 /** Loads and runs the drop-ins of a temporary directory. */
 export class DropInAgent {
-  readonly notes: Happening[] = [];
+  readonly notes: JournalEvent[] = [];
   readonly logged: string[] = [];
   readonly contexts: Contexts;
   readonly dropIns: DropIns;
@@ -33,7 +33,7 @@ export class DropInAgent {
   private constructor(readonly folder: string, os: Os, parts: Partial<DropInsParts>) {
     this.dropIns = new DropIns({
       log: () => ({ ...QUIET, debug: (text) => void this.logged.push(text) }),
-      report: (happening) => this.notes.push(happening),
+      report: (journalEvent) => this.notes.push(journalEvent),
       ...parts,
     });
     const log = { ...QUIET, info: (text: string) => void this.logged.push(text) };

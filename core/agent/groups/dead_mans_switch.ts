@@ -61,7 +61,7 @@ import { defined } from "../../base/defined.ts";
 import { duration, measured } from "../../base/durations.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type Blindness, blindnessOf } from "../../cluster/stopping/sight.ts";
 import {
   deadlineMs,
@@ -114,7 +114,7 @@ export interface SwitchExtras {
   /** Returns the stop time of a group without a long lease (which a group gets if it can be killed at once). */
   usualStopMs?(): number;
   /** Reports something that an operator should know. */
-  report?(happening: Happening): void;
+  report?(journalEvent: JournalEvent): void;
   /** Called when the switch has fired although this agent is running. */
   fired?(): void;
   /** If absent, the switch sends no release. */

@@ -127,7 +127,7 @@ export class GroupOrders {
       os: contexts.os,
       server: contexts.server,
       mark: extras.mark,
-      report: (happening) => extras.report?.(happening),
+      report: (journalEvent) => extras.report?.(journalEvent),
     });
     this.#fences = new GroupFences(() => this.group, contexts.os, contexts.server, extras.mark);
     this.#policies = new StartPolicies(() => this.group, contexts.os, contexts.server);
@@ -260,8 +260,8 @@ export class GroupOrders {
       mayBeUp,
       context: (resource, within) => this.#context(resource, within),
       excuse: ({ name: resource }, message) => {
-        const happening = { kind: "stop-excused", group: this.group.name, resource, message } as const;
-        if (!this.#excused.has(resource)) this.extras.report?.(happening);
+        const journalEvent = { kind: "stop-excused", group: this.group.name, resource, message } as const;
+        if (!this.#excused.has(resource)) this.extras.report?.(journalEvent);
         this.#excused.add(resource);
       },
     }, signal);

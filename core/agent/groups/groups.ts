@@ -143,7 +143,7 @@ export class Groups {
         sweeps: this.#sweeps,
         sweepQueue: this.#sweepQueue,
         mayEndMachine: !this.parts.noPower,
-        report: (happening) => record([(isRoutine(happening) ? info : warning)(happening)]),
+        report: (journalEvent) => record([(isRoutine(journalEvent) ? info : warning)(journalEvent)]),
         ...(watchdog === undefined ? {} : { watchdog }),
       }),
     );

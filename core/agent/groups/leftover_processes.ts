@@ -8,7 +8,7 @@
  */
 import { createHash } from "node:crypto";
 import { elapsed } from "../../base/deadline.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { MARK_VARIABLE, RESOURCE_VARIABLE } from "../../os/marked_processes.ts";
 import type { Os } from "../../os/os.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
@@ -63,7 +63,7 @@ export async function leftoversOf(
   os: Pick<Os, "marked">,
   signal: AbortSignal,
   endingMs = ENDING_MS,
-): Promise<Happening | null> {
+): Promise<JournalEvent | null> {
   const left = await lasting(mark, os, signal, endingMs);
   if (left.length === 0) return null;
   return { kind: "leftovers", group, me: server, processes: named(left) };

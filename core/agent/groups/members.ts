@@ -7,7 +7,7 @@
  */
 import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import type { Members } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { awaitExit, endProcesses, type Leftovers } from "../../os/end_processes.ts";
@@ -23,7 +23,7 @@ export interface MembersParts {
   server: string;
   /** The mark of the group. If absent, no processes are tracked. */
   mark?: string | undefined;
-  report(happening: Happening): void;
+  report(journalEvent: JournalEvent): void;
 }
 
 /** The processes of one group. */

@@ -15,7 +15,7 @@ import { defined } from "../../base/defined.ts";
 import { BindError } from "../../base/http_server.ts";
 import { elapsed } from "../../base/deadline.ts";
 import type { FileNews, Heartbeat, SwitchRelease } from "../../cluster/protocol/message.ts";
-import type { Happening, Refusal } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent, Refusal } from "../../cluster/reasons/happening.ts";
 import type { ClusterConfig } from "../../config/config.ts";
 import type { ReleasePacket } from "../../os/send_release.ts";
 import type { Endpoint } from "../../plugin/options.ts";
@@ -56,7 +56,7 @@ export interface InterconnectSettings {
    */
   intervalMs?: number;
   /** Reports something that an operator should know. The same trouble is not reported again for a minute. */
-  onTrouble(happening: Happening): void;
+  onTrouble(journalEvent: JournalEvent): void;
   /** Returns whether a drill isolates this server, which then sends and receives nothing. Default: never. */
   isolated?: () => boolean;
   /** Returns whether the agent is short of CPU time. Default: never. */
@@ -122,7 +122,7 @@ export class Interconnect {
   /** For each server, the parser of its heartbeat state, and the packet whose state the parser has cached. */
   readonly #readers = new Map<string, { reader: NewsReader; kept?: Pick<Guest, "life" | "number"> }>();
   /** Rate-limits the log messages about rejected traffic. */
-  readonly #refusals = new Refusals((happening) => this.settings.onTrouble(happening));
+  readonly #refusals = new Refusals((journalEvent) => this.settings.onTrouble(journalEvent));
   #repeating: ReturnType<typeof setTimeout> | undefined;
   #channel: Channel | undefined;
   #unsent = 0;

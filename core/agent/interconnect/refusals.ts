@@ -7,7 +7,7 @@
  */
 import { TokenBucket } from "../../base/token_bucket.ts";
 import { defined } from "../../base/defined.ts";
-import type { Happening, Trouble } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent, Trouble } from "../../cluster/reasons/happening.ts";
 
 /** The same refusal is logged again after this time, with the number of repetitions. */
 const PAUSE_MS = 60_000;
@@ -33,7 +33,10 @@ export class Refusals {
   readonly #kinds = new Map<string, Kind>();
   readonly #lines = new TokenBucket(LINES.perSecond, LINES.atOnce);
 
-  constructor(private readonly say: (happening: Happening) => void, private readonly nowMs = () => performance.now()) {}
+  constructor(
+    private readonly say: (journalEvent: JournalEvent) => void,
+    private readonly nowMs = () => performance.now(),
+  ) {}
 
   /**
    * Counts a refusal, or other trouble. Entries with equal fields are one kind. `from`, the sender's address, is logged
@@ -59,6 +62,6 @@ export class Refusals {
     if (nowMs - kind.saidMs < PAUSE_MS || !this.#lines.take(nowMs)) return;
     const times = kind.unsaid;
     Object.assign(kind, { saidMs: nowMs, unsaid: 0 });
-    this.say({ ...trouble, ...defined({ from }), times } as Happening);
+    this.say({ ...trouble, ...defined({ from }), times } as JournalEvent);
   }
 }

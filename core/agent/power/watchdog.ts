@@ -15,7 +15,7 @@
  * @module
  */
 import { duration } from "../../base/durations.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import type { Timing } from "../../cluster/timing.ts";
 import type { ClusterConfig, WatchdogConfig } from "../../config/config.ts";
 import { feedEveryMs, resetWithinMs, watchdogProblems } from "../../config/watchdog.ts";
@@ -31,7 +31,7 @@ export interface WatchdogPorts {
   /** Returns the timing that the cluster uses now. Absent: it does not change. */
   timingInUse?(): Timing;
   /** Reports something that an operator should know. */
-  report(happening: Happening): void;
+  report(journalEvent: JournalEvent): void;
 }
 
 /** The device can't do what the configuration relies on. */

@@ -30,7 +30,7 @@ import { later } from "../../base/callbacks.ts";
 import { atMost } from "../../base/deadline.ts";
 import { rename, whenFree } from "../../base/held_files.ts";
 import { makePrivateFolder } from "../../base/private_files.ts";
-import type { Happening } from "../../cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type DurableState, emptyDurableState } from "../../cluster/votes/durable.ts";
 import type { MachineFacts } from "../../os/os.ts";
 import { type Found, type Owner, stateIn, textOf, type Unusable } from "./envelope.ts";
@@ -47,7 +47,7 @@ export interface Recalled {
    */
   remembers: boolean;
   /** The problems with the files, for the journal. */
-  complaints: Happening[];
+  complaints: JournalEvent[];
 }
 
 /** The longest time that closing waits for a write in flight. */
@@ -122,7 +122,7 @@ export class StateFile {
    * another version of Baton wrote it.
    */
   async recall(): Promise<Recalled> {
-    const complaints: Happening[] = [];
+    const complaints: JournalEvent[] = [];
     const found: (Found | null)[] = [];
     // A file that is missing, or damaged by anything other than an interrupted write, may have held a later state.
     let certain = true;
@@ -262,7 +262,7 @@ export class StateFile {
   /**
    * Returns a journal event if an intact state can't be trusted, because it may come from another machine or volume.
    */
-  #foreign(path: string, { machine }: Found): Happening | undefined {
+  #foreign(path: string, { machine }: Found): JournalEvent | undefined {
     const why = elsewhere(machine, this.machine);
     if (why === undefined) return undefined;
     return { kind: "state-elsewhere", me: this.owner.server, path, message: why };

@@ -24,7 +24,7 @@ export interface DrillResult {
 }
 
 /** The journal events of a drill, by kind. */
-export interface DrillHappenings {
+export interface DrillJournalEvents {
   /**
    * Operator `by` rehearses the loss of the active server (`carrier`), or a switchover. `forMs`: the length of an
    * isolation, else null.

@@ -15,7 +15,7 @@ export interface FailedCommand {
 }
 
 /** The journal events. `Why` is a parameter because that type includes {@linkcode FailedStopWhys}. */
-export interface FailedStopHappenings<Why> {
+export interface FailedStopJournalEvents<Why> {
   "blocked": { group: string; me: string; why: Why };
   "unblocked": { group: string };
   "operator-unblocks": { group: string; by: string };

@@ -8,19 +8,19 @@
  *
  * @module
  */
-import type { DrillHappenings } from "./drill.ts";
-import type { FailedStopHappenings } from "./failed_stop.ts";
+import type { DrillJournalEvents } from "./drill.ts";
+import type { FailedStopJournalEvents } from "./failed_stop.ts";
 import type { FailedChange, FileWait, StartFailure, TakenUp } from "./file.ts";
-import type { NotifyHappenings } from "./notify.ts";
-import type { RecoveryHappenings } from "./recovery.ts";
-import type { RepairHappenings } from "./repair.ts";
-import type { ServiceHappenings } from "./service.ts";
-import type { PauseHappenings } from "./pause.ts";
-import type { SwitchHappenings } from "./switch.ts";
+import type { NotifyJournalEvents } from "./notify.ts";
+import type { RecoveryJournalEvents } from "./recovery.ts";
+import type { RepairJournalEvents } from "./repair.ts";
+import type { ServiceJournalEvents } from "./service.ts";
+import type { PauseJournalEvents } from "./pause.ts";
+import type { SwitchJournalEvents } from "./switch.ts";
 import type { Said, Union } from "./kinds.ts";
 import type { ReasonCode } from "./code.ts";
 import type { ActiveServer, Condition, Obscurity, Step, Why } from "./why.ts";
-import type { RestartHappenings } from "./restart.ts";
+import type { RestartJournalEvents } from "./restart.ts";
 
 /** The fields of an event that concerns a group. */
 interface OfGroup {
@@ -43,7 +43,7 @@ interface Failed {
   failure: Said;
 }
 
-interface PeerHappenings {
+interface PeerJournalEvents {
   "started": { me: string; remembers: boolean };
   "peer-heard": { peer: string; again: boolean };
   "peer-understood": { peer: string };
@@ -56,7 +56,7 @@ interface PeerHappenings {
   "suspended": { forMs: number };
 }
 
-interface VoteHappenings {
+interface VoteJournalEvents {
   "votes-same": { peer: string };
   /** `counted`: the peer's votes still count here, because the two configurations differ by at most one vote. */
   "votes-differ": { peer: string; surplus: readonly string[]; missing: readonly string[]; counted: boolean };
@@ -83,7 +83,7 @@ interface VoteHappenings {
   "vote-returned": { to: string; peer: boolean };
 }
 
-interface FenceHappenings {
+interface FenceJournalEvents {
   "fencing": { me: string; peer: string; why: Why };
   "fencing-withheld": { me: string; peer: string; why: Why };
   "fence-confirmed": { peer: string; message: string };
@@ -92,7 +92,7 @@ interface FenceHappenings {
   "fence-unconfirmed": { peer: string; failure: Said };
 }
 
-interface GroupHappenings {
+interface GroupJournalEvents {
   "swept": OfGroup;
   /** A service that was running before the installation (`groups/adoption.ts`). */
   "preexisting-found": OfGroup & { me: string };
@@ -152,7 +152,7 @@ interface GroupHappenings {
   "left-at-once": { me: string; why: Why };
 }
 
-interface EditionHappenings {
+interface ConfigRevisionJournalEvents {
   "stamp-void": { generation: number };
   "removed-from-file": { me: string; generation: number };
   "handed-over": { group: string };
@@ -163,7 +163,7 @@ interface EditionHappenings {
   "replaced": { peer: string };
 }
 
-interface FreezeHappenings {
+interface FreezeJournalEvents {
   "operator-freezes": { group: string; by: string; reason?: string; forMs?: number };
   "operator-thaws": { group: string; by: string };
   /** The active server can't freeze the group. */
@@ -194,7 +194,7 @@ interface ReplicaJournalEvents {
   "operator-discards": { group: string; by: string; peer: string; me: string };
 }
 
-interface MonitorHappenings {
+interface MonitorJournalEvents {
   "monitor-forced": OfMonitor & { by: string };
   "monitor-released": OfMonitor & { by: string };
   /** `forMs`: null if the suspension has no end. */
@@ -236,7 +236,7 @@ interface OfAction {
   monitor?: string;
 }
 
-interface FinalHappenings {
+interface FinalJournalEvents {
   /** `instead`: the configured action, if it was replaced because no other server could run the groups. */
   "final-action": OfAction & { instead?: string };
   "final-action-suppressed": OfAction & { because: Why };
@@ -246,17 +246,17 @@ interface FinalHappenings {
   "no-power": { me: string };
 }
 
-interface EngineHappenings
+interface EngineJournalEvents
   extends
-    PeerHappenings,
-    VoteHappenings,
-    FenceHappenings,
-    GroupHappenings,
-    EditionHappenings,
-    FreezeHappenings,
+    PeerJournalEvents,
+    VoteJournalEvents,
+    FenceJournalEvents,
+    GroupJournalEvents,
+    ConfigRevisionJournalEvents,
+    FreezeJournalEvents,
     ReplicaJournalEvents,
-    MonitorHappenings,
-    FinalHappenings {}
+    MonitorJournalEvents,
+    FinalJournalEvents {}
 
 /** A resource, or the witness, that failed to load what it needs. */
 export interface Unprepared extends Failed {
@@ -277,7 +277,7 @@ export interface HistoryTrouble {
 export type Credentials = "own" | "view" | "operate" | "none" | "wrong" | "blocked";
 
 /** The events of the agent, outside the engine. */
-interface AgentHappenings {
+interface AgentJournalEvents {
   /** The result of checking whether the fence could power off `peer`. */
   "fence-ready": { fence: string; peer: string; found: Said };
   "fence-unready": { fence: string; peer: string; status: "warning" | "error" | "unknown"; found: Said };
@@ -346,7 +346,7 @@ interface AgentHappenings {
 }
 
 /** Problems with the state that the previous agent has persisted. */
-interface MemoryHappenings {
+interface MemoryJournalEvents {
   /** The file is renamed to `kept`. */
   "state-unreadable": { path: string; message: string; kept: string };
   "state-missing": { path: string };
@@ -357,7 +357,7 @@ interface MemoryHappenings {
 }
 
 /** The watchdog, and the dead man's switches of the groups. */
-interface SafeguardHappenings {
+interface SafeguardJournalEvents {
   "watchdog-not-set": { device: string; message: string };
   /** The watchdog's driver never allows it to be stopped. */
   "watchdog-unstoppable": { device: string };
@@ -389,7 +389,7 @@ export interface Refusals {
 export type Refusal = Union<Refusals>;
 
 /** Errors on the interconnect. `times`: the number of occurrences since the last entry about the same error. */
-interface TrafficHappenings {
+interface TrafficJournalEvents {
   /** `from`: the address of the latest sender. */
   "traffic-refused": { what: "packet" | "question" | "connection"; why: Refusal; from?: string; times: number };
   "heartbeat-too-large": { maxBytes: number; times: number };
@@ -399,7 +399,7 @@ interface TrafficHappenings {
   "more-trouble": { times: number };
 }
 
-interface DropInHappenings {
+interface DropInJournalEvents {
   "drop-in-killed": { dropIn: string; message: string };
   /** Several drop-ins shared the process. One of `suspects` is the cause. */
   "drop-ins-killed": { count: number; suspects: readonly string[]; message: string };
@@ -411,35 +411,35 @@ interface DropInHappenings {
 }
 
 /** All journal events: a map from each kind to its fields. */
-export interface Happenings
+export interface JournalEvents
   extends
-    EngineHappenings,
-    AgentHappenings,
-    DrillHappenings,
-    FailedStopHappenings<Why>,
-    NotifyHappenings,
-    RecoveryHappenings,
-    RepairHappenings,
-    ServiceHappenings,
-    PauseHappenings<Why>,
-    RestartHappenings,
-    SwitchHappenings,
-    MemoryHappenings,
-    SafeguardHappenings,
-    TrafficHappenings,
-    DropInHappenings {}
+    EngineJournalEvents,
+    AgentJournalEvents,
+    DrillJournalEvents,
+    FailedStopJournalEvents<Why>,
+    NotifyJournalEvents,
+    RecoveryJournalEvents,
+    RepairJournalEvents,
+    ServiceJournalEvents,
+    PauseJournalEvents<Why>,
+    RestartJournalEvents,
+    SwitchJournalEvents,
+    MemoryJournalEvents,
+    SafeguardJournalEvents,
+    TrafficJournalEvents,
+    DropInJournalEvents {}
 
 /** A journal event. */
-export type Happening = Union<Happenings>;
+export type JournalEvent = Union<JournalEvents>;
 
 /** An error on the interconnect, without the fields that vary between its occurrences. */
 export type Trouble = Union<
   {
-    [Kind in keyof TrafficHappenings]: Omit<TrafficHappenings[Kind], "times" | "from">;
+    [Kind in keyof TrafficJournalEvents]: Omit<TrafficJournalEvents[Kind], "times" | "from">;
   }
 >;
 
 /**
  * The kinds that report an operator's request. They share one code, and their messages are in the table of operations.
  */
-export type OperatorKind = Extract<keyof Happenings, `operator-${string}`>;
+export type OperatorKind = Extract<keyof JournalEvents, `operator-${string}`>;

@@ -1,5 +1,5 @@
 /** The journal events about receivers of notifications. */
-export interface NotifyHappenings {
+export interface NotifyJournalEvents {
   /** The first of a series of failures. `message`: the underlying error. */
   "receiver-fails": { receiver: string; message: string };
   "receiver-works": { receiver: string };

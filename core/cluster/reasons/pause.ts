@@ -7,7 +7,7 @@
 import type { Said } from "./kinds.ts";
 
 /** The journal events. `Why` is a parameter because that type includes {@linkcode PauseWhys}. */
-export interface PauseHappenings<Why> {
+export interface PauseJournalEvents<Why> {
   "paused": { group: string; epoch: number; limitMs: number };
   "resumed": { group: string; epoch: number; forMs: number };
   /** The paused processes are killed without being resumed. */

@@ -7,7 +7,7 @@ import type { Said } from "./kinds.ts";
 export type Kept = "refused" | "unrecovered";
 
 /** The journal events about a recovery that is cut short or deferred. Times are in milliseconds. */
-export interface RecoveryHappenings {
+export interface RecoveryJournalEvents {
   /** A local restart has used up its budget. `usualMs`: the time that the service normally needs. */
   "restart-given-up": { monitor: string; afterMs: number; usualMs: number };
   "service-kept": { monitor: string; because: Kept; failedOn: readonly string[]; failure: Said };

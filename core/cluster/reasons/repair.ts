@@ -1,7 +1,7 @@
 import type { Said } from "./kinds.ts";
 
 /** The journal events about repairs of a cloud address without a restart (`recovery/repairs.ts`). */
-export interface RepairHappenings {
+export interface RepairJournalEvents {
   /**
    * The fault that `failure` describes has ended now. It began between the latest check that passed (null: none has
    * since the start) and the first one that failed.

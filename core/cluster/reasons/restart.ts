@@ -8,7 +8,7 @@
 export type RestartObstacle = "earlier-release" | "unconfirmed" | "watchdog" | "configuration";
 
 /** The journal events. */
-export interface RestartHappenings {
+export interface RestartJournalEvents {
   /**
    * The group fails over unless the next agent takes control within `withinMs`. Its dead man's switch stops it after
    * `switchMs`.

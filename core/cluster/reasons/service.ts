@@ -1,7 +1,7 @@
 import type { Stray } from "../protocol/trouble.ts";
 
 /** The journal events about whether a service is serving, as checks and probes show. Times are in milliseconds. */
-export interface ServiceHappenings {
+export interface ServiceJournalEvents {
   /**
    * The group is online and does not serve. That began between the latest check that passed (null: none has since its
    * start) and the first one that failed.

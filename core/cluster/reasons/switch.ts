@@ -4,7 +4,7 @@ import type { Blindness } from "../stopping/sight.ts";
  * The journal events about dead man's switches (the processes that stop a group if its agent dies or hangs), and about
  * processes that must exit with their group.
  */
-export interface SwitchHappenings {
+export interface SwitchJournalEvents {
   /** The agent of `peer` has died, and its switch has stopped and released the group. */
   "peer-died": { peer: string; group: string; epoch: number };
   /** The switch has fired although the agent runs and has a lease. */

@@ -11,7 +11,7 @@
 import type { Failure } from "../events.ts";
 import type { Local } from "../local.ts";
 import { info, warning } from "../reasons.ts";
-import type { Happening } from "../reasons/happening.ts";
+import type { JournalEvent } from "../reasons/happening.ts";
 import type { Step, Why } from "../reasons/why.ts";
 import type { FinalAction, MonitorSpec, RecoveryStep, RecoveryTarget } from "../spec.ts";
 
@@ -92,7 +92,7 @@ export interface EscalationState {
   begunMs: number[];
   loopToldMs: number;
   /** The last logged reason for skipping the recovery, so that a monitor that keeps failing does not repeat it. */
-  toldSkipped: Happening["kind"] | null;
+  toldSkipped: JournalEvent["kind"] | null;
 }
 
 /** Returns the state before the first step. */
@@ -328,12 +328,12 @@ export class Escalation {
     }
   }
 
-  #skipOnce(why: Happening): void {
+  #skipOnce(why: JournalEvent): void {
     if (this.state.toldSkipped !== why.kind) this.#skip(why);
     this.state.toldSkipped = why.kind;
   }
 
-  #skip(why: Happening): void {
+  #skip(why: JournalEvent): void {
     this.local.say(info(why));
   }
 }

@@ -35,7 +35,10 @@ export class PluginBench {
       if (this.logged.length < MAX_LINES) this.logged.push(`${level}${text}`);
     };
     const log: PluginLog = { debug: line(""), info: line(""), warn: line("warning: ") };
-    this.#dropIns = new DropIns({ log: () => log, report: (happening) => line("note: ")(sentenceOf(info(happening))) });
+    this.#dropIns = new DropIns({
+      log: () => log,
+      report: (journalEvent) => line("note: ")(sentenceOf(info(journalEvent))),
+    });
     this.#contexts = new Contexts(server, os, { callTimeoutMs: CALL_TIMEOUT_MS }, () => log, () => LEASE_MS);
   }
 

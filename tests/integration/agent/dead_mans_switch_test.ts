@@ -1,4 +1,4 @@
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import assert from "node:assert/strict";
 import { Contexts } from "../../../core/agent/contexts.ts";
 import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
@@ -10,7 +10,7 @@ const TIMING = { pauseMs: 90, stopMs: 1_000 };
 const signal = new AbortController().signal;
 
 /** A group's dead man's switch on a fake machine. `lease.leftMs` is the remaining lease. */
-function guarded(os = new FakeOs(), told: Happening[] = [], timing = TIMING) {
+function guarded(os = new FakeOs(), told: JournalEvent[] = [], timing = TIMING) {
   const lease = { leftMs: 500 };
   const contexts = new Contexts(
     "server1",
@@ -20,7 +20,9 @@ function guarded(os = new FakeOs(), told: Happening[] = [], timing = TIMING) {
     () => lease.leftMs,
   );
   const app = resource("app", { guard: () => Promise.resolve([["true"]]) });
-  const guard = new GroupSwitch(group(app), contexts, () => timing, { report: (happening) => told.push(happening) });
+  const guard = new GroupSwitch(group(app), contexts, () => timing, {
+    report: (journalEvent) => told.push(journalEvent),
+  });
   return { os, lease, guard, contexts };
 }
 
@@ -159,7 +161,7 @@ timerTest(
   "a killed switch that can't be restarted is reported once, and retried until it starts",
   async () => {
     const os = new Poor();
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const { guard, contexts } = guarded(os, told);
     await guard.arm(signal);
     os.poor = true;
@@ -248,7 +250,7 @@ class Closed extends FakeOs {
 }
 
 timerTest("a switch that would die with the agent's cgroup is reported once", async () => {
-  const told: Happening[] = [];
+  const told: JournalEvent[] = [];
   const { guard, contexts } = guarded(new Closed(), told);
   for (let time = 0; time < 2; time++) {
     await guard.arm(signal);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { FrozenDefinitions } from "../../../core/agent/groups/frozen_definitions.ts";
 import type { Watchdog } from "../../../core/agent/power/watchdog.ts";
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { down, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, inFolder } from "../../unit/agent/helpers.ts";
 
@@ -98,10 +98,10 @@ Deno.test("the group's definition is stored for as long as the group is frozen",
 
 Deno.test("a failure to store the definition is reported, and the group is frozen anyway", () =>
   inFolder(async (dir) => {
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const extras = {
       frozen: new FrozenDefinitions(join(dir, "gone"), "server1"),
-      report: (happening: Happening) => told.push(happening),
+      report: (journalEvent: JournalEvent) => told.push(journalEvent),
     };
     await withOrders(
       recording([], ["app"]),

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Happening, Refusal } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, Refusal } from "../../../core/cluster/reasons/happening.ts";
 import { createSocket } from "node:dgram";
 import * as z from "zod/mini";
 import { handler, type Rpc } from "../../../core/agent/channel/question.ts";
@@ -24,7 +24,7 @@ const KEY = new TextEncoder().encode("k".repeat(64));
 interface End {
   wire: Interconnect;
   heard: Heartbeat[];
-  troubles: Happening[];
+  troubles: JournalEvent[];
 }
 
 async function open(
@@ -36,7 +36,7 @@ async function open(
   more: Partial<InterconnectSettings> = {},
 ): Promise<End> {
   const heard: Heartbeat[] = [];
-  const troubles: Happening[] = [];
+  const troubles: JournalEvent[] = [];
   const settings: InterconnectSettings = {
     cluster: "c",
     me,
@@ -45,7 +45,7 @@ async function open(
     peers: new Map([[peer, theirs]]),
     onHeartbeat: (heartbeat) => heard.push(heartbeat),
     onUnclear: () => {},
-    onTrouble: (happening) => troubles.push(happening),
+    onTrouble: (journalEvent) => troubles.push(journalEvent),
     ...more,
   };
   return { wire: await Interconnect.open(settings), heard, troubles };
@@ -139,7 +139,7 @@ Deno.test("an address of another machine can't be bound", async () => {
 });
 
 /** Returns the journal event for the first packet that was refused because of `why`. */
-function refused(why: Refusal): Happening {
+function refused(why: Refusal): JournalEvent {
   return { kind: "traffic-refused", what: "packet", why, from: "127.0.0.1", times: 1 };
 }
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { join } from "node:path";
 import { GroupOrders } from "../../../core/agent/groups/group_orders.ts";
 import { leftoversOf, markOf } from "../../../core/agent/groups/leftover_processes.ts";
@@ -18,7 +18,7 @@ async function told(...scans: string[][]): Promise<string | null> {
   os.leftovers = scans;
   const found = await leftoversOf(RELEASED, os, new AbortController().signal, 5);
   if (found === null) return null;
-  const { processes, ...others } = found as Extract<Happening, { kind: "leftovers" }>;
+  const { processes, ...others } = found as Extract<JournalEvent, { kind: "leftovers" }>;
   assert.deepEqual(others, { kind: "leftovers", group: "g", me: "server1" });
   return processes;
 }
@@ -50,7 +50,7 @@ Deno.test("leftover processes: nothing is reported once the group is restarting,
  */
 async function halfStarted(
   stop: string,
-  work: (orders: GroupOrders, told: Happening[], pids: ReadonlyMap<string, number>) => Promise<void>,
+  work: (orders: GroupOrders, told: JournalEvent[], pids: ReadonlyMap<string, number>) => Promise<void>,
 ): Promise<void> {
   await inFolder(async (dir) => {
     const contexts = contextsOn(new SimulatedOs(dir, () => {}) as unknown as FakeOs);
@@ -60,14 +60,14 @@ async function halfStarted(
     const app = resource("app", { ...script, stopTraits: undefined } as ResourcePlugin, {
       options: new Map([["server1", options]]),
     });
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const answers: unknown[] = [];
     const orders = new GroupOrders(
       group(app),
       contexts,
       () => ({ stopMs: 1_500, pauseMs: 300 }),
       (event) => answers.push(event),
-      { mark: markOf(dir, "server1", "g"), report: (happening) => told.push(happening) },
+      { mark: markOf(dir, "server1", "g"), report: (journalEvent) => told.push(journalEvent) },
     );
     const pids = new Map<string, number>();
     try {

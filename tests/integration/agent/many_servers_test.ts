@@ -1,6 +1,6 @@
 /** The largest supported cluster: 32 servers, 8 groups, long names, real engines and real packets. */
 import assert from "node:assert/strict";
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { Interconnect } from "../../../core/agent/interconnect/interconnect.ts";
 import { NewsReader, writeNews } from "../../../core/agent/interconnect/news.ts";
@@ -195,7 +195,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
   const ports = freePorts(MAX_SERVERS);
   const at = (index: number) => [{ host: "127.0.0.1", port: ports[index]! }];
   const heard = new Map(SERVERS.map((server) => [server, new Set<string>()]));
-  const troubles: Happening[] = [];
+  const troubles: JournalEvent[] = [];
   const wires: Interconnect[] = [];
   try {
     for (const [index, me] of SERVERS.entries()) {
@@ -208,7 +208,7 @@ Deno.test("32 servers: heartbeats that all arrive at once are all received", asy
           peers: new Map(SERVERS.flatMap((name, other) => name === me ? [] : [[name, at(other)]])),
           onHeartbeat: ({ from }) => void heard.get(me)!.add(from),
           onUnclear: () => {},
-          onTrouble: (happening) => void troubles.push(happening),
+          onTrouble: (journalEvent) => void troubles.push(journalEvent),
         }),
       );
     }

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { cgroupOf, logins, removeEmptyCgroups } from "../../../core/os/linux/cgroups.ts";
 import { readLogins } from "../../../core/os/linux/logins.ts";
 import { exec } from "../../../core/os/exec.ts";
@@ -26,7 +26,7 @@ const daemon = (body = "") =>
 
 function withScripts(scripts, work) {
   return inFolder(async (dir) => {
-    const [mark, told, os] = [markOf(dir, "server1", "g"), [] as Happening[], machine()];
+    const [mark, told, os] = [markOf(dir, "server1", "g"), [] as JournalEvent[], machine()];
     const resources = scripts.map(({ name, start, stop = "true", ...more }) => {
       const options = { start: ["sh", "-c", start, name, dir], stop: ["sh", "-c", stop, name, dir] };
       const times = { activateTimeoutMs: 120_000, deactivateTimeoutMs: 120_000 };
@@ -40,7 +40,7 @@ function withScripts(scripts, work) {
     const packet = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
     const releases = { seal: () => [packet], edition: () => "" };
     const left = (name = "") => marked(resourceMark(mark, name), signal);
-    const extras = { mark, releases, report: (happening) => told.push(happening) };
+    const extras = { mark, releases, report: (journalEvent) => told.push(journalEvent) };
     try {
       await withOrders(resources, (bench) => work({ ...bench, dir, mark, told, left }), os, extras);
     } finally {

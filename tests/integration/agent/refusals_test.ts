@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import { TokenBucket } from "../../../core/base/token_bucket.ts";
 import { Refusals } from "../../../core/agent/interconnect/refusals.ts";
-import type { Happening, Trouble } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent, Trouble } from "../../../core/cluster/reasons/happening.ts";
 
-function listening(): { said: Happening[]; at: { ms: number }; refusals: Refusals } {
-  const said: Happening[] = [];
+function listening(): { said: JournalEvent[]; at: { ms: number }; refusals: Refusals } {
+  const said: JournalEvent[] = [];
   const at = { ms: 0 };
-  return { said, at, refusals: new Refusals((happening) => said.push(happening), () => at.ms) };
+  return { said, at, refusals: new Refusals((journalEvent) => said.push(journalEvent), () => at.ms) };
 }
 
 const unreadable = (message: string): Trouble => ({

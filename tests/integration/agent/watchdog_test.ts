@@ -1,4 +1,4 @@
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { openWatchdog, Watchdog, WatchdogError } from "../../../core/agent/power/watchdog.ts";
@@ -22,7 +22,7 @@ async function withWatchdog(
   work: (bench: {
     fake: FakeWatchdog;
     watchdog: Watchdog;
-    told: Happening[];
+    told: JournalEvent[];
     clock: { nowMs: number };
     leases: Map<string, number>;
     /** Steps every `everyMs` up to `untilMs`. */
@@ -32,13 +32,13 @@ async function withWatchdog(
 ) {
   await inFolder(async (dir) => {
     const fake = await FakeWatchdog.make(dir, facts);
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const clock = { nowMs: 0 };
     const leases = new Map<string, number>();
     const watchdog = new Watchdog(config, TIMING, fake.device(), {
       nowMs: () => clock.nowMs,
       leaseUntilMs: (group) => leases.get(group) ?? -Infinity,
-      report: (happening) => told.push(happening),
+      report: (journalEvent) => told.push(journalEvent),
     });
     const run = (untilMs: number, everyMs = 500) => {
       for (clock.nowMs += everyMs; clock.nowMs <= untilMs; clock.nowMs += everyMs) watchdog.step();
@@ -186,9 +186,9 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 0,
-      report: (happening: Happening) => void told.push(happening),
+      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
     };
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const slow = await FakeWatchdog.make(dir, { timeout: "60" }, false);
     await wording(t, masked(await rejectionOf(new Watchdog(CONFIG, TIMING, slow.device(), ports).prepare())));
     assert.equal(told[0]!.kind, "watchdog-not-set");
@@ -200,11 +200,11 @@ Deno.test("watchdog: if the timeout can't be set, the device's actual timeout is
 
 Deno.test("watchdog: without the device the agent refuses to start or only warns, as configured", (t) =>
   inFolder(async (dir) => {
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 0,
-      report: (happening: Happening) => void told.push(happening),
+      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
     };
     const places = { dev: dir, sys: dir, wdctl: "false" };
     const os = { name: "linux", watchdog: (device: string) => new WatchdogDevice(device, places) } as unknown as Os;
@@ -220,11 +220,11 @@ Deno.test("watchdog: without the device the agent refuses to start or only warns
   }));
 
 Deno.test("watchdog: with --no-power the device is not even inspected, and that is reported", async () => {
-  const told: Happening[] = [];
+  const told: JournalEvent[] = [];
   const ports = {
     nowMs: () => 0,
     leaseUntilMs: () => 0,
-    report: (happening: Happening) => void told.push(happening),
+    report: (journalEvent: JournalEvent) => void told.push(journalEvent),
   };
   const os = { name: "linux", watchdog: () => assert.fail("it was touched") } as unknown as Os;
   const config = { timing: TIMING, watchdog: { ...CONFIG, required: true } };
@@ -234,11 +234,11 @@ Deno.test("watchdog: with --no-power the device is not even inspected, and that 
 
 Deno.test("watchdog: a device that was taken meanwhile keeps a group from going up, unless it is not required", () =>
   inFolder(async (dir) => {
-    const told: Happening[] = [];
+    const told: JournalEvent[] = [];
     const ports = {
       nowMs: () => 0,
       leaseUntilMs: () => 9_000,
-      report: (happening: Happening) => void told.push(happening),
+      report: (journalEvent: JournalEvent) => void told.push(journalEvent),
     };
     const fake = await FakeWatchdog.make(dir, { timeout: "4" });
     await Deno.remove(`${dir}/dev/watchdog`);
@@ -342,7 +342,7 @@ Deno.test("watchdog: a lease that becomes shorter does not starve it", () =>
       nowMs: () => nowMs,
       leaseUntilMs: () => leaseMs,
       timing: () => ({ ...TIMING, leaseMs, detectionMs: 10_000 }),
-      report: (happening) => assert.fail(happening.kind),
+      report: (journalEvent) => assert.fail(journalEvent.kind),
     });
     await watchdog.hold("g", signal);
     const before = await fake.written();

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
-import type { Happening } from "../../../core/cluster/reasons/happening.ts";
+import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
 import { sentenceOf } from "../../../core/sentences/reason.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -9,7 +9,7 @@ const wording = wordingOf(import.meta);
 const refused = { kind: "traffic-refused", what: "packet", why: { kind: "no-key" } } as const;
 
 /** Journal events that the agent reports itself. The scenarios in `tests/scenarios` cover the engine's messages. */
-const EVENTS: readonly Happening[] = [
+const EVENTS: readonly JournalEvent[] = [
   { kind: "state-unreadable", path: "/s/state.json", message: "/s/state.json is torn", kept: "/s/state.json.torn" },
   { kind: "state-missing", path: "/s/state.json" },
   { kind: "state-elsewhere", me: "server1", path: "/s/state.json", message: "was written on another machine" },
@@ -37,9 +37,9 @@ const EVENTS: readonly Happening[] = [
   { kind: "drop-ins-killed", count: 5, suspects: ["a", "b", "c", "d", "e"], message: "it spins" },
 ];
 
-for (const happening of EVENTS) {
-  Deno.test(`message: ${happening.kind}${"times" in happening ? `, ${happening.times} times` : ""}`, async (t) => {
-    await wording(t, sentenceOf(info(happening)));
+for (const journalEvent of EVENTS) {
+  Deno.test(`message: ${journalEvent.kind}${"times" in journalEvent ? `, ${journalEvent.times} times` : ""}`, async (t) => {
+    await wording(t, sentenceOf(info(journalEvent)));
   });
 }
 
