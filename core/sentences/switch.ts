@@ -1,5 +1,5 @@
 import type { SwitchJournalEvents } from "../cluster/reasons/switch.ts";
-import type { Blindness } from "../cluster/stopping/sight.ts";
+import type { TrackingGap } from "../cluster/stopping/sight.ts";
 import { sentence, type Wording } from "./words.ts";
 
 /**
@@ -23,12 +23,12 @@ export const SWITCH_SENTENCES: Wording<SwitchJournalEvents> = {
   "switch-sees": ({ group }) =>
     `If the agent dies, a helper process stops ${group}, verifies the stop and notifies the other servers, ` +
     "so a standby can take over without waiting for the heartbeat timeout.",
-  "switch-blind": ({ group, resource, blindness }) =>
+  "switch-blind": ({ group, resource, blindness: trackingGap }) =>
     `Failover of the group ${group} will be slower if the agent dies. A standby must then wait for the full ` +
     "heartbeat timeout, because Baton can't verify that all of the group's processes have exited. " +
-    `Cause: ${blindnessClause(resource, blindness)}.`,
-  "lease-shortened": ({ group, resource, blindness }) =>
-    `Baton can't kill the group ${group} instantly. Cause: ${blindnessClause(resource, blindness)}. ` +
+    `Cause: ${trackingGapClause(resource, trackingGap)}.`,
+  "lease-shortened": ({ group, resource, blindness: trackingGap }) =>
+    `Baton can't kill the group ${group} instantly. Cause: ${trackingGapClause(resource, trackingGap)}. ` +
     "A slow stop must begin early to finish before a standby takes over, so the group now survives only short " +
     "network outages. To survive longer ones, set `stopTime` on the group, which delays the takeover.",
   "members-awaited": ({ resource, processes }) =>
@@ -44,8 +44,8 @@ export const SWITCH_SENTENCES: Wording<SwitchJournalEvents> = {
 };
 
 /** Returns why Baton can't verify that all of a resource's processes have exited, and what would change that. */
-function blindnessClause(resource: string, blindness: Blindness): string {
-  switch (blindness.kind) {
+function trackingGapClause(resource: string, trackingGap: TrackingGap): string {
+  switch (trackingGap.kind) {
     case "no-command":
       return `the resource "${resource}" has no stop command that can run without the agent`;
     case "drop-in":
@@ -58,14 +58,14 @@ function blindnessClause(resource: string, blindness: Blindness): string {
       return `starting the resource "${resource}" left no process that Baton can track`;
     case "client":
       return `the resource "${resource}" runs under another process manager, such as a container engine, ` +
-        `and Baton can track only that manager's client process ${blindness.process}`;
+        `and Baton can track only that manager's client process ${trackingGap.process}`;
     case "escaped":
-      return `${blindness.process} runs outside the cgroup of the resource "${resource}", ` +
+      return `${trackingGap.process} runs outside the cgroup of the resource "${resource}", ` +
         "so the resource may have more processes that Baton does not know about";
     case "unpausable":
-      return `Baton has no reliable way to halt all processes of the resource "${resource}" at once (${blindness.why})`;
+      return `Baton has no reliable way to halt all processes of the resource "${resource}" at once (${trackingGap.why})`;
     case "login":
-      return `processes of the resource "${resource}" may have moved into the login session ${blindness.login}, ` +
+      return `processes of the resource "${resource}" may have moved into the login session ${trackingGap.login}, ` +
         "where Baton can't track them; to switch users, use setpriv, which unlike su opens no session";
   }
 }

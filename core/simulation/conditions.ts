@@ -8,10 +8,10 @@
  * Whether Baton can track the processes of a service: `seen`, or one of the tracking gaps of `sight.ts`. Baton can't
  * kill processes that it does not track.
  */
-export const SIGHTS = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;
+export const TRACKING_STATES = ["seen", "no-member", "no-cgroup", "client", "escaped", "login"] as const;
 
 /** One of {@linkcode TRACKING_STATES}. */
-export type Sight = typeof SIGHTS[number];
+export type TrackingState = typeof TRACKING_STATES[number];
 
 /**
  * How long operations on a simulated machine's resources take, and how often they fail. Both are random per command.
@@ -31,7 +31,7 @@ export interface Conditions {
   /** True if the stop command of a slow service returns at once. */
   returnsEarly?: boolean;
   /** Whether Baton can track the slow service's processes. Default: `no-member`. */
-  sight?: Sight;
+  sight?: TrackingState;
   /** The only group whose service is slow. Default: all groups. */
   slowGroup?: string | undefined;
   /** True if the agent never begins self-fencing, so that not even its timeouts fire. */

@@ -19,15 +19,15 @@ import {
   type StopRequest,
   type StopStep,
 } from "../cluster/stopping/executor.ts";
-import { blindnessAfter, type Members } from "../cluster/stopping/sight.ts";
+import { type Members, trackingGapAfter } from "../cluster/stopping/sight.ts";
 import { inStopOrder, type PlannedResource, type StopTraits } from "../cluster/stopping/stop_plan.ts";
-import type { Sight } from "./conditions.ts";
+import type { TrackingState } from "./conditions.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */
 const SEEN: Members = { all: ["app (100)"], clients: [], outside: [] };
-const MEMBERS: Readonly<Record<Sight, Members>> = {
+const MEMBERS: Readonly<Record<TrackingState, Members>> = {
   seen: SEEN,
   "no-member": { ...SEEN, all: [] },
   "no-cgroup": { ...SEEN, outside: undefined },
@@ -89,7 +89,7 @@ export class GroupHost {
    */
   #downMs: number | undefined;
   #lingersMs = -Infinity;
-  #lingersInSight = false;
+  #lingersTracked = false;
   /** When killed processes have exited, in true time; undefined if none was killed. */
   #exitsMs: number | undefined;
   /** Why the pause can't be maintained, and the callback that ends the executor's `hold` step. */
@@ -118,10 +118,10 @@ export class GroupHost {
 
   /** True if the agent believes that it tracks all processes. */
   get isVouchedFor(): boolean {
-    return blindnessAfter(MEMBERS[this.#sight]) === undefined;
+    return trackingGapAfter(MEMBERS[this.#tracking]) === undefined;
   }
 
-  get #sight(): Sight {
+  get #tracking(): TrackingState {
     return this.isSlow ? this.machine.manners.sight ?? "no-member" : "seen";
   }
 
@@ -141,7 +141,7 @@ export class GroupHost {
   }
 
   get #hasMembers(): boolean {
-    return this.#lingersInSight && this.world.nowMs < this.#lingersMs;
+    return this.#lingersTracked && this.world.nowMs < this.#lingersMs;
   }
 
   /** Returns the resources that can act. */
@@ -152,7 +152,7 @@ export class GroupHost {
 
   /** Returns for how much longer one of these resources keeps stopping without Baton tracking it. */
   unseenForMs(resources: readonly { name: string }[]): number {
-    const isStopping = this.#sight !== "seen" &&
+    const isStopping = this.#tracking !== "seen" &&
       this.acting().some((name) => resources.some((one) => one.name === name));
     return isStopping ? Math.max(0, (this.#downMs ?? 0) - this.world.nowMs) : 0;
   }
@@ -258,7 +258,7 @@ export class GroupHost {
     // Paused or killed processes can no longer leave their cgroup.
     const isInside = this.#inert.has(resource) || this.#freezing.has(resource);
     if (!isInside && !this.isVouchedFor) return UNSEEN;
-    if (!isInside && this.#sight !== "seen") return undefined;
+    if (!isInside && this.#tracking !== "seen") return undefined;
     if (how === "freeze") return void this.#freezing.add(resource);
     this.#inert.set(resource, "killed");
     this.#killed();
@@ -283,7 +283,7 @@ export class GroupHost {
         return [this.#hasMembers ? this.#lingersMs - nowMs : 0];
       case "kill-members":
         run.hasKilled = true;
-        if (this.#sight === "seen" || this.#hasMembers) this.#killed();
+        if (this.#tracking === "seen" || this.#hasMembers) this.#killed();
         return [0];
       case "reap-members":
         return [(this.#exitsMs ?? nowMs) - nowMs];
@@ -299,7 +299,7 @@ export class GroupHost {
     const isService = !address && !storage && this.up.has(name);
     // The service manager unfreezes a unit in order to stop it.
     if (isService && this.#inert.get(name) === "frozen") this.#wake(name);
-    const isSeen = this.#sight === "seen";
+    const isSeen = this.#tracking === "seen";
     const slowMs = isService ? this.#ask() : 0;
     const returnsEarly = this.machine.manners.returnsEarly && (programs || !isSeen);
     const mostMs = job.isPunctual && run.hasKilled ? PUNCTUAL_SHARE * timeoutMs : Infinity;
@@ -311,9 +311,9 @@ export class GroupHost {
       // The agent and its switch may both be stopping it.
       const wasUp = this.up.delete(name);
       this.#inert.delete(name);
-      if (!job.othersMs && !this.#lingersInSight) this.#lingersMs = -Infinity;
+      if (!job.othersMs && !this.#lingersTracked) this.#lingersMs = -Infinity;
       if (slowMs === 0 || !wasUp || this.#exitsMs !== undefined) return;
-      this.#lingersInSight = isSeen;
+      this.#lingersTracked = isSeen;
       this.#lingersMs = Math.min(this.#downMs ?? -Infinity, isSeen ? Infinity : job.othersMs?.() ?? -Infinity);
     }];
   }

@@ -17,7 +17,7 @@ const PAUSE_MS = 200;
 /** The timeout of a sample. */
 const SAMPLE_TIMEOUT_MS = 5_000;
 /** A server that has not responded for this long is assumed to be in its last known state. */
-const BLIND_MS = 2_000;
+const STALE_MS = 2_000;
 
 /** Returns the files that serve the samples in a guest. `processes` matches the command line of the main process. */
 export function observerFiles(address: string, processes: RegExp): Record<string, string> {
@@ -90,7 +90,7 @@ export class Observer implements AsyncDisposable {
 
   async #followPower(): Promise<void> {
     for (; !this.#ended; await sleep(PAUSE_MS)) {
-      const isUnseen = nowMs() - this.seenMs > BLIND_MS;
+      const isUnseen = nowMs() - this.seenMs > STALE_MS;
       if (this.guest.isOn && !isUnseen) continue;
       this.address.note(this.address.isThere && this.guest.isOn, nowMs());
       if (!this.guest.isOn) this.pid = 0;

@@ -12,7 +12,7 @@ import { timingFor } from "../../core/cluster/timing.ts";
 import { NEWEST_VERSION } from "../../core/cluster/votes/durable.ts";
 import { OPERATIONS } from "../../core/operations/table.ts";
 import { PUNCTUAL } from "../../core/simulation/cloud.ts";
-import { CALM, SIGHTS } from "../../core/simulation/conditions.ts";
+import { CALM, TRACKING_STATES } from "../../core/simulation/conditions.ts";
 import { SURE } from "../../core/simulation/fence.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CLEAR } from "../../core/simulation/network.ts";
@@ -309,8 +309,8 @@ const ACTS: Readonly<Record<string, Act>> = {
   /** Sets how long the services of a server need to stop, whether their stop command returns `early`, and `sight`. */
   "slow-stop": ({ params, servers }) => {
     const word = params.has("sight") ? params.text("sight") : "no-member";
-    const sight = SIGHTS.find((one) => one === word);
-    if (!sight) throw new Error(`slow-stop: sight=${word}; it is one of ${SIGHTS.join(", ")}`);
+    const sight = TRACKING_STATES.find((one) => one === word);
+    if (!sight) throw new Error(`slow-stop: sight=${word}; it is one of ${TRACKING_STATES.join(", ")}`);
     for (const machine of servers()) {
       machine.manners = { ...machine.manners, stopsMs: params.number("for"), returnsEarly: params.has("early"), sight };
     }

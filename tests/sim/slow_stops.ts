@@ -2,7 +2,7 @@
  * Adds to a history services that are slow to stop, startup cleanups that are slow or fail, and groups with their own
  * timing.
  */
-import { SIGHTS } from "../../core/simulation/conditions.ts";
+import { TRACKING_STATES } from "../../core/simulation/conditions.ts";
 import { Random } from "../../core/simulation/random.ts";
 import type { Draft } from "./draft.ts";
 
@@ -21,7 +21,7 @@ export function drawSlowStops(seed: number, servers: readonly string[], draft: D
   const random = new Random(seed ^ 0x1b873593);
   const timed = random.chance(TIMED);
   if (!random.chance(timed ? SLOW.timed : SLOW.other) && !always) return timed;
-  const sight = random.chance(SEEN) ? "seen" : random.pick(SIGHTS.filter((one) => one !== "seen"));
+  const sight = random.chance(SEEN) ? "seen" : random.pick(TRACKING_STATES.filter((one) => one !== "seen"));
   const early = random.chance(EARLY) || undefined;
   const sweeps = random.chance(SWEEPS);
   const since = (share: number) => -Math.round(random.between(share, 1) * draft.nowMs);

@@ -62,7 +62,7 @@ import { duration, measured } from "../../base/durations.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import { ownCommand, RELEASE_COMMAND } from "../../base/own_command.ts";
 import type { JournalEvent } from "../../cluster/reasons/happening.ts";
-import { type Blindness, blindnessOf } from "../../cluster/stopping/sight.ts";
+import { type TrackingGap, trackingGapOf } from "../../cluster/stopping/sight.ts";
 import {
   deadlineMs,
   type EmergencyStopAction,
@@ -155,11 +155,11 @@ export class GroupSwitch {
    * The resources whose stop the switch can't verify: because of their type (this map), or because of the processes
    * that their latest start left (the next one).
    */
-  #unseen = new Map<string, Blindness>();
-  readonly #unseenNow = new Map<string, Blindness>();
+  #unseen = new Map<string, TrackingGap>();
+  readonly #unseenNow = new Map<string, TrackingGap>();
   /** True if the other servers would accept a release. The next field holds what the journal last reported about it. */
   #releases = false;
-  #toldSight: string | undefined;
+  #reportedTracking: string | undefined;
   /** The time at which the switch fires unless it gets an update, on the clock of `performance.now()`. */
   #firesMs = -Infinity;
   /** The stall that is tolerated beyond `pauseMs` while the switch is held off. */
@@ -323,17 +323,17 @@ export class GroupSwitch {
   }
 
   /** Notes why Baton can't track the processes that a resource's start has left, or (undefined) that it can. */
-  started({ name }: ResourceConfig, blindness: Blindness | undefined): void {
-    if (blindness) this.#unseenNow.set(name, blindness);
+  started({ name }: ResourceConfig, trackingGap: TrackingGap | undefined): void {
+    if (trackingGap) this.#unseenNow.set(name, trackingGap);
     else this.#unseenNow.delete(name);
   }
 
   /** Logs whether the switch would send a release for the running group, unless that was already logged. */
-  tellSight(): void {
+  reportTracking(): void {
     const [resource, why] = [...this.#unseen, ...this.#unseenNow][0] ?? [];
-    const sight = `${resource} ${why?.kind}`;
-    if (!this.#releases || sight === this.#toldSight) return;
-    this.#toldSight = sight;
+    const tracking = `${resource} ${why?.kind}`;
+    if (!this.#releases || tracking === this.#reportedTracking) return;
+    this.#reportedTracking = tracking;
     const { name: group } = this.group;
     this.extras.report?.(
       resource && why ? { kind: "switch-blind", group, resource, blindness: why } : { kind: "switch-sees", group },
@@ -523,8 +523,8 @@ export class GroupSwitch {
     }
     this.#unseen = new Map(resources.flatMap(({ name, plugin }) => {
       const hasCommand = planned.some((one) => one.name === name && one.stop.length > 0);
-      const blindness = blindnessOf({ isDropIn: isDropIn(plugin), hasCommand });
-      return blindness ? [[name, blindness]] : [];
+      const trackingGap = trackingGapOf({ isDropIn: isDropIn(plugin), hasCommand });
+      return trackingGap ? [[name, trackingGap]] : [];
     }));
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
     const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, probes) : undefined;

@@ -10,7 +10,7 @@
  */
 import { pause } from "../../base/deadline.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
-import type { Blindness } from "../../cluster/stopping/sight.ts";
+import type { TrackingGap } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import type { DroppedAddress, ServiceFence } from "../../os/fencing.ts";
 import { resourceMark } from "../../os/marked_processes.ts";
@@ -52,7 +52,7 @@ export class GroupFences {
   readonly #frozen = new Set<ServiceFence>();
   readonly #dropped = new Map<string, DroppedAddress>();
   /** For each resource that has started: why Baton can't track all of its processes, or undefined if it can. */
-  readonly #blindness = new Map<string, Blindness | undefined>();
+  readonly #trackingGap = new Map<string, TrackingGap | undefined>();
   /** The fences that could pause their service right after its start, and since when they no longer can. */
   readonly #watched = new Map<ResourceConfig, { fence: ServiceFence; sinceMs: number }>();
   #wasKilled = false;
@@ -70,17 +70,17 @@ export class GroupFences {
 
   /** Notes that a resource is about to start, and discards the state of any earlier pause. */
   starting({ name }: ResourceConfig): void {
-    this.#blindness.delete(name);
+    this.#trackingGap.delete(name);
     for (const one of this.#watched.keys()) if (one.name === name) this.#watched.delete(one);
     this.#frozen.clear();
     this.#dropped.clear();
     this.#wasKilled = false;
   }
 
-  started(resource: ResourceConfig, blindness: Blindness | undefined): void {
-    this.#blindness.set(resource.name, blindness);
+  started(resource: ResourceConfig, trackingGap: TrackingGap | undefined): void {
+    this.#trackingGap.set(resource.name, trackingGap);
     const fence = this.of(resource);
-    if (blindness) fence?.disable?.(UNTRACKED);
+    if (trackingGap) fence?.disable?.(UNTRACKED);
     else if (fence && fence.unpausable === undefined) this.#watched.set(resource, { fence, sinceMs: Infinity });
   }
 
@@ -101,12 +101,12 @@ export class GroupFences {
 
   /** Returns whether a resource has started, and Baton tracks all of its processes. */
   sees({ name }: Pick<ResourceConfig, "name">): boolean {
-    return this.#blindness.has(name) && this.#blindness.get(name) === undefined;
+    return this.#trackingGap.has(name) && this.#trackingGap.get(name) === undefined;
   }
 
   /** True if a start may have left processes outside its cgroup, which only a scan finds. */
   get mayHaveEscaped(): boolean {
-    return [...this.#blindness.values()].some((one) => one && one.kind !== "no-member" && one.kind !== "client");
+    return [...this.#trackingGap.values()].some((one) => one && one.kind !== "no-member" && one.kind !== "client");
   }
 
   /** Returns why a service can't be paused; undefined if it can. */
@@ -121,7 +121,7 @@ export class GroupFences {
     if (maxPauseMs === undefined || servers.length < 2) return [];
     return resources.flatMap((resource): Trouble[] => {
       const { name } = resource;
-      const fence = this.#blindness.has(name) ? this.of(resource) : undefined;
+      const fence = this.#trackingGap.has(name) ? this.of(resource) : undefined;
       const message = fence && (fence.unpausable ?? (this.sees(resource) ? undefined : UNTRACKED));
       return message === undefined ? [] : [{ kind: "unpausable", group, name, message }];
     });
@@ -135,7 +135,7 @@ export class GroupFences {
     try {
       if (how === "remove") return this.#remove(traitsOf(resource, this.server).occupies!.name);
       if (how === "kill") this.#wasKilled = true;
-      if (this.#blindness.get(resource.name)) return UNTRACKED;
+      if (this.#trackingGap.get(resource.name)) return UNTRACKED;
       const fence = this.of(resource);
       if (how === "kill") {
         return fence?.kill({ cleansUp: isLeased || mayCleanUp(resource, this.group(), this.server) })

@@ -17,7 +17,7 @@ import { tryPauseMs } from "../../cluster/groups/try_pause.ts";
 import type { Trouble } from "../../cluster/protocol/trouble.ts";
 import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
-import { type Blindness, blindnessAfter } from "../../cluster/stopping/sight.ts";
+import { type TrackingGap, trackingGapAfter } from "../../cluster/stopping/sight.ts";
 import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
 import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
@@ -294,7 +294,7 @@ export class GroupOrders {
   #cameUp(): void {
     const isLeased = this.contexts.leaseLeftMs(this.group.name) > 0;
     this.#upInTime = isLeased && this.#inFlight.isEmpty && !this.#guard.hasFired;
-    this.#guard.tellSight();
+    this.#guard.reportTracking();
   }
 
   #note(resource: string, isDown: boolean): Promise<void> {
@@ -509,7 +509,7 @@ export class GroupOrders {
     const isUnit = this.#members.isUnit(resource);
     const tellsSwitch = isUnit || this.#guard.wantsMembers(resource);
     const unknown = { all: [], clients: [], outside: undefined };
-    if (tellsSwitch) this.#guard.started(resource, blindnessAfter(unknown));
+    if (tellsSwitch) this.#guard.started(resource, trackingGapAfter(unknown));
     if (!isUp) await refresh("starting");
     const inspectProcesses = isUnit || programs
       ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
@@ -519,13 +519,13 @@ export class GroupOrders {
       this.#started.add(resource.name);
       await refresh("running");
       const found = inspectProcesses &&
-        blindnessAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
+        trackingGapAfter(await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, inspectProcesses, 0).catch(() => unknown));
       const isIdle = found?.kind === "no-member" && fence?.startsOnDemand && fence.unpausable === undefined;
-      const blindness = isIdle ? undefined : found;
-      if (tellsSwitch) this.#guard.started(resource, blindness);
+      const trackingGap = isIdle ? undefined : found;
+      if (tellsSwitch) this.#guard.started(resource, trackingGap);
       if (signal.aborted) return;
-      this.#fences.started(resource, blindness);
-      if (fencedBy === "processes") this.#keepStopTime(resource, blindness);
+      this.#fences.started(resource, trackingGap);
+      if (fencedBy === "processes") this.#keepStopTime(resource, trackingGap);
     };
   }
 
@@ -533,16 +533,21 @@ export class GroupOrders {
    * A group that can be killed or paused at once gets a longer lease in place of stop time. Gives that lease up if a
    * service turns out to need the stop time after all.
    */
-  #keepStopTime(resource: ResourceConfig, unseen: Blindness | undefined): void {
+  #keepStopTime(resource: ResourceConfig, unseen: TrackingGap | undefined): void {
     const { killsFirst, stopTimeMs } = this.timing();
     // Only addresses and services have commands that kill them at once. Other groups must be pausable to keep the long
     // lease.
     const why = this.#plan().every((one) => isKilledAtOnce(one) && !one.programs)
       ? undefined
       : this.#fences.unpausable(resource);
-    const blindness = unseen ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
-    if (!blindness || !killsFirst || stopTimeMs) return;
-    this.extras.report?.({ kind: "lease-shortened", group: this.group.name, resource: resource.name, blindness });
+    const trackingGap = unseen ?? (why === undefined ? undefined : { kind: "unpausable", why } as const);
+    if (!trackingGap || !killsFirst || stopTimeMs) return;
+    this.extras.report?.({
+      kind: "lease-shortened",
+      group: this.group.name,
+      resource: resource.name,
+      blindness: trackingGap,
+    });
     this.answer({ type: "unseen", group: this.group.name });
   }
 

@@ -1,4 +1,4 @@
-import type { Blindness } from "../stopping/sight.ts";
+import type { TrackingGap } from "../stopping/sight.ts";
 
 /**
  * The journal events about dead man's switches (the processes that stop a group if its agent dies or hangs), and about
@@ -17,9 +17,9 @@ export interface SwitchJournalEvents {
    * resource's stop.
    */
   "switch-sees": { group: string };
-  "switch-blind": { group: string; resource: string; blindness: Blindness };
+  "switch-blind": { group: string; resource: string; blindness: TrackingGap };
   /** The group gives up its extended lease, because a kill would not reach all processes of a resource. */
-  "lease-shortened": { group: string; resource: string; blindness: Blindness };
+  "lease-shortened": { group: string; resource: string; blindness: TrackingGap };
   /** A resource's stop has finished, but its processes have not exited. */
   "members-awaited": { group: string; resource: string; processes: string };
   "members-ended": { group: string; resource: string; processes: string; signal: "SIGTERM" | "SIGKILL" };

@@ -12,7 +12,7 @@
 import type { Union } from "../reasons/kinds.ts";
 
 /** Why Baton can't verify that a resource is down. */
-export type Blindness = Union<{
+export type TrackingGap = Union<{
   /** The switch has no command that stops it, for example because it exists only in a cloud. */
   "no-command": Record<never, never>;
   /** Part of it may run in a drop-in's host process, and the switch can't see when that has ended. */
@@ -41,20 +41,20 @@ export interface Members {
 }
 
 /** The properties of a resource that decide whether its stop can be verified. */
-export interface Sighted {
+export interface TrackedResource {
   isDropIn: boolean;
   /** False if the switch has no command that stops it. */
   hasCommand: boolean;
 }
 
 /** Returns why a resource's stop can't be verified, whatever processes its start leaves; undefined if it may be. */
-export function blindnessOf({ isDropIn, hasCommand }: Sighted): Blindness | undefined {
+export function trackingGapOf({ isDropIn, hasCommand }: TrackedResource): TrackingGap | undefined {
   if (!hasCommand) return { kind: "no-command" };
   return isDropIn ? { kind: "drop-in" } : undefined;
 }
 
 /** Returns why these may not be all processes of a resource; undefined if they are. */
-export function blindnessAfter({ all, clients: [client], outside }: Members): Blindness | undefined {
+export function trackingGapAfter({ all, clients: [client], outside }: Members): TrackingGap | undefined {
   if (outside === undefined) return { kind: "no-cgroup" };
   if (client !== undefined) return { kind: "client", process: client };
   if (outside[0] !== undefined) return { kind: "escaped", process: outside[0] };

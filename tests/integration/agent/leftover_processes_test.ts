@@ -40,8 +40,8 @@ Deno.test("leftover processes: nothing is reported once the group is restarting,
   const scan = leftoversOf(RELEASED, os, started.signal, 5_000);
   started.abort();
   assert.equal(await scan, null);
-  const blind = { marked: () => Promise.reject(new Deno.errors.NotFound("/proc")) };
-  assert.equal(await leftoversOf(RELEASED, blind, new AbortController().signal, 5), null);
+  const withoutProc = { marked: () => Promise.reject(new Deno.errors.NotFound("/proc")) };
+  assert.equal(await leftoversOf(RELEASED, withoutProc, new AbortController().signal, 5), null);
 });
 
 /**

@@ -147,7 +147,7 @@ for (const [kind, start] of [["no-member", "true"], ["escaped", `sleep 600 >/dev
     async ({ order, orders, os, told }) => {
       await order(up("db"));
       orders.live();
-      assert.deepEqual([os.said, told.map(({ blindness }) => blindness.kind)], [["arm"], [kind]]);
+      assert.deepEqual([os.said, told.map(({ blindness: trackingGap }) => trackingGap.kind)], [["arm"], [kind]]);
     },
   );
 }

@@ -152,8 +152,8 @@ Deno.test("handler requests: they are found without a file system watch, until t
 
 Deno.test("mirror: the handler works without access to other processes or a random ID, as under SELinux", async () => {
   await withFolder(async (folder, questions) => {
-    const blind = HANDLER.replace(/\/proc\/(?!uptime)/g, `${folder}/denied/`);
-    await Deno.writeTextFile(join(folder, "handler"), blind);
+    const withoutProc = HANDLER.replace(/\/proc\/(?!uptime)/g, `${folder}/denied/`);
+    await Deno.writeTextFile(join(folder, "handler"), withoutProc);
     await questions.open();
     const asked = ask(folder, 60);
     await questions.allow([await firstQuestion(questions)], 30_000, signal);

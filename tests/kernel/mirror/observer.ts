@@ -18,7 +18,7 @@ const ANSWER_MS = 2_000;
 const WRITABLE = /ro:Primary.* ds:\S*UpToDate.* r\S{5}/;
 
 /** One sample of a kernel. */
-export interface Sight {
+export interface KernelSample {
   mounted: boolean;
   /** The database's processes are paused. */
   paused: boolean;
@@ -34,7 +34,7 @@ export class Observer implements AsyncDisposable {
   overlaps = 0;
   /** Machines that are stalled, or have only just resumed: no program can unmount anything there in time. */
   readonly excused = new Set<Guest>();
-  readonly #sights = new Map<Guest, Sight | undefined>();
+  readonly #sights = new Map<Guest, KernelSample | undefined>();
   readonly #connections = new Map<Guest, Deno.Conn>();
   readonly #running: Promise<void>;
   #ended = false;
@@ -44,7 +44,7 @@ export class Observer implements AsyncDisposable {
   }
 
   /** Returns the latest sample of a server; undefined if it did not answer. */
-  of(guest: Guest): Sight | undefined {
+  of(guest: Guest): KernelSample | undefined {
     return guest.isOn ? this.#sights.get(guest) : undefined;
   }
 
@@ -62,15 +62,15 @@ export class Observer implements AsyncDisposable {
   async #run(guests: readonly Guest[]): Promise<void> {
     for (let inARow = 0; !this.#ended; await sleep(PAUSE_MS)) {
       const guest = guests[this.looks++ % guests.length]!;
-      const sight = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
-      if (sight === undefined) this.#hangUp(guest);
-      this.#sights.set(guest, sight);
-      inARow = sight?.active && !this.excused.has(guest) ? inARow + 1 : 0;
+      const sample = guest.isOn ? await this.#takeSample(guest).catch(() => undefined) : undefined;
+      if (sample === undefined) this.#hangUp(guest);
+      this.#sights.set(guest, sample);
+      inARow = sample?.active && !this.excused.has(guest) ? inARow + 1 : 0;
       if (inARow >= 3) this.overlaps++;
     }
   }
 
-  async #takeSample(guest: Guest): Promise<Sight | undefined> {
+  async #takeSample(guest: Guest): Promise<KernelSample | undefined> {
     const connection = this.#connections.get(guest) ?? await Deno.connect({
       hostname: addressOf(guest.number, "shell"),
       port: SAMPLE_PORT,

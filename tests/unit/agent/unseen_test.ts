@@ -16,7 +16,11 @@ async function started(one, members, timing = KILLS_FIRST) {
   const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
   const told = [];
   const releases = { seal: () => [PACKET], edition: () => "" };
-  const extras = { mark: ":m:", releases, report: ({ kind, blindness }) => told.push(`${kind} ${blindness?.kind}`) };
+  const extras = {
+    mark: ":m:",
+    releases,
+    report: ({ kind, blindness: trackingGap }) => told.push(`${kind} ${trackingGap?.kind}`),
+  };
   let result;
   await withOrders(
     [one],

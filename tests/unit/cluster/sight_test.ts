@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { blindnessAfter, blindnessOf } from "../../../core/cluster/stopping/sight.ts";
+import { trackingGapAfter, trackingGapOf } from "../../../core/cluster/stopping/sight.ts";
 import { ENGINE_CLIENTS, running } from "../../../core/os/engine_clients.ts";
 
 const SEEN = { all: ["nginx (process 7)"], clients: [], outside: [] };
 
 Deno.test("process tracking is trusted only if it finds all processes that a start has left", () => {
-  const kindOf = (members) => blindnessAfter({ ...SEEN, ...members })?.kind;
+  const kindOf = (members) => trackingGapAfter({ ...SEEN, ...members })?.kind;
   assert.equal(kindOf({}), undefined);
   assert.equal(kindOf({ all: [] }), "no-member");
   assert.equal(kindOf({ clients: ["docker (process 7)"] }), "client");
@@ -19,7 +19,7 @@ Deno.test("the client of a container engine is recognized by its whole name", ()
 });
 
 Deno.test("the configuration alone shows the tracking gaps of drop-ins and of resources without a command", () => {
-  assert.equal(blindnessOf({ isDropIn: false, hasCommand: true }), undefined);
-  assert.equal(blindnessOf({ isDropIn: true, hasCommand: true })?.kind, "drop-in");
-  assert.equal(blindnessOf({ isDropIn: false, hasCommand: false })?.kind, "no-command");
+  assert.equal(trackingGapOf({ isDropIn: false, hasCommand: true }), undefined);
+  assert.equal(trackingGapOf({ isDropIn: true, hasCommand: true })?.kind, "drop-in");
+  assert.equal(trackingGapOf({ isDropIn: false, hasCommand: false })?.kind, "no-command");
 });

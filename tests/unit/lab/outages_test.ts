@@ -23,10 +23,10 @@ Deno.test("outages: one lasts from the previous answer to the next answer, or to
 });
 
 Deno.test("outages: time that the lab did not observe is excluded, and only once", () => {
-  const blind = [{ fromMs: 100, toMs: 400 }, { fromMs: 200, toMs: 500 }];
-  assert.deepEqual(outagesOf([50, 550], blind, 0, 560, 300), []);
-  assert.deepEqual(lengths(outagesOf([50, 900], blind, 0, 910, 300)), [450]);
-  assert.deepEqual(united([...blind, { fromMs: 600, toMs: 700 }]), [
+  const unobserved = [{ fromMs: 100, toMs: 400 }, { fromMs: 200, toMs: 500 }];
+  assert.deepEqual(outagesOf([50, 550], unobserved, 0, 560, 300), []);
+  assert.deepEqual(lengths(outagesOf([50, 900], unobserved, 0, 910, 300)), [450]);
+  assert.deepEqual(united([...unobserved, { fromMs: 600, toMs: 700 }]), [
     { fromMs: 100, toMs: 500 },
     { fromMs: 600, toMs: 700 },
   ]);
