@@ -71,7 +71,7 @@ export interface SwitchEntry extends Omit<SwitchResource, "stop"> {
   stop: Command | undefined;
   /** The command without its arguments and variables, which may be secret. */
   shown: string;
-  awaitsMembers: boolean;
+  awaitsProcesses: boolean;
 }
 
 /** Returns the entries of a plan in their stop order. */
@@ -82,7 +82,7 @@ export function entriesOf({ resources }: SwitchPlan): SwitchEntry[] {
       resource,
       stop,
       shown: stop ? shown(stop, one) : "",
-      awaitsMembers: one.programs === true && !one.keepsLeftovers && at === all.length - 1,
+      awaitsProcesses: one.programs === true && !one.keepsLeftovers && at === all.length - 1,
     }))
   );
 }

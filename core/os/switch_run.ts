@@ -59,9 +59,9 @@ export interface SwitchMachine {
   /**
    * Returns whether a process of the group with this mark is left; with `entry`, one that must exit with that resource.
    */
-  hasMembers(mark: string, entry?: SwitchEntry): boolean | Promise<boolean>;
+  hasProcesses(mark: string, entry?: SwitchEntry): boolean | Promise<boolean>;
   /** Kills the processes of a mark without waiting for their exit. Returns whether that has worked. */
-  killMembers(mark: string, signal: AbortSignal): boolean | Promise<boolean>;
+  killProcesses(mark: string, signal: AbortSignal): boolean | Promise<boolean>;
   /** Reboots or shuts down the machine. `reason` has the lines that explain why. */
   endMachine(lastResort: LastResort, reason: string[]): Promise<void>;
   report?(progress: SwitchProgress): void;
@@ -81,7 +81,7 @@ export class SwitchRun {
   readonly #steps = new Set<Promise<unknown>>();
   readonly #groupFenced = new AbortController();
   #cancelRun = (): void => {};
-  #membersCanAct: boolean;
+  #processesCanAct: boolean;
 
   /** An abort of `signal` kills the commands in flight, and begins no others. */
   constructor(
@@ -92,7 +92,7 @@ export class SwitchRun {
   ) {
     this.#entries = entriesOf(plan).map((entry) => ({ ...entry, excused: state.excused.has(entry.resource) }));
     for (const entry of this.#entries) if (entry.excused || isFencedByOthers(entry)) this.#fenced.add(entry);
-    this.#membersCanAct = this.#entries.some(({ programs }) => programs);
+    this.#processesCanAct = this.#entries.some(({ programs }) => programs);
   }
 
   /**
@@ -177,7 +177,7 @@ export class SwitchRun {
     done: (isDown: boolean) => void,
     fenced?: () => void,
   ): void {
-    const resources = entries.filter((entry) => !this.#down.has(entry) || (entry.programs && this.#membersCanAct))
+    const resources = entries.filter((entry) => !this.#down.has(entry) || (entry.programs && this.#processesCanAct))
       .map((entry) => ({
         ...entry,
         name: String(this.#entries.indexOf(entry)),
@@ -231,8 +231,8 @@ export class SwitchRun {
   async #take(step: StopStep, signal: AbortSignal): Promise<boolean> {
     const { plan: { mark }, machine } = this;
     const entry = this.#entries["resource" in step ? Number(step.resource) : 0]!;
-    const hasMembers = async (of?: SwitchEntry): Promise<boolean> =>
-      mark !== undefined && await until(Promise.resolve(machine.hasMembers(mark, of)), signal);
+    const hasProcesses = async (of?: SwitchEntry): Promise<boolean> =>
+      mark !== undefined && await until(Promise.resolve(machine.hasProcesses(mark, of)), signal);
     switch (step.do) {
       case "stop":
         // The removal of an address may outlast the run that began it.
@@ -244,15 +244,15 @@ export class SwitchRun {
         if (await this.#kill(entry, signal)) this.#killed.add(entry);
         return this.#killed.has(entry);
       case "await-members":
-        while (entry.awaitsMembers && await hasMembers(entry)) if (!await elapsed(POLL_MS, signal)) return false;
+        while (entry.awaitsProcesses && await hasProcesses(entry)) if (!await elapsed(POLL_MS, signal)) return false;
         return true;
       case "kill-members":
-        if (mark === undefined || await machine.killMembers(mark, signal)) this.#membersCanAct = false;
+        if (mark === undefined || await machine.killProcesses(mark, signal)) this.#processesCanAct = false;
         this.#reportChange(true);
-        return !this.#membersCanAct;
+        return !this.#processesCanAct;
       case "reap-members":
-        while (await hasMembers()) {
-          await machine.killMembers(mark!, signal);
+        while (await hasProcesses()) {
+          await machine.killProcesses(mark!, signal);
           if (!await elapsed(POLL_MS, signal)) return false;
         }
         return true;

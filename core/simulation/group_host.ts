@@ -19,15 +19,15 @@ import {
   type StopRequest,
   type StopStep,
 } from "../cluster/stopping/executor.ts";
-import { type Members, trackingGapAfter } from "../cluster/stopping/sight.ts";
+import { type Processes, trackingGapAfter } from "../cluster/stopping/sight.ts";
 import { inStopOrder, type PlannedResource, type StopTraits } from "../cluster/stopping/stop_plan.ts";
 import type { TrackingState } from "./conditions.ts";
 import type { Invariants } from "./invariants.ts";
 import type { Scene, Server } from "./scene.ts";
 
 /** The processes that an agent finds after the start of a service. */
-const SEEN: Members = { all: ["app (100)"], clients: [], outside: [] };
-const MEMBERS: Readonly<Record<TrackingState, Members>> = {
+const SEEN: Processes = { all: ["app (100)"], clients: [], outside: [] };
+const PROCESSES_BY_TRACKING: Readonly<Record<TrackingState, Processes>> = {
   seen: SEEN,
   "no-member": { ...SEEN, all: [] },
   "no-cgroup": { ...SEEN, outside: undefined },
@@ -118,7 +118,7 @@ export class GroupHost {
 
   /** True if the agent believes that it tracks all processes. */
   get isVouchedFor(): boolean {
-    return trackingGapAfter(MEMBERS[this.#tracking]) === undefined;
+    return trackingGapAfter(PROCESSES_BY_TRACKING[this.#tracking]) === undefined;
   }
 
   get #tracking(): TrackingState {
@@ -132,15 +132,15 @@ export class GroupHost {
 
   /** True if nothing that Baton could detect is left. */
   get isDown(): boolean {
-    return this.up.size === 0 && !this.#hasMembers;
+    return this.up.size === 0 && !this.#hasProcesses;
   }
 
   /** True if nothing that Baton could detect can act, once the requested pauses have taken effect. */
   get isFenced(): boolean {
-    return [...this.up].every((name) => this.#inert.has(name) || this.#freezing.has(name)) && !this.#hasMembers;
+    return [...this.up].every((name) => this.#inert.has(name) || this.#freezing.has(name)) && !this.#hasProcesses;
   }
 
-  get #hasMembers(): boolean {
+  get #hasProcesses(): boolean {
     return this.#lingersTracked && this.world.nowMs < this.#lingersMs;
   }
 
@@ -280,10 +280,10 @@ export class GroupHost {
         return [0, () => ({ message: UNSEEN })];
       case "await-members":
       case "end-members":
-        return [this.#hasMembers ? this.#lingersMs - nowMs : 0];
+        return [this.#hasProcesses ? this.#lingersMs - nowMs : 0];
       case "kill-members":
         run.hasKilled = true;
-        if (this.#tracking === "seen" || this.#hasMembers) this.#killed();
+        if (this.#tracking === "seen" || this.#hasProcesses) this.#killed();
         return [0];
       case "reap-members":
         return [(this.#exitsMs ?? nowMs) - nowMs];

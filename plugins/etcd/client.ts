@@ -35,7 +35,7 @@ interface Ask<Shape extends z.ZodMiniType> {
 }
 
 /** The time that a member gets to respond to a read before the next member is tried. */
-const MEMBER_MS = 500;
+const MEMBER_TIMEOUT_MS = 500;
 /** The time limit of a request, even if its signal allows more. */
 const REQUEST_MS = 30_000;
 
@@ -125,7 +125,7 @@ export class EtcdClient {
       const last = tried === endpoints.length;
       try {
         const request = { url: where + ask.path, body: ask.body, tls, ...defined({ token }) };
-        return await exchange(ask, where, request, ask.read && !last ? MEMBER_MS : REQUEST_MS, signal);
+        return await exchange(ask, where, request, ask.read && !last ? MEMBER_TIMEOUT_MS : REQUEST_MS, signal);
       } catch (error) {
         if (signal.aborted) {
           this.#turnFrom(at);

@@ -317,7 +317,7 @@ export class GroupSwitch {
    * Returns whether the processes that a resource's start leaves must be inspected, because the switch might send a
    * release.
    */
-  wantsMembers(resource: ResourceConfig): boolean {
+  needsProcessScan(resource: ResourceConfig): boolean {
     const { programs, probed } = traitsOf(resource, this.contexts.server);
     return this.#releases && this.#unseen.size === 0 && programs === true && !probed;
   }

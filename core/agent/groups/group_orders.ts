@@ -37,7 +37,7 @@ import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
 import { leftoversOf, withMark } from "./leftover_processes.ts";
-import { GroupMembers } from "./members.ts";
+import { GroupProcesses } from "./members.ts";
 import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
 import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
@@ -83,7 +83,7 @@ export class GroupOrders {
   readonly #guard: GroupSwitch;
   readonly #inFlight = new InFlight();
   readonly #overlaps = new Overlaps(() => this.contexts.cloudCalls.isQuiet(this.group.name));
-  readonly #members: GroupMembers;
+  readonly #processes: GroupProcesses;
   readonly #running = new RunningStops();
   readonly #fences: GroupFences;
   readonly #policies: StartPolicies;
@@ -123,7 +123,7 @@ export class GroupOrders {
     private readonly extras: GroupOrdersExtras = {},
   ) {
     this.#guard = new GroupSwitch(group, contexts, timing, extras);
-    this.#members = new GroupMembers(() => this.group, {
+    this.#processes = new GroupProcesses(() => this.group, {
       os: contexts.os,
       server: contexts.server,
       mark: extras.mark,
@@ -136,7 +136,7 @@ export class GroupOrders {
       contexts,
       context: (resource, signal) => this.#context(resource, signal),
       mark: extras.mark,
-      members: this.#members,
+      processes: this.#processes,
       fences: this.#fences,
       policies: this.#policies,
       starts: this.#inFlight,
@@ -256,7 +256,7 @@ export class GroupOrders {
     const unswept = await judgeSweep(left, {
       resources: this.group.resources,
       server: this.contexts.server,
-      members: this.#members,
+      processes: this.#processes,
       mayBeUp,
       context: (resource, within) => this.#context(resource, within),
       excuse: ({ name: resource }, message) => {
@@ -506,13 +506,13 @@ export class GroupOrders {
     // A failed refresh is reported when the fence is used.
     const refresh = (stage: "starting" | "running") =>
       fence && bounded(signal, REFRESH_MS, (within) => fence.refresh(stage, within), 0).catch(() => {});
-    const isUnit = this.#members.isUnit(resource);
-    const tellsSwitch = isUnit || this.#guard.wantsMembers(resource);
+    const isUnit = this.#processes.isUnit(resource);
+    const tellsSwitch = isUnit || this.#guard.needsProcessScan(resource);
     const unknown = { all: [], clients: [], outside: undefined };
     if (tellsSwitch) this.#guard.started(resource, trackingGapAfter(unknown));
     if (!isUp) await refresh("starting");
     const inspectProcesses = isUnit || programs
-      ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#members.watchStart(resource, signal, isUp), 0)
+      ? await bounded(signal, PROCESS_SCAN_TIMEOUT_MS, () => this.#processes.watchStart(resource, signal, isUp), 0)
         .catch(() => () => Promise.resolve(unknown))
       : undefined;
     return async () => {
@@ -652,8 +652,8 @@ export class GroupOrders {
     if (mark === undefined) return;
     const released = { group: this.group.name, server: this.contexts.server, mark };
     this.#leftoverSearch = this.#leftoverSearch.then(async () => {
-      await this.#members.tidy();
-      if (this.group.resources.some((resource) => resource.keepsLeftovers || this.#members.canHave(resource))) return;
+      await this.#processes.tidy();
+      if (this.group.resources.some((resource) => resource.keepsLeftovers || this.#processes.canHave(resource))) return;
       const leftovers = await leftoversOf(released, this.contexts.os, signal);
       if (leftovers !== null) report?.(leftovers);
     });
@@ -713,7 +713,7 @@ export class GroupOrders {
       return { code: FAULT_CODES.internal, message: messages.join("; ") };
     }
     letGo();
-    const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#members.tidy()];
+    const rest = [this.disarm(), this.extras.frozen?.forget(this.group), this.#noteAll(true), this.#processes.tidy()];
     this.#afterwards = Promise.all(rest).then(() => {}, () => {});
     return undefined;
   }
@@ -772,7 +772,7 @@ export class GroupOrders {
     const { mark } = this.extras;
     return mark === undefined
       ? context
-      : withMark(context, mark, this.#members.canHave(resource) ? resource.name : undefined);
+      : withMark(context, mark, this.#processes.canHave(resource) ? resource.name : undefined);
   }
 }
 

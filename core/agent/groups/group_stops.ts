@@ -1,7 +1,7 @@
 /**
  * Performs the individual steps of stopping a group, such as running a stop command, killing processes or pausing a
  * service, through the plugins and the operating system. The executor of stop plans
- * (`core/cluster/stopping/executor.ts`) decides which step runs when. In the names of steps, `members` are a resource's
+ * (`core/cluster/stopping/executor.ts`) decides which step runs when. In the names of steps, `processes` are a resource's
  * processes, and `freeze` is the cgroup freezer.
  *
  * @module
@@ -30,7 +30,7 @@ import { messageOf } from "../fault_text.ts";
 import type { GroupFences } from "./group_fences.ts";
 import type { InFlight, RunningStops } from "./in_flight.ts";
 import { named } from "./leftover_processes.ts";
-import type { GroupMembers } from "./members.ts";
+import type { GroupProcesses } from "./members.ts";
 import type { StartPolicies } from "./start_policies.ts";
 
 /** The interval between checks of whether the group may stay paused, and the timeout of one check. */
@@ -46,7 +46,7 @@ export interface GroupStopsParts {
   contexts: Contexts;
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
   mark: string | undefined;
-  members: GroupMembers;
+  processes: GroupProcesses;
   fences: GroupFences;
   policies: StartPolicies;
   starts: InFlight;
@@ -121,7 +121,7 @@ export class GroupStops {
     { timeoutMs, graceMs }: Parameters<StopPort["run"]>[1],
     signal: AbortSignal,
   ): Promise<void> {
-    const { members, fences } = this.parts;
+    const { processes, fences } = this.parts;
     const within = <T>(work: (signal: AbortSignal) => Promise<T>) => bounded(signal, timeoutMs, work, graceMs);
     const searches = step.do === "await-members" || step.do === "end-members";
     if (searches && order.together) await until(order.together(), signal);
@@ -132,13 +132,13 @@ export class GroupStops {
       case "kill":
         return await within((own) => this.#kill(this.#resource(step.resource), own));
       case "await-members": {
-        const wait = (own: AbortSignal) => members.awaited(this.#resource(step.resource), timeoutMs, own);
+        const wait = (own: AbortSignal) => processes.awaited(this.#resource(step.resource), timeoutMs, own);
         const left = await bounded(signal, timeoutMs || SEARCH_MS, wait, 0);
         if (left.length > 0) throw new Error(`processes are still running: ${named(left)}`);
         return;
       }
       case "end-members":
-        return await within((own) => members.end(this.#resource(step.resource), performance.now() + timeoutMs, own));
+        return await within((own) => processes.end(this.#resource(step.resource), performance.now() + timeoutMs, own));
       case "kill-members":
         if (!this.#killCgroups()) return void await within((own) => this.#killMarked(own));
         // They are fenced already. But a stop command is more likely to succeed once they are gone.
@@ -181,9 +181,9 @@ export class GroupStops {
 
   async #deactivate(resource: ResourceConfig, order: StopOrder, signal: AbortSignal): Promise<void> {
     const { reason, disconnects, isKept } = order;
-    const { contexts, context, mark, members, policies, starts } = this.parts;
+    const { contexts, context, mark, processes, policies, starts } = this.parts;
     policies.skip(resource);
-    members.wake(resource);
+    processes.wake(resource);
     const down = async () => {
       if (!resource.plugin.cloudOnly) contexts.changing(resource.group, resource.name);
       const own = { ...deactivateContext(context(resource, signal), reason), disconnects, isKept };

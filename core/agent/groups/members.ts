@@ -8,7 +8,7 @@
 import { until, withDeadline } from "../../base/deadline.ts";
 import { Fault, FAULT_CODES } from "../../base/fault.ts";
 import type { JournalEvent } from "../../cluster/reasons/happening.ts";
-import type { Members } from "../../cluster/stopping/sight.ts";
+import type { Processes } from "../../cluster/stopping/sight.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { awaitExit, endProcesses, type Leftovers } from "../../os/end_processes.ts";
 import { ENGINE_CLIENTS, REMOTE_SHELLS, running } from "../../os/engine_clients.ts";
@@ -18,7 +18,7 @@ import { traitsOf } from "../../plugin/stop_plan.ts";
 import { named } from "./leftover_processes.ts";
 
 /** The dependencies of process tracking. */
-export interface MembersParts {
+export interface ProcessesParts {
   os: Pick<Os, "marked" | "killMarked" | "cgroups" | "serviceMembers">;
   server: string;
   /** The mark of the group. If absent, no processes are tracked. */
@@ -27,8 +27,8 @@ export interface MembersParts {
 }
 
 /** The processes of one group. */
-export class GroupMembers {
-  constructor(private readonly group: () => GroupConfig, private readonly parts: MembersParts) {}
+export class GroupProcesses {
+  constructor(private readonly group: () => GroupConfig, private readonly parts: ProcessesParts) {}
 
   /** Returns whether a resource runs programs, so that it can have processes. */
   canHave(resource: ResourceConfig): boolean {
@@ -51,7 +51,7 @@ export class GroupMembers {
    * Call before a resource starts. Returns a function that lists the processes that the start has left. With `isUp`, an
    * earlier agent has started the resource.
    */
-  async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Members>> {
+  async watchStart(resource: ResourceConfig, signal: AbortSignal, isUp = false): Promise<() => Promise<Processes>> {
     const { os, server, mark = "" } = this.parts;
     const { cgroups } = os;
     if (this.isUnit(resource)) {

@@ -16,7 +16,7 @@ import type { ResourceConfig } from "../../config/config.ts";
 import type { PluginContext } from "../../plugin/contract.ts";
 import { isDropIn, traitsOf } from "../../plugin/stop_plan.ts";
 import { messageOf, saidOf } from "../fault_text.ts";
-import type { GroupMembers } from "./members.ts";
+import type { GroupProcesses } from "./members.ts";
 
 /** The timeout for the startup cleanup of one resource. */
 export const SWEEP_TIMEOUT_MS = 30_000;
@@ -27,7 +27,7 @@ const CHECK_TIMEOUT_MS = 5_000;
 export interface SweepWork {
   server: string;
   resources: readonly ResourceConfig[];
-  members: Pick<GroupMembers, "of">;
+  processes: Pick<GroupProcesses, "of">;
   /** False if this server has released the group or never had it, or if it is known to have been down since. */
   mayBeUp: boolean;
   context(resource: ResourceConfig, signal: AbortSignal): PluginContext;
@@ -83,7 +83,7 @@ export async function judgeSweep(
  */
 function isSeen(resource: ResourceConfig, work: SweepWork, signal: AbortSignal): Promise<boolean | undefined> {
   return bounded(signal, CHECK_TIMEOUT_MS, async (within) => {
-    if ((await work.members.of(resource, within)).length > 0) return true;
+    if ((await work.processes.of(resource, within)).length > 0) return true;
     const context = work.context(resource, within);
     const { plugin } = resource;
     if (plugin.address) {

@@ -27,7 +27,7 @@ const REST = 20;
 
 /** The watch of one monitor, from its start to its stop. */
 export class CrashWatch {
-  #members: readonly number[] = [];
+  #processes: readonly number[] = [];
   #hasLost = false;
   /** When all processes were last seen running. */
   #intactMs = 0;
@@ -39,7 +39,7 @@ export class CrashWatch {
 
   constructor(
     private readonly retries: number,
-    private readonly members: () => readonly number[],
+    private readonly processes: () => readonly number[],
     /** The watches of this server that currently share the rate limit. */
     private readonly rationed: Set<CrashWatch>,
   ) {}
@@ -47,13 +47,13 @@ export class CrashWatch {
   /** Resolves with true when a check should come early; with false at `untilMs` or when `signal` aborts. */
   async due(untilMs: number, signal: AbortSignal): Promise<boolean> {
     while (performance.now() + POLL_INTERVAL_MS < untilMs && await elapsed(POLL_INTERVAL_MS, signal)) {
-      const before = this.#members;
-      const members = this.#members = this.members();
-      const known = new Set(members);
+      const before = this.#processes;
+      const processes = this.#processes = this.processes();
+      const known = new Set(processes);
       this.#hasLost ||= before.some((pid) => !known.has(pid));
       if (!this.#hasLost) this.#intactMs = performance.now();
-      if (this.#left > 0 && (this.#isFailing || (before.length > 0 && members.length === 0))) return true;
-      if (this.#left > 0 && members.length > 0 && !this.#hasLost) {
+      if (this.#left > 0 && (this.#isFailing || (before.length > 0 && processes.length === 0))) return true;
+      if (this.#left > 0 && processes.length > 0 && !this.#hasLost) {
         this.rationed.delete(this);
         continue;
       }
@@ -70,7 +70,7 @@ export class CrashWatch {
    */
   begins(): number | undefined {
     const intactMs = this.#hasLost ? this.#intactMs : undefined;
-    this.#members = this.members();
+    this.#processes = this.processes();
     this.#hasLost = false;
     this.#intactMs = performance.now();
     return intactMs;

@@ -139,7 +139,7 @@ class StopRun {
   /** The stops of addresses, which run in parallel with the other phases. */
   readonly #removals = new Map<PlannedResource, Task>();
   #kills: Task[] = [];
-  #membersCanAct: boolean;
+  #processesCanAct: boolean;
   #isFenced = false;
   #isOver = false;
   #cancelTimer = (): void => {};
@@ -151,7 +151,7 @@ class StopRun {
     private readonly done: (left: StopFailure[]) => void,
   ) {
     this.#fenced = new Set(request.resources.filter((resource) => resource.excused || isFencedByOthers(resource)));
-    this.#membersCanAct = request.resources.some(({ programs }) => programs);
+    this.#processesCanAct = request.resources.some(({ programs }) => programs);
     this.#times = timesOf(request, port.nowMs());
     this.#phases = this.#all();
   }
@@ -174,7 +174,7 @@ class StopRun {
   }
 
   *stop(): Phase {
-    for (const resource of this.request.resources) if (!(yield* this.#stopWithMembers(resource))) return;
+    for (const resource of this.request.resources) if (!(yield* this.#stopWithProcesses(resource))) return;
   }
 
   /**
@@ -183,16 +183,16 @@ class StopRun {
    */
   *sweep(): Phase {
     for (const resource of this.request.resources) {
-      if ((yield* this.#stopWithMembers(resource)) || !resource.programs) continue;
+      if ((yield* this.#stopWithProcesses(resource)) || !resource.programs) continue;
       const { name, timeoutMs } = resource;
       if (!(yield* this.#failureOf(this.#begin({ do: "await-members", resource: name }, 0)))) continue;
       const failure = yield* this.#failureOf(this.#begin({ do: "end-members", resource: name }, timeoutMs));
       if (failure) this.#failures.set(resource, failure);
-      else yield* this.#stopWithMembers(resource);
+      else yield* this.#stopWithProcesses(resource);
     }
   }
 
-  *#stopWithMembers(resource: PlannedResource): Phase<boolean> {
+  *#stopWithProcesses(resource: PlannedResource): Phase<boolean> {
     const { name, timeoutMs, programs } = resource;
     const untilMs = this.port.nowMs() + timeoutMs;
     let failure = yield* this.#failureOf(this.#begin({ do: "stop", resource: name }, timeoutMs));
@@ -274,10 +274,10 @@ class StopRun {
       if (this.port.fence(resource.name, "kill") === undefined) this.#fenced.add(resource);
     }
     this.#reportIfFenced();
-    if (this.#unfenced().length === 0 && !this.#membersCanAct) return;
-    const kills = !this.#membersCanAct ? [] : [this.#beginBy({ do: "kill-members" }, killUntilMs, (failure) => {
+    if (this.#unfenced().length === 0 && !this.#processesCanAct) return;
+    const kills = !this.#processesCanAct ? [] : [this.#beginBy({ do: "kill-members" }, killUntilMs, (failure) => {
       if (failure) this.#failures.set(undefined, failure);
-      else this.#membersCanAct = false;
+      else this.#processesCanAct = false;
     })];
     // The stop of a resource may wait for processes that wait for storage below it.
     const unfenced = this.#unfenced().filter((resource) => this.#removals.get(resource)?.isDone !== false);
@@ -326,9 +326,9 @@ class StopRun {
       return;
     }
     const longestMs = Math.max(0, ...this.request.resources.map(({ timeoutMs }) => timeoutMs));
-    const members = this.#begin({ do: "reap-members" }, longestMs);
-    yield* this.#unblock(members);
-    if (members.failure) return void this.#failures.set(undefined, members.failure);
+    const processes = this.#begin({ do: "reap-members" }, longestMs);
+    yield* this.#unblock(processes);
+    if (processes.failure) return void this.#failures.set(undefined, processes.failure);
     for (const resource of this.#notDown()) {
       const removal = this.#removals.get(resource);
       if (removal) yield* this.#wait([removal]);
@@ -361,7 +361,7 @@ class StopRun {
   }
 
   #reportIfFenced(): void {
-    if (this.#isFenced || this.#membersCanAct || this.#unfenced().length > 0) return;
+    if (this.#isFenced || this.#processesCanAct || this.#unfenced().length > 0) return;
     this.#isFenced = true;
     this.port.report({ kind: "fenced" });
   }

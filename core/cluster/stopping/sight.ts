@@ -32,7 +32,7 @@ export type TrackingGap = Union<{
 }>;
 
 /** The processes that the start of a resource has left, each by name and process ID. */
-export interface Members {
+export interface Processes {
   all: readonly string[];
   /** Those that only ask another manager to run the service. */
   clients: readonly string[];
@@ -54,7 +54,7 @@ export function trackingGapOf({ isDropIn, hasCommand }: TrackedResource): Tracki
 }
 
 /** Returns why these may not be all processes of a resource; undefined if they are. */
-export function trackingGapAfter({ all, clients: [client], outside }: Members): TrackingGap | undefined {
+export function trackingGapAfter({ all, clients: [client], outside }: Processes): TrackingGap | undefined {
   if (outside === undefined) return { kind: "no-cgroup" };
   if (client !== undefined) return { kind: "client", process: client };
   if (outside[0] !== undefined) return { kind: "escaped", process: outside[0] };

@@ -40,7 +40,7 @@ export class SupervisorMachine implements SwitchMachine {
     return this.#managerOf(entry).runServiceCommand(command, options.signal) ?? exec(command, options);
   }
 
-  async hasMembers(mark: string, entry?: SwitchEntry): Promise<boolean> {
+  async hasProcesses(mark: string, entry?: SwitchEntry): Promise<boolean> {
     const own = entry ? resourceMark(mark, entry.name) : mark;
     return inCgroup(own).length > 0 || (await marked(own, NEVER)).length > 0;
   }
@@ -48,7 +48,7 @@ export class SupervisorMachine implements SwitchMachine {
   /**
    * Scanning /proc may hang. Once the cgroups are killed, that must not cause a power action; the cleanup scans again.
    */
-  async killMembers(mark: string, signal: AbortSignal): Promise<boolean> {
+  async killProcesses(mark: string, signal: AbortSignal): Promise<boolean> {
     const areCgroupsKilled = killCgroup(mark);
     return await until(signalMarked(mark, signal), signal).catch(() => areCgroupsKilled);
   }

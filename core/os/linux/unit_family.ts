@@ -216,7 +216,7 @@ function isSkipped({ ActiveState, ConditionResult, ConditionTimestampMonotonic, 
 export const CGROUP_MOUNTS = ["/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd"] as const;
 
 /** Returns the processes in the cgroups of these units, and below them. */
-export async function membersOf(units: readonly Unit[]): Promise<number[]> {
+export async function processesInUnitCgroups(units: readonly Unit[]): Promise<number[]> {
   const folders = units.flatMap((unit) => cgroupOf(unit) ?? [])
     .flatMap((path) => CGROUP_MOUNTS.map((mount) => join(mount, path)));
   return [...new Set((await Promise.all(folders.map(processesBelow))).flat())];

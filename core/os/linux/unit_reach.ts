@@ -16,7 +16,7 @@ import { type Login, readLogins } from "./logins.ts";
 import { cgroupIn } from "./process_cgroups.ts";
 import { ownerOfProcess } from "./process_tags.ts";
 import { canBar, isTagged, restartsItself } from "./unit_bar.ts";
-import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, membersOf, type Unit } from "./unit_family.ts";
+import { CGROUP_MOUNTS, cgroupOf, coreOf, isDown, processesInUnitCgroups, type Unit } from "./unit_family.ts";
 
 /** PAM may move the child of these programs into a login's cgroup. */
 const LOGIN_PROGRAMS: readonly string[] = ["su", "runuser", "sudo"];
@@ -77,7 +77,7 @@ export function processesWith(unit: Target, extras: readonly Target[]): number[]
 /** Like {@linkcode processesWith}, for several units and any cgroup version. */
 export async function processesOfUnits(units: readonly Unit[], extras: readonly Target[]): Promise<number[]> {
   const own = extras.filter((extra) => units.some(({ Id }) => Id === extra.Id));
-  return [...new Set([...await membersOf(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
+  return [...new Set([...await processesInUnitCgroups(units), ...own.flatMap(({ cgroup }) => processesOf(cgroup))])];
 }
 
 /** Returns whether systemd is blocked until one of these paused processes executes its program (since version 255). */

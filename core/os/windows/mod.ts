@@ -16,7 +16,7 @@ import { END_MACHINE } from "./last_resort.ts";
 import { powerSteps } from "./power.ts";
 import {
   dependentServices,
-  namedMembers,
+  namedProcesses,
   selfStarts,
   serviceHealth,
   serviceState,
@@ -52,7 +52,7 @@ export class WindowsOs implements Os {
   readonly serviceState = serviceState;
   readonly selfStarts = selfStarts;
   readonly serviceHealth = serviceHealth;
-  readonly serviceMembers = namedMembers;
+  readonly serviceMembers = namedProcesses;
   readonly dependentServices = dependentServices;
   readonly startService = startService;
   readonly stopService = stopService;

@@ -14,7 +14,7 @@ import { readValue, writeValue } from "../../win32/registry.ts";
 import { birthOf, hasEnded, MAY, processParents } from "./processes.ts";
 
 /** The key in the registry that has a value for each service. */
-export const MEMBERS_KEY = "SOFTWARE\\Baton\\Services";
+export const PROCESSES_KEY = "SOFTWARE\\Baton\\Services";
 /**
  * The maximum number of processes stored in the registry. The oldest are stored, because the others descend from them.
  */
@@ -29,35 +29,35 @@ interface HeldProcess {
 const held = new Map<string, Map<number, HeldProcess>>();
 
 /** Returns the live processes of a service. `own` is its main process, if that is known for certain. */
-export async function serviceMembers(service: string, own?: number): Promise<number[]> {
+export async function serviceProcesses(service: string, own?: number): Promise<number[]> {
   const name = service.toLowerCase();
-  const noted = fromWide(await readValue(MEMBERS_KEY, name) ?? new Uint8Array());
-  const members = held.get(name) ?? new Map<number, HeldProcess>();
-  held.set(name, members);
+  const noted = fromWide(await readValue(PROCESSES_KEY, name) ?? new Uint8Array());
+  const processes = held.get(name) ?? new Map<number, HeldProcess>();
+  held.set(name, processes);
   const add = (pid: number, isRight: (birth: bigint) => boolean) => {
-    const handle = members.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.query, 0, pid);
+    const handle = processes.has(pid) || pid === Deno.pid ? 0n : kernel32().OpenProcess(MAY.query, 0, pid);
     if (handle === 0n) return;
     const birth = birthOf(handle);
-    if (isRight(birth)) members.set(pid, { handle, birth });
+    if (isRight(birth)) processes.set(pid, { handle, birth });
     else kernel32().CloseHandle(handle);
   };
   if (own !== undefined) add(own, () => true);
   for (const [, pid, birth] of noted.matchAll(/(\d+):(\d+)/g)) add(Number(pid), (real) => real === BigInt(birth!));
   // A process that exits after this line may have a child that the snapshot lacks, so it is kept until the next scan.
-  const ended = [...members].filter(([, { handle }]) => hasEnded(handle));
-  const parents = members.size === 0 ? [] : await processParents();
-  for (const [parent, { birth }] of members) {
+  const ended = [...processes].filter(([, { handle }]) => hasEnded(handle));
+  const parents = processes.size === 0 ? [] : await processParents();
+  for (const [parent, { birth }] of processes) {
     for (const [pid, of] of parents) if (of === parent) add(pid, (real) => real >= birth);
   }
   for (const [pid, member] of ended) {
-    if (members.get(pid) !== member) continue;
-    members.delete(pid);
+    if (processes.get(pid) !== member) continue;
+    processes.delete(pid);
     kernel32().CloseHandle(member.handle);
   }
-  const pids = [...members.keys()];
-  const note = [...members].sort(([, a], [, b]) => Number(a.birth - b.birth)).slice(0, MAX_NOTED)
+  const pids = [...processes.keys()];
+  const note = [...processes].sort(([, a], [, b]) => Number(a.birth - b.birth)).slice(0, MAX_NOTED)
     .map(([pid, { birth }]) => `${pid}:${birth}`).join(" ");
   // An account that may not write this may not control services either.
-  if (note !== noted) await writeValue(MEMBERS_KEY, name, note);
+  if (note !== noted) await writeValue(PROCESSES_KEY, name, note);
   return pids;
 }

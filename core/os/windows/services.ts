@@ -22,7 +22,7 @@ import type { StopOptions } from "../service_control.ts";
 import { SERVICE_NAME } from "../service_manager.ts";
 import { ERROR, windowsFault } from "./fault.ts";
 import { killProcess, processParents, programOf } from "./processes.ts";
-import { serviceMembers } from "./service_members.ts";
+import { serviceProcesses } from "./service_members.ts";
 
 /** The key of all services in the registry. */
 export const SERVICES_KEY = "SYSTEM\\CurrentControlSet\\Services";
@@ -60,7 +60,7 @@ const [SC_MANAGER_CONNECT, DISABLED, NEVER_STARTED] = [1, 4, 1_077];
 const [SERVICE_ACTIVE, SERVICE_STATE_ALL, SHARED_PROCESS] = [1, 3, 0x20];
 const POLL_INTERVAL_MS = 25;
 /** The interval between scans of a running service's processes. */
-const MEMBERS_MS = 5_000;
+const PROCESS_SCAN_INTERVAL_MS = 5_000;
 /** The longest wait for processes that outlive a stop, before they are killed. In milliseconds. */
 const PATIENCE_MS = 10_000;
 
@@ -117,9 +117,9 @@ export async function serviceState(name: string, signal: AbortSignal): Promise<S
 export async function serviceHealth(name: string, signal: AbortSignal): Promise<ServiceHealth> {
   const status = await withService(name, MAY.query, signal, statusOf);
   const state = STATES[status?.number("dwCurrentState") ?? 0]!;
-  if (state === "running" && performance.now() - (lastScanMs.get(name) ?? -Infinity) >= MEMBERS_MS) {
+  if (state === "running" && performance.now() - (lastScanMs.get(name) ?? -Infinity) >= PROCESS_SCAN_INTERVAL_MS) {
     lastScanMs.set(name, performance.now());
-    await membersOf(name, signal);
+    await processesOf(name, signal);
   }
   return { ...healthByState(name, state), ...state === "running" && { run: String(status!.number("dwProcessId")) } };
 }
@@ -139,7 +139,7 @@ export async function startService(name: string, signal: AbortSignal): Promise<v
     await settled(service, signal);
     return await statusOf(service);
   });
-  if (status?.number("dwCurrentState") === STATE.running) return void await membersOf(name, signal);
+  if (status?.number("dwCurrentState") === STATE.running) return void await processesOf(name, signal);
   if (status === undefined) {
     throw new Fault(FAULT_CODES.requestFailed, `there is no service ${name} on this server`, {
       symptom: "not-on-server",
@@ -166,7 +166,7 @@ export async function stopService(
   const stop = (one: string) =>
     withService(one, MAY.stop, signal, async (service) => {
       stopped.add(one);
-      await membersOf(one, signal);
+      await processesOf(one, signal);
       for (;; await pause(POLL_INTERVAL_MS, signal)) {
         // Dependent services keep running after a crash of the service.
         for (const dependent of await dependentsOf(service, SERVICE_ACTIVE)) await stop(dependent);
@@ -179,7 +179,7 @@ export async function stopService(
   for (const one of keepsLeftovers ? [] : stopped) {
     for (
       let pids;
-      (pids = await until(serviceMembers(one), signal)).length > 0;
+      (pids = await until(serviceProcesses(one), signal)).length > 0;
       await pause(POLL_INTERVAL_MS, signal)
     ) {
       if (performance.now() >= killAtMs) pids.forEach(killProcess);
@@ -219,17 +219,17 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
   try {
     if (!isReached) await removeRecovery(name, signal);
   } finally {
-    let pids = await membersOf(name, signal);
+    let pids = await processesOf(name, signal);
     const own = pids.length === 0 && status ? await until(processOf(status), signal) : undefined;
     // Also the children of a shared process: the workers of IIS are those of its svchost.exe.
-    if (own !== undefined) pids = await until(serviceMembers(name, own), signal);
+    if (own !== undefined) pids = await until(serviceProcesses(name, own), signal);
     isReached ||= pids.length > 0;
     // A terminated process can't act, however long it takes to exit. It may just have started a child.
     const killed = new Set<number>();
     while (pids.length > 0) {
       for (const pid of pids) if (killProcess(pid)) killed.add(pid);
       if (!pids.every((pid) => killed.has(pid))) await pause(POLL_INTERVAL_MS, signal);
-      pids = (await until(serviceMembers(name), signal)).filter((pid) => !killed.has(pid));
+      pids = (await until(serviceProcesses(name), signal)).filter((pid) => !killed.has(pid));
     }
   }
   // Success counts as fencing. A driver has no process, and that of a starting service may not be known yet.
@@ -237,15 +237,15 @@ async function killOne(name: string, signal: AbortSignal): Promise<void> {
 }
 
 /** Returns the processes of a service as `NAME (process PID)`; none for a service that shares its process. */
-export async function namedMembers(name: string, signal: AbortSignal): Promise<string[]> {
-  return (await membersOf(name, signal)).map((pid) => `${programOf(pid) ?? "a program"} (process ${pid})`);
+export async function namedProcesses(name: string, signal: AbortSignal): Promise<string[]> {
+  return (await processesOf(name, signal)).map((pid) => `${programOf(pid) ?? "a program"} (process ${pid})`);
 }
 
 /** Returns the processes of a service. One that shares its process has none of its own. */
-async function membersOf(name: string, signal: AbortSignal): Promise<number[]> {
+async function processesOf(name: string, signal: AbortSignal): Promise<number[]> {
   const status = await withService(name, MAY.query, signal, statusOf);
   const own = status && isSteady(status) && !isShared(status) ? status.number("dwProcessId") : undefined;
-  return await until(serviceMembers(name, own), signal);
+  return await until(serviceProcesses(name, own), signal);
 }
 
 /**

@@ -56,8 +56,8 @@ function machineFor(plan: SwitchPlan, takesOtherWays: boolean): SwitchMachine {
   const last = plan.resources.findLastIndex(({ programs, keepsLeftovers }) => programs && !keepsLeftovers);
   return {
     // A job object does not distinguish resources, so its processes are awaited after the last resource that has any.
-    hasMembers: (mark, entry) => (entry === undefined || entry.resource === last) && inJob(mark).length > 0,
-    killMembers: (mark) => jobOfMark(mark).kill(),
+    hasProcesses: (mark, entry) => (entry === undefined || entry.resource === last) && inJob(mark).length > 0,
+    killProcesses: (mark) => jobOfMark(mark).kill(),
     async endMachine({ action, ways, otherWays = ways, withinMs, reasonFile }, reason): Promise<void> {
       const other = action === "reboot" ? "shutdown" : "reboot";
       const text = ["format 1", `action ${takesOtherWays ? other : action}`, ...reason, ""].join("\n");

@@ -52,7 +52,7 @@ function withScripts(scripts, work) {
 
 const test = (name, scripts, work) =>
   Deno.test({ name: `members: ${name}`, ignore, fn: () => withScripts(scripts, work) });
-const ofMembers = (told) => told.filter(({ kind }) => kind.startsWith("members-"));
+const processEvents = (told) => told.filter(({ kind }) => kind.startsWith("members-"));
 
 test("a resource is down only when its daemon has ended, and the others are left alone", [
   { name: "base", start: daemon('trap "exit" USR1;') + '; mv "$1/up" "$1/base"', stop: 'kill -USR1 $(cat "$1/base")' },
@@ -61,8 +61,8 @@ test("a resource is down only when its daemon has ended, and the others are left
   await order(up("base"));
   await order(up("db"));
   const stopping = order(down("db"));
-  await eventually("the wait is reported", () => ofMembers(told).length > 0);
-  assert.deepEqual([answers.length, ofMembers(told)[0].kind, ofMembers(told)[0].resource], [
+  await eventually("the wait is reported", () => processEvents(told).length > 0);
+  assert.deepEqual([answers.length, processEvents(told)[0].kind, processEvents(told)[0].resource], [
     2,
     "members-awaited",
     "db",
@@ -82,7 +82,7 @@ test("a daemon that ignores SIGTERM is killed", [
   await order(up("db"));
   await order(down("db"));
   await eventually("it is gone", async () => (await left()).length === 0 || void await order(down("db")) || false);
-  assert.deepEqual(ofMembers(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
+  assert.deepEqual(processEvents(told).slice(-3).map(({ signal }) => signal), [undefined, "SIGTERM", "SIGKILL"]);
 });
 
 test("a daemon that got SIGSTOP still reacts to its stop command", [
@@ -98,7 +98,7 @@ test("with `leftovers: keep`, daemons survive a stop and the startup cleanup", [
 ], async ({ order, orders, answers, told, left }) => {
   for (const one of [up("base"), up("cache"), down("cache"), down("base")]) await order(one);
   assert.equal(await orders.sweep(signal), undefined);
-  assert.deepEqual([answers.filter(({ failure }) => failure), ofMembers(told)], [[], []]);
+  assert.deepEqual([answers.filter(({ failure }) => failure), processEvents(told)], [[], []]);
   assert.notDeepEqual(await left("cache"), []);
 });
 

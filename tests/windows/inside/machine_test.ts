@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { pause, withDeadline } from "../../../core/base/deadline.ts";
 import { programOf } from "../../../core/os/windows/processes.ts";
 import { WINDOWS_SERVICE } from "../../../core/os/windows/service_install.ts";
-import { MEMBERS_KEY, serviceMembers } from "../../../core/os/windows/service_members.ts";
+import { PROCESSES_KEY, serviceProcesses } from "../../../core/os/windows/service_members.ts";
 import { SERVICES_KEY } from "../../../core/os/windows/services.ts";
 import { ENVIRONMENT_KEY, setInPath } from "../../../core/os/windows/search_path.ts";
 import { readTexts, readUnexpanded, writeValue } from "../../../core/win32/registry.ts";
@@ -85,8 +85,8 @@ test("a service that does not stop is killed", async () => {
 /** Starts the wrapper, and returns its processes. */
 async function startWrapper(): Promise<number[]> {
   await os.startService("wrapper-service", signal);
-  await eventually(async () => (await serviceMembers("wrapper-service")).filter(isTool).length === 3);
-  return (await serviceMembers("wrapper-service")).filter(isTool);
+  await eventually(async () => (await serviceProcesses("wrapper-service")).filter(isTool).length === 3);
+  return (await serviceProcesses("wrapper-service")).filter(isTool);
 }
 const isTool = (pid: number) => programOf(pid) === "tool.exe";
 
@@ -104,7 +104,7 @@ test("another process kills what a service has left, but no unrelated process th
   const services = new URL("../../../core/os/windows/services.ts", import.meta.url);
   const kill = `import { killService } from "${services}";
     for (const name of ["wrapper-service", "service"]) await killService(name, AbortSignal.timeout(60_000));`;
-  await writeValue(MEMBERS_KEY, "service", `${Deno.pid}:1`);
+  await writeValue(PROCESSES_KEY, "service", `${Deno.pid}:1`);
   const { status, stderr } = await os.exec([Deno.execPath(), "eval", kill], { signal });
   assert.equal(status, 0, stderr);
   assert.deepEqual(pids.filter(isTool), []);

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { writePrivate } from "../../../core/base/private_files.ts";
 import { readUnexpanded } from "../../../core/win32/registry.ts";
 import { ENVIRONMENT_KEY } from "../../../core/os/windows/search_path.ts";
-import { serviceMembers } from "../../../core/os/windows/service_members.ts";
+import { serviceProcesses } from "../../../core/os/windows/service_members.ts";
 import { killProcess } from "../../../core/os/windows/processes.ts";
 import { Machine } from "../../../sandbox/demo/machine.ts";
 import { freePort } from "../../../sandbox/demo/ports.ts";
@@ -62,7 +62,7 @@ groups:
   const installed = (...args: string[]) => baton(`${HOME}\\baton.exe`, HOME, ...args);
   try {
     await os.startService("service", signal);
-    const before = await serviceMembers("service");
+    const before = await serviceProcesses("service");
     assert.match(
       await baton(BUILT, folder, "install", "--now", "--no-power", "--server", "real"),
       /service is running here/,
@@ -70,7 +70,7 @@ groups:
     assert.ok((await readUnexpanded(ENVIRONMENT_KEY, "Path"))!.includes(HOME));
     other.start();
     await activeIs("real");
-    assert.deepEqual(await serviceMembers("service"), before);
+    assert.deepEqual(await serviceProcesses("service"), before);
     assert.equal((await addresses()).includes(ADDRESS), !IS_WINE);
 
     await installed("move", "main", "other");
