@@ -229,7 +229,7 @@ export class Agent {
       },
       noPower: parts.noPower ?? false,
       seal: (group) => this.#interconnect?.seal(engine.switchRelease(group)) ?? [],
-      edition: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.edition}`,
+      fingerprint: (group) => `${engine.switchRelease(group)?.epoch} ${parts.keys.signingKeyIds}`,
       watchdog: this.core.watchdog,
       timing: (group) => engine.timing(group),
       hasStandby: (group) => engine.queries.hasStandby(group, parts.server),

@@ -7,7 +7,7 @@
  */
 import * as z from "zod/mini";
 import type { DataRecord } from "../cluster/copies/data_record.ts";
-import { type Edition, RETIMED, type Stamp } from "../cluster/files/edition.ts";
+import { type ConfigRevision, RETIMED, type Stamp } from "../cluster/files/edition.ts";
 import type { GroupPins } from "../cluster/freeze/pin.ts";
 import { MAX_CLOCK_MS, MAX_COUNT, MAX_PROMISE_MS } from "../cluster/numbers.ts";
 import type { GroupNews, Heartbeat, Pulse } from "../cluster/protocol/message.ts";
@@ -150,7 +150,7 @@ const timing = z.object({
 })
   .check(z.refine((times) => checkTiming(times).length === 0));
 /** The configuration revision, a summary of all applied changes (`core/cluster/files/edition.ts`). */
-export const edition = schemaOf<Edition>()(z.object({
+export const revision = schemaOf<ConfigRevision>()(z.object({
   generation: count,
   digest: text(64),
   servers,
@@ -165,8 +165,8 @@ export const edition = schemaOf<Edition>()(z.object({
     z.object({ generation: count, before: z.object({ timing, killStopMs: z.exactOptional(promiseMs) }) }),
   ),
 }));
-const editionRecord = {
-  edition,
+const revisionRecord = {
+  edition: revision,
   cleared: marks,
   met: count,
   voided: z.array(text(300).check(z.regex(/^\d{1,15} /))),
@@ -299,7 +299,7 @@ export const serverNewsSchema = schemaOf<
   version: z.exactOptional(z.object({ speaks: version, uses: z.exactOptional(version) })),
   editions: z.exactOptional(
     z.object({
-      ...editionRecord,
+      ...revisionRecord,
       runs: count,
       applies: z.exactOptional(z.literal(true)),
       prepared: z.exactOptional(count),
@@ -353,7 +353,7 @@ export const durableSchema = schemaOf<DurableState, `.standing.${StandingKind}.*
   waitsMs: z.exactOptional(z.record(name, promiseMs)),
   theirDetectionMs: byServer(promiseMs),
   vouched: z.exactOptional(z.array(name).check(z.maxLength(64))),
-  editions: z.exactOptional(z.object(editionRecord)),
+  editions: z.exactOptional(z.object(revisionRecord)),
   machines,
 }));
 

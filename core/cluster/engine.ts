@@ -18,7 +18,7 @@
  */
 import type { Event, OperatorRequest, Output } from "./events.ts";
 import { adoptable, rebuilt, specInUse } from "./files/adopt.ts";
-import { type EditionRecord, NO_EDITION } from "./files/edition.ts";
+import { type ConfigRevisionRecord, NO_REVISION } from "./files/edition.ts";
 import type { Proposals } from "./files/proposals.ts";
 import type { Queries } from "./queries.ts";
 import { restartInPlace } from "./groups/restart_request.ts";
@@ -51,7 +51,7 @@ export class Engine {
   /** The components that operate on the state. They are recreated when the configuration changes. */
   #parts: Parts;
   /** The configuration, and the revision record with which the components' spec was derived from it (`specInUse`). */
-  #file: { spec: ClusterSpec; record: EditionRecord };
+  #file: { spec: ClusterSpec; record: ConfigRevisionRecord };
 
   /** Starts a new engine, or forks an existing one. */
   constructor(from: EngineStart | Engine) {
@@ -62,7 +62,7 @@ export class Engine {
     } else {
       this.#state = newState(from);
       this.#parts = partsOf(from.spec, this.#state);
-      this.#file = { spec: from.spec, record: NO_EDITION };
+      this.#file = { spec: from.spec, record: NO_REVISION };
     }
   }
 
@@ -245,7 +245,7 @@ export class Engine {
 
   /** Reloads the configuration. Throws if the change requires a restart of the engine. */
   #adopt(file: ClusterSpec, more: readonly string[] = []): void {
-    const { local, groups, editions, monitors } = this.#parts;
+    const { local, groups, editions: revisions, monitors } = this.#parts;
     const anew = [...more, ...rebuilt(this.#file.spec, file)];
     const isUp = groups.some(({ name, active }) => active && anew.includes(name));
     if (isUp || !file.servers.includes(local.me) || !adoptable(this.#file.spec, file)) {
@@ -255,7 +255,7 @@ export class Engine {
     const again = groups.filter((run) => anew.includes(run.name) || isBack(run));
     for (const run of again) if (run.phase === "claiming") run.release(run.why);
     monitors.end(file.monitors);
-    editions.vacate([]);
+    revisions.vacate([]);
     // A removed group needs no startup cleanup, because it was down.
     const swept = again.filter(({ name }) => file.groups.some((group) => group.name === name));
     this.#follow(file, swept.map(({ name }) => name));
@@ -492,10 +492,10 @@ export class Engine {
   }
 
   #followConfiguration(): void {
-    const { editions, witness, retiming } = this.#parts;
-    editions.watch((key) => witness.shows(key));
+    const { editions: revisions, witness, retiming } = this.#parts;
+    revisions.watch((key) => witness.shows(key));
     retiming.advance();
-    if (editions.record !== this.#file.record) this.#follow(this.#file.spec, []);
+    if (revisions.record !== this.#file.record) this.#follow(this.#file.spec, []);
   }
 
   #updateMembership(): void {

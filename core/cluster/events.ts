@@ -9,7 +9,7 @@
  */
 import type { Replica } from "./copies/copy.ts";
 import type { DataRecord } from "./copies/data_record.ts";
-import type { Edition, PreparedFile, Proposal, Stamp } from "./files/edition.ts";
+import type { ConfigRevision, PreparedFile, Proposal, Stamp } from "./files/edition.ts";
 import type { GroupPins } from "./freeze/pin.ts";
 import type { Obstacle } from "./protocol/obstacle.ts";
 import type { Write } from "./votes/durable.ts";
@@ -239,7 +239,7 @@ export type Event =
     has: number;
     runs: number;
     digest?: string;
-    edition?: Edition;
+    edition?: ConfigRevision;
     prepared?: PreparedFile;
     commits?: true;
   }

@@ -8,7 +8,7 @@
 import { Replicas } from "./copies/copies.ts";
 import { ReplicaFitness } from "./copies/copy_fitness.ts";
 import { Discards } from "./copies/discards.ts";
-import { Editions } from "./files/editions.ts";
+import { ConfigRevisions } from "./files/editions.ts";
 import { Regrouping } from "./files/regrouping.ts";
 import { Proposals } from "./files/proposals.ts";
 import { Replacements } from "./files/replacements.ts";
@@ -89,7 +89,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const presence = new Presence(state.presence, local, peers);
   const version = new ClusterVersion(state.version, local, disk, peers);
   const waits = new GroupWaits(state.waits, local, disk, peers, version);
-  const editions = new Editions(state.editions, local, disk, peers, version);
+  const revisions = new ConfigRevisions(state.editions, local, disk, peers, version);
   const replacements = new Replacements(state.replacements, local, version, state.fencing);
   const tieBreaker = new TieBreaker(state.tieBreaker, local, peers, voterSet, presence);
   const voter = new Voter(state.voter, local, peers, waits, state.fencing);
@@ -102,7 +102,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     detectionPromise,
     waits,
     disk,
-    () => editions.has,
+    () => revisions.has,
   );
   const groups = state.groups.map((group) => {
     const file = spec.groups.find(({ name }) => name === group.name);
@@ -116,9 +116,9 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const dualActive = new DualActive(local, voter, intents, groups);
   const fencing = new Fencing(state.fencing, local, peers, voterSet, presence, voter, groups);
   const leases = new Leases(local, peers, waits, resumeCheck, voter, voteTransfer, tieBreaker, fencing);
-  const witness = new Witness(state.witness, local, disk, peers, waits, voter, leases, editions);
-  const regrouping = new Regrouping(local, peers, editions, voteTransfer, fencing, witness, leases, groups);
-  const retiming = new Retiming(local, disk, peers, editions, leases, groups);
+  const witness = new Witness(state.witness, local, disk, peers, waits, voter, leases, revisions);
+  const regrouping = new Regrouping(local, peers, revisions, voteTransfer, fencing, witness, leases, groups);
+  const retiming = new Retiming(local, disk, peers, revisions, leases, groups);
   const written = new WrittenVotes(local, disk, peers, voteTransfer, witness);
   const replicas = new Replicas(state.copies, local, peers, tieBreaker, fencing);
   const replicaFitness = new ReplicaFitness(state.copies, local, peers, tieBreaker, fencing, witness, voteTransfer);
@@ -137,7 +137,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     votes,
     restraints,
     replicaFitness,
-    editions,
+    revisions,
     state.monitors,
     state.leave,
   );
@@ -160,7 +160,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     starts,
     replicaFitness,
     discards,
-    editions,
+    revisions,
     regrouping,
   );
   const decisions = new Decisions(
@@ -171,12 +171,12 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     dependencies,
     claims,
     replicaFitness,
-    editions,
+    revisions,
     regrouping,
     state.monitors,
   );
   const pinVotes = new PinVotes(local, disk, written);
-  const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups, editions);
+  const restarts = new Restarts(state.restarts, local, peers, voter, leases, pinVotes, groups, revisions);
   const leave = new Leave(
     state.leave,
     local,
@@ -187,7 +187,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     groups,
     leases,
     restarts,
-    editions,
+    revisions,
   );
   const blocks = new Blocks(state.blocks, local, disk, voter, leases, pinVotes);
   const alternatives = new Alternatives(local, peers, candidates, groups, leases);
@@ -207,7 +207,7 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
   const repairs = new Repairs(state.repairs, local, groups, intents);
   const serving = new Serving(state.serving, local, groups, state.monitors);
   const freezeRequests = new FreezeRequests(local, peers, intents, groups);
-  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, editions, ballot);
+  const freeze = new Freeze(state.freeze, local, leases, intents, pinVotes, groups, voteTransfer, revisions, ballot);
   const ending = new Ending(state.ending, local, disk, groups);
   return {
     local,
@@ -218,11 +218,11 @@ export function partsOf(spec: ClusterSpec, state: EngineState) {
     presence,
     version,
     waits,
-    editions,
+    editions: revisions,
     regrouping,
     retiming,
     replacements,
-    proposals: new Proposals(local, version, editions, regrouping, retiming, fencing, witness),
+    proposals: new Proposals(local, version, revisions, regrouping, retiming, fencing, witness),
     dependencies,
     tieBreaker,
     voter,

@@ -15,7 +15,7 @@
  */
 import { newReplicas, type ReplicasState } from "./copies/copies.ts";
 import { copyOf } from "./copy.ts";
-import { type EditionsState, newEditions } from "./files/editions.ts";
+import { type ConfigRevisionsState, newRevisions } from "./files/editions.ts";
 import { newReplacements, type ReplacementsState } from "./files/replacements.ts";
 import { type FencingState, newFencing } from "./stopping/fence_target.ts";
 import { type FreezeState, mayRun, newFreeze } from "./freeze/freeze.ts";
@@ -99,7 +99,7 @@ export interface EngineState {
   presence: PresenceState;
   version: ClusterVersionState;
   waits: GroupWaitsState;
-  editions: EditionsState;
+  editions: ConfigRevisionsState;
   replacements: ReplacementsState;
   resume: ResumeState;
   lateness: LatenessState;
@@ -166,7 +166,7 @@ export function newState(start: EngineStart): EngineState {
     presence: newPresence(),
     version: newClusterVersion(local, start.speaks ?? NEWEST_VERSION),
     waits: newGroupWaits(),
-    editions: newEditions(),
+    editions: newRevisions(),
     replacements: newReplacements(start.machine),
     resume: newResume(),
     lateness: newLateness(),

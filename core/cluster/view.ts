@@ -492,13 +492,15 @@ function unheardBy({ local, peers, standing }: Parts, kind: StandingKind, name: 
   });
 }
 
-function filesOf({ editions, regrouping: { uncleared }, retiming: { awaited } }: Parts): Pick<View, "files"> {
-  const { removedBy = null, unknown, unknown: [stamp], record: { edition }, has } = editions;
-  const servers = [...new Set(unknown.flatMap((one) => editions.holdersOf(one)))];
-  const lacked = has < edition.generation ? { generation: edition.generation, servers: [] } : null;
+function filesOf(
+  { editions: revisions, regrouping: { uncleared }, retiming: { awaited } }: Parts,
+): Pick<View, "files"> {
+  const { removedBy = null, unknown, unknown: [stamp], record: { edition: revision }, has } = revisions;
+  const servers = [...new Set(unknown.flatMap((one) => revisions.holdersOf(one)))];
+  const lacked = has < revision.generation ? { generation: revision.generation, servers: [] } : null;
   const later = stamp ? { generation: stamp.generation, servers } : lacked;
   if (removedBy === null && later === null && uncleared.length + awaited.length === 0) return {};
-  const givers = uncleared.filter((group) => edition.givers.includes(group));
+  const givers = uncleared.filter((group) => revision.givers.includes(group));
   return { files: { removedBy, later, uncleared, givers, retimes: awaited } };
 }
 

@@ -8,7 +8,7 @@
 import { Engine } from "../cluster/engine.ts";
 import { type Command, type Event, isFencingProgress, type Output } from "../cluster/events.ts";
 import { rebuilt } from "../cluster/files/adopt.ts";
-import type { Edition, PreparedFile } from "../cluster/files/edition.ts";
+import type { ConfigRevision, PreparedFile } from "../cluster/files/edition.ts";
 import type { Heartbeat } from "../cluster/protocol/message.ts";
 import type { Preexisting } from "../cluster/groups/adoption.ts";
 import type { ClusterSpec } from "../cluster/spec.ts";
@@ -71,7 +71,7 @@ export class Machine implements Server {
   /** The configuration that its agent runs with. */
   spec: ClusterSpec;
   /** The generation and revision of the committed configuration, and the location of its witness (see `place`). */
-  applied: { generation: number; edition?: Edition | undefined; place: number } = { generation: 0, place: 0 };
+  applied: { generation: number; revision?: ConfigRevision | undefined; place: number } = { generation: 0, place: 0 };
   /** A newer configuration on its disk that it could commit, and the agent run in which it coordinates that change. */
   prepared: PreparedFile & { ownInLife?: number } | undefined;
   /** The location of the witness that it uses. Each number stands for a separate set of records. */
@@ -286,10 +286,16 @@ export class Machine implements Server {
 
   /** Reports the committed, running and prepared configurations to the engine. */
   tellGeneration(): void {
-    const { generation: has, edition } = this.applied;
+    const { generation: has, revision } = this.applied;
     if (this.spec === this.file) this.#runs = has;
     const prepared = this.prepared?.ownInLife === this.#life ? undefined : this.prepared;
-    this.deliver({ type: "generation", has, runs: this.#runs, ...edition && { edition }, ...prepared && { prepared } });
+    this.deliver({
+      type: "generation",
+      has,
+      runs: this.#runs,
+      ...revision && { edition: revision },
+      ...prepared && { prepared },
+    });
   }
 
   /** Kills the agent at once (kill -9). The dead man's switch takes the groups down before another server may begin. */

@@ -7,10 +7,10 @@
  */
 import { adoptable, rebuilt } from "../../core/cluster/files/adopt.ts";
 import { type Difference, differenceOf } from "../../core/cluster/files/difference.ts";
-import type { Edition, Proposal } from "../../core/cluster/files/edition.ts";
+import type { ConfigRevision, Proposal } from "../../core/cluster/files/edition.ts";
 import { waitsForGivers, waitsForServers } from "../../core/cluster/files/take_up.ts";
 import type { View } from "../../core/cluster/view.ts";
-import { EDITIONS_VERSION } from "../../core/cluster/votes/durable.ts";
+import { REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { type Act, Params } from "./runner.ts";
 import type { Random } from "../../core/simulation/random.ts";
@@ -30,7 +30,7 @@ const STAMPS_MS = { some: 2_000, all: 10_000 };
 /** A configuration that was applied, or is about to be. */
 interface Version extends File {
   generation: number;
-  edition?: Edition | undefined;
+  revision?: ConfigRevision | undefined;
   watched?: WatchedChange | undefined;
   /** The change that it undoes. */
   undoes?: WatchedChange | undefined;
@@ -157,7 +157,7 @@ export class Applies {
     const view = engine.view();
     if (view.leaving && !machine.isPrevious) return false;
     // 0.2.0 commits no manual edit, and its rules for the first cluster version are known to be wrong.
-    if (machine.isPrevious && (presented || (view.version?.uses ?? 0) < EDITIONS_VERSION)) return false;
+    if (machine.isPrevious && (presented || (view.version?.uses ?? 0) < REVISIONS_VERSION)) return false;
     const absent = view.servers.filter(({ status }) => status !== "online").map(({ name }) => name);
     const others = view.servers.filter(({ name }) => name !== me && !absent.includes(name))
       .map(({ name }) => this.world.machines.find((one) => one.name === name));
@@ -200,7 +200,7 @@ export class Applies {
     // Apart from another witness, only that server may have known an epoch.
     if (gone.some((server) => strangers.includes(server))) this.world.invariants.forgetEpochs();
     if (gone.length > 0 || before.spec.servers.some((server) => !servers.includes(server))) this.#removals += 1;
-    const version: Version = { ...file, generation: decision.generation, edition: decision.proposal?.edition };
+    const version: Version = { ...file, generation: decision.generation, revision: decision.proposal?.edition };
     version.undoes = manner.undoes;
     if (manner.watched) {
       this.#watches.follow(this.world.machines);
@@ -340,12 +340,12 @@ export class Applies {
   }
 
   /** The rules of `demands.ts` that the engines can't do without. */
-  #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasEdition: boolean): boolean {
+  #meetsDemands({ engine }: Machine, { times, givers, removed, disjoint }: Difference, hasRevision: boolean): boolean {
     const { groups } = engine!.view();
     const mustBeDown = (name: string) => times !== undefined || disjoint || [...givers, ...removed].includes(name);
     return groups.every(({ name, frozen, carrier: activeServer, intent, servers }) => {
       const isDown = activeServer === null && !intent.run && !servers.some(({ why }) => why?.kind === "sweeping");
-      return frozen === undefined && (hasEdition || !mustBeDown(name) || isDown);
+      return frozen === undefined && (hasRevision || !mustBeDown(name) || isDown);
     });
   }
 
@@ -426,7 +426,7 @@ export class Applies {
   /** Notes the first commit of a version. */
   #begin(machine: Machine, version: Version): void {
     const { world } = this;
-    const twin = [...this.#counted].find(({ edition }) => edition?.generation === version.generation);
+    const twin = [...this.#counted].find(({ revision }) => revision?.generation === version.generation);
     const isPromised = world.spec.witness ||
       !(world.spec.tieBreaker || world.spec.fence || world.machines.some(({ isPrevious }) => isPrevious));
     // A server that is cut off can't know of a stamp that was deleted.
@@ -435,11 +435,11 @@ export class Applies {
     // (`upgrading.md`).
     const isUnseen = twin?.isUnstamped && machine.isPrevious;
     const isHeld = world.machines.some(({ file }) => file === twin?.spec);
-    if (twin && version.edition && isPromised && !isForgotten && !isUnseen && isHeld) {
+    if (twin && version.revision && isPromised && !isForgotten && !isUnseen && isHeld) {
       throw new Violation(`two files count as generation ${version.generation}`);
     }
     const { undoes } = version;
-    if (undoes && isPromised && [...this.#counted].some((one) => one.edition && one.generation > undoes.generation)) {
+    if (undoes && isPromised && [...this.#counted].some((one) => one.revision && one.generation > undoes.generation)) {
       throw new Violation(`the undo of generation ${undoes.generation} replaces a later one`);
     }
     if (undoes) this.undone += 1;
@@ -518,7 +518,7 @@ export class Applies {
     const { version, from } = this.#prepared.get(machine) ?? {};
     if (version === undefined || machine.prepared === undefined || machine.prepared.ownInLife === machine.life) return;
     const { proposals } = machine.engine!;
-    const isKnown = machine.engine!.state().durable.editions?.edition.digest === version.edition!.digest;
+    const isKnown = machine.engine!.state().durable.editions?.edition.digest === version.revision!.digest;
     if (!isKnown && this.#isHeld(machine) && this.#hears(machine, from!)) return;
     if (isKnown || proposals.preparedFate === "counts") this.#commit(machine, version);
     else if (proposals.preparedFate === "superseded") this.#drop(machine, version);
@@ -545,7 +545,7 @@ export class Applies {
       machine.kill();
       return machine.start();
     }
-    if (machine.applied.edition === undefined) {
+    if (machine.applied.revision === undefined) {
       const { givers } = differenceOf(outlineOf({ spec, place: 0 }), outlineOf({ spec: file, place: 0 }));
       const behind = this.world.machines.filter((other) => other.spec !== file).map(({ as }) => as);
       const wait = waitsForGivers(view, givers, behind);

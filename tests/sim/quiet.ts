@@ -3,7 +3,7 @@
  * clients have to reach it.
  */
 import { COOL_DOWN_MS } from "../../core/cluster/groups/group.ts";
-import { EDITIONS_VERSION, FIRST_VERSION } from "../../core/cluster/votes/durable.ts";
+import { FIRST_VERSION, REVISIONS_VERSION } from "../../core/cluster/votes/durable.ts";
 import { groupTiming } from "../../core/cluster/timing.ts";
 import type { View } from "../../core/cluster/view.ts";
 import type { Discard } from "../../core/problems/problem.ts";
@@ -150,7 +150,7 @@ export function settle(world: World): void {
  */
 function upgrade({ machines }: World): void {
   const hasStamp = machines.some(({ engine }) => engine?.state().editions.unknown.size);
-  const least = hasStamp ? EDITIONS_VERSION : FIRST_VERSION;
+  const least = hasStamp ? REVISIONS_VERSION : FIRST_VERSION;
   const uses = Math.max(least, ...machines.map(({ disk }) => disk?.version ?? FIRST_VERSION));
   for (const machine of machines.filter(({ speaks }) => speaks < uses)) {
     machine.installed = uses;

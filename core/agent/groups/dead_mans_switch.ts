@@ -125,7 +125,7 @@ export interface SwitchExtras {
 export class GroupSwitch {
   #armed: DeadMansSwitch | null = null;
   /** The fingerprint of the armed switch's release, and when it was last compared; null if it has no release. */
-  #sealed: { edition: string | undefined; checkedMs: number } | null = null;
+  #sealed: { fingerprint: string | undefined; checkedMs: number } | null = null;
   /** The fingerprint of the release in the latest plan. */
   #planned: string | undefined;
   /** True while the switch may send its release. */
@@ -355,9 +355,9 @@ export class GroupSwitch {
   reseal(): void {
     const [sealed, { releases, mark }] = [this.#sealed, this.extras];
     if (!sealed || !releases || !mark || performance.now() - sealed.checkedMs < RESEAL_MS) return;
-    const edition = releases.edition(this.group.name);
-    this.#sealed = { edition, checkedMs: performance.now() };
-    if (edition === sealed.edition) return;
+    const fingerprint = releases.fingerprint(this.group.name);
+    this.#sealed = { fingerprint, checkedMs: performance.now() };
+    if (fingerprint === sealed.fingerprint) return;
     const release = releaseOf(this.group, { server: this.contexts.server, mark }, releases);
     if (release) this.#armed?.reseal(release.input);
   }
@@ -432,7 +432,7 @@ export class GroupSwitch {
   async #set(plan: SwitchPlan): Promise<void> {
     const before = this.#armed;
     const armed = this.#armed = await this.contexts.os.deadMansSwitch(plan);
-    this.#sealed = plan.release ? { edition: this.#planned, checkedMs: performance.now() } : null;
+    this.#sealed = plan.release ? { fingerprint: this.#planned, checkedMs: performance.now() } : null;
     this.#settled = false;
     if (armed.tied !== undefined && !this.#toldTied) {
       this.#toldTied = true;
@@ -529,7 +529,7 @@ export class GroupSwitch {
     const sealed = releases && mark ? releaseOf(this.group, { server, mark }, releases) : undefined;
     const release = sealed && this.#unseen.size === 0 ? withChecks(sealed, probes) : undefined;
     this.#releases = sealed !== undefined;
-    this.#planned = releases?.edition(name);
+    this.#planned = releases?.fingerprint(name);
     // The stop command of a drop-in without `guard` (the one with `input`) is not counted, because earlier releases
     // started its group with this timing.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
@@ -601,7 +601,7 @@ export interface ReleaseParts {
    */
   seal(group: string): ReleasePacket[];
   /** Returns a text that changes whenever the release must be signed again: with the epoch, or with a key. */
-  edition(group: string): string;
+  fingerprint(group: string): string;
 }
 
 /** Returns the release of a group; undefined if the other servers would ignore it. */

@@ -24,7 +24,7 @@ import type { Ask, Handler } from "../channel/question.ts";
 import type { KeyRing } from "../keys/key_ring.ts";
 import { isSign, packSign, unpackSign } from "./beacon_packet.ts";
 import { Beacons, type Origin, type Unclear } from "./beacons.ts";
-import { Editions, NewsReader } from "./news.ts";
+import { NewsReader, StateSender } from "./news.ts";
 import { MAX_PACKET_BYTES, pack, unpack } from "./packet.ts";
 import { type Guest, isOfOtherVersion, PacketFilter, type Refused, UNNUMBERED } from "./packet_filter.ts";
 import { Refusals } from "./refusals.ts";
@@ -118,7 +118,7 @@ export class Interconnect {
   readonly #door: PacketFilter;
   readonly #signs: Beacons;
   #repeats: Repeats | undefined;
-  #editions: Editions;
+  #stateSender: StateSender;
   /** For each server, the parser of its heartbeat state, and the packet whose state the parser has cached. */
   readonly #readers = new Map<string, { reader: NewsReader; kept?: Pick<Guest, "life" | "number"> }>();
   /** Rate-limits the log messages about rejected traffic. */
@@ -140,7 +140,7 @@ export class Interconnect {
     const { cluster, me, peers, keys, intervalMs, onUnclear } = settings;
     this.#door = new PacketFilter(cluster, me, peers.keys(), keys);
     this.#repeats = intervalMs === undefined ? undefined : new Repeats(intervalMs);
-    this.#editions = new Editions(intervalMs ?? 0);
+    this.#stateSender = new StateSender(intervalMs ?? 0);
     for (const server of peers.keys()) this.#readers.set(server, { reader: new NewsReader() });
     this.#signs = new Beacons({
       cluster,
@@ -211,7 +211,7 @@ export class Interconnect {
     if (intervalMs === this.settings.intervalMs) return;
     this.settings.intervalMs = intervalMs;
     this.#repeats = new Repeats(intervalMs);
-    this.#editions = new Editions(intervalMs);
+    this.#stateSender = new StateSender(intervalMs);
   }
 
   /** Asks a server to accept connections from this one, whose address is not in that server's configuration. */
@@ -226,9 +226,9 @@ export class Interconnect {
     const { file, instance, keys, cluster } = this.settings;
     this.#sent = heartbeat;
     const added = { keys: keys.ids, ...defined({ file: file?.(), instance: instance?.() }) };
-    const news = this.#editions.next({ ...heartbeat, ...added });
+    const news = this.#stateSender.next({ ...heartbeat, ...added });
     for (const server of this.settings.peers.keys()) {
-      const said = this.#editions.isKnownTo(server) ? { digest: news.digest } : news;
+      const said = this.#stateSender.isKnownTo(server) ? { digest: news.digest } : news;
       const body = pack(keys.for(server), cluster, server, heartbeat, said);
       if (body.length > MAX_PACKET_BYTES) {
         return this.#refusals.count({ kind: "heartbeat-too-large", maxBytes: MAX_PACKET_BYTES });
@@ -427,7 +427,7 @@ export class Interconnect {
       this.#repeats?.heard(heartbeat.from, acknowledgedMs, nowMs);
       this.#keepNews(heartbeat.from, guest);
     }
-    this.#editions.heard(heartbeat.from, ack?.taken ? acknowledgedMs : -Infinity);
+    this.#stateSender.heard(heartbeat.from, ack?.taken ? acknowledgedMs : -Infinity);
     this.#heard.set(`${heartbeat.from} ${guest.path}`, nowMs);
   }
 

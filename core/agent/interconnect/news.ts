@@ -156,7 +156,7 @@ const RENEWED = 20;
  * A state that fits into one frame is always sent in full. A larger one is periodically sent in full again, until it is
  * acknowledged. Otherwise a path that loses fragments would look healthy until the next failover.
  */
-export class Editions {
+export class StateSender {
   #news: WrittenNews | undefined;
   /** Every heartbeat that was sent after this time has the current state. On the clock of the heartbeats. */
   #afterMs = -Infinity;

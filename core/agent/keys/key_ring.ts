@@ -67,7 +67,7 @@ export class KeyRing {
   }
 
   /** Identifies the keys with which messages are currently signed. */
-  get edition(): string {
+  get signingKeyIds(): string {
     return [...new Set([...this.#others.keys()].map((server) => this.#keyFor(server).id))].sort().join();
   }
 

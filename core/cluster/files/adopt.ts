@@ -15,7 +15,7 @@
  * @module
  */
 import type { ClusterSpec, GroupSpec } from "../spec.ts";
-import { type EditionRecord, isUncleared } from "./edition.ts";
+import { type ConfigRevisionRecord, isUncleared } from "./edition.ts";
 import { timesInUse } from "./retiming.ts";
 
 /** Returns whether an engine that runs with `before` can reload `after`. */
@@ -40,7 +40,7 @@ export function rebuilt(before: ClusterSpec, after: ClusterSpec): string[] {
  * Returns the configuration as the engine uses it now: with the timing of the current stage (`retiming.ts`), and with
  * placeholders for the removed groups that are not yet confirmed down.
  */
-export function specInUse(file: ClusterSpec, record: EditionRecord): ClusterSpec {
+export function specInUse(file: ClusterSpec, record: ConfigRevisionRecord): ClusterSpec {
   const { killStopMs: _, ...rest } = file;
   const times = timesInUse(file, record);
   const removed = record.edition.removed.filter((name) =>

@@ -18,7 +18,7 @@ export interface Marks {
 }
 
 /** A configuration revision. */
-export interface Edition {
+export interface ConfigRevision {
   /** The number of configurations applied so far. */
   generation: number;
   /** The digest of the latest configuration. */
@@ -48,8 +48,8 @@ export interface Edition {
 }
 
 /** A revision and the cluster's progress with it. Servers pass this on in their heartbeats. */
-export interface EditionRecord {
-  edition: Edition;
+export interface ConfigRevisionRecord {
+  edition: ConfigRevision;
   /** The group is confirmed down under all generations before this one. */
   cleared: Marks;
   /** All servers have reported that they run at least this generation. */
@@ -72,7 +72,7 @@ export interface Stamp {
 
 /** A configuration that a server is about to commit. */
 export interface Proposal {
-  edition: Edition;
+  edition: ConfigRevision;
   /** The servers that take part, with the coordinator first. */
   asked: readonly string[];
   /** True if some server does not take part, so that every witness record must be stamped before the commit. */
@@ -88,7 +88,7 @@ export type PreparedFile = Pick<Stamp, "generation" | "servers" | "asked"> & Pic
 export const RETIMED = 3;
 
 /** The record of a cluster that has no revision yet. */
-export const NO_EDITION: EditionRecord = {
+export const NO_REVISION: ConfigRevisionRecord = {
   edition: {
     generation: 0,
     digest: "",
@@ -126,8 +126,8 @@ export function marked(marks: Marks, groups: readonly string[] | "all", generati
 }
 
 /** Returns whether the group may still run somewhere under an earlier configuration. */
-export function isUncleared({ edition, cleared }: EditionRecord, group: string): boolean {
-  return markOf(cleared, group) < markOf(edition.closed, group);
+export function isUncleared({ edition: revision, cleared }: ConfigRevisionRecord, group: string): boolean {
+  return markOf(cleared, group) < markOf(revision.closed, group);
 }
 
 /** Returns the key that identifies a stamp: its generation, followed by its coordinator. */
@@ -136,22 +136,26 @@ export function keyOf({ generation, asked }: Pick<Stamp, "generation" | "asked">
 }
 
 /** Returns the revision that follows the one in `record`, for a change with the given difference. */
-export function nextEdition(
-  record: EditionRecord,
+export function nextRevision(
+  record: ConfigRevisionRecord,
   difference: Difference,
-  { generation, digest, servers }: Pick<Edition, "generation" | "digest" | "servers">,
-): Edition {
-  const { edition } = record;
+  { generation, digest, servers }: Pick<ConfigRevision, "generation" | "digest" | "servers">,
+): ConfigRevision {
+  const { edition: revision } = record;
   const { votes, added, removed, gainers } = difference;
   const uncleared = (groups: readonly string[]) => groups.filter((group) => isUncleared(record, group));
-  const waiting = uncleared(edition.givers);
+  const waiting = uncleared(revision.givers);
   // The revision does not record which resources earlier changes removed, so any new resource may be one of them.
-  const earlier = gainers.length === 0 ? [] : [...edition.losers, ...uncleared(edition.removed)];
+  const earlier = gainers.length === 0 ? [] : [...revision.losers, ...uncleared(revision.removed)];
   const givers = joined(difference.givers, earlier);
   const closing = joined(givers, removed);
   const everything = votes || difference.replaced.length > 0 || difference.times !== undefined;
-  const witness = difference.disjoint ? generation : record.met < (edition.witness ?? 0) ? edition.witness : undefined;
-  const unfinished = record.stage < RETIMED ? edition.times : undefined;
+  const witness = difference.disjoint
+    ? generation
+    : record.met < (revision.witness ?? 0)
+    ? revision.witness
+    : undefined;
+  const unfinished = record.stage < RETIMED ? revision.times : undefined;
   // A configuration that has not run here has given no lease more than the bridge to its timing (`retiming.ts`).
   const before = unfinished?.before ?? difference.times;
   const times = difference.times && before ? { generation, before } : unfinished;
@@ -159,16 +163,16 @@ export function nextEdition(
     generation,
     digest,
     servers,
-    changed: marked(edition.changed, everything ? "all" : joined(closing, difference.changed, added), generation),
-    closed: marked(edition.closed, votes ? "all" : closing, generation),
-    losers: joined(edition.losers, difference.losers).filter((group) => !closing.includes(group)),
+    changed: marked(revision.changed, everything ? "all" : joined(closing, difference.changed, added), generation),
+    closed: marked(revision.closed, votes ? "all" : closing, generation),
+    losers: joined(revision.losers, difference.losers).filter((group) => !closing.includes(group)),
     givers: joined(givers, waiting),
     heirs: joined(
       difference.heirs,
       earlier.length + waiting.length > 0 ? gainers : [],
-      waiting.length > 0 ? edition.heirs : [],
+      waiting.length > 0 ? revision.heirs : [],
     ),
-    removed: joined(uncleared(edition.removed), removed).filter((group) => !added.includes(group)),
+    removed: joined(uncleared(revision.removed), removed).filter((group) => !added.includes(group)),
     ...(witness === undefined ? {} : { witness }),
     ...(times === undefined ? {} : { times }),
   };

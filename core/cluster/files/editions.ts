@@ -67,26 +67,26 @@
 import type { Event } from "../events.ts";
 import type { Local } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
-import type { AdmittedHeartbeat, EditionNews } from "../protocol/message.ts";
+import type { AdmittedHeartbeat, HeartbeatRevision } from "../protocol/message.ts";
 import type { Peers } from "../protocol/peers.ts";
 import { warning } from "../reasons.ts";
 import type { Condition } from "../reasons/why.ts";
 import type { Disk } from "../votes/disk.ts";
-import { EDITIONS_VERSION } from "../votes/durable.ts";
+import { REVISIONS_VERSION } from "../votes/durable.ts";
 import {
-  type Edition,
-  type EditionRecord,
+  type ConfigRevision,
+  type ConfigRevisionRecord,
   keyOf,
   later,
   markOf,
-  NO_EDITION,
+  NO_REVISION,
   type PreparedFile,
   type Proposal,
   type Stamp,
 } from "./edition.ts";
 
 /** The state that is lost when the agent restarts. The revision itself is in the durable state. */
-export interface EditionsState {
+export interface ConfigRevisionsState {
   /** The generation of the configuration on the disk, and of the running one. */
   has: number;
   runs: number;
@@ -110,7 +110,7 @@ export interface Doubt {
   coordinator: string;
 }
 
-type Applying = Pick<EditionNews, "applies" | "prepared">;
+type Applying = Pick<HeartbeatRevision, "applies" | "prepared">;
 
 /** Returns whether a server that reports this state may still commit the configuration of a stamp. */
 function mayCommit({ applies, prepared = 0 }: Applying, stamp: Stamp): boolean {
@@ -118,22 +118,22 @@ function mayCommit({ applies, prepared = 0 }: Applying, stamp: Stamp): boolean {
 }
 
 /** Returns the state before the agent has reported its generations. */
-export function newEditions(): EditionsState {
+export function newRevisions(): ConfigRevisionsState {
   return { has: 0, runs: 0, digest: null, proposal: null, prepared: null, unknown: new Map(), vacated: [] };
 }
 
 /** The latest configuration revision that this server knows, and the stamps that it has read. */
-export class Editions {
+export class ConfigRevisions {
   constructor(
-    private readonly state: EditionsState,
+    private readonly state: ConfigRevisionsState,
     private readonly local: Local,
     private readonly disk: Disk,
     private readonly peers: Peers,
     private readonly version: ClusterVersion,
   ) {}
 
-  get record(): EditionRecord {
-    return this.local.durable.editions ?? NO_EDITION;
+  get record(): ConfigRevisionRecord {
+    return this.local.durable.editions ?? NO_REVISION;
   }
 
   /** The generation of the configuration on the disk. */
@@ -206,7 +206,7 @@ export class Editions {
   /** The generation of a configuration that removes this server; undefined if none is known. */
   get removedBy(): number | undefined {
     if (this.local.durable.editions === undefined && this.state.unknown.size === 0) return undefined;
-    const latest = this.unknown.reduce<Stamp | Edition>(
+    const latest = this.unknown.reduce<Stamp | ConfigRevision>(
       (one, other) => other.generation > one.generation ? other : one,
       this.record.edition,
     );
@@ -239,7 +239,7 @@ export class Editions {
   }
 
   /** Stores the generations that the agent reports, and the revision that came with the configuration on the disk. */
-  told({ has, runs, digest, edition, prepared, commits }: Extract<Event, { type: "generation" }>): void {
+  told({ has, runs, digest, edition: revision, prepared, commits }: Extract<Event, { type: "generation" }>): void {
     Object.assign(this.state, { has, runs, digest: digest ?? null, prepared: prepared ?? null });
     if (prepared?.asked[0] === this.local.me) this.state.abandoned = prepared.generation;
     // Only this server's commit could have decided the change, and the agent that proposed it has exited or given up.
@@ -247,7 +247,7 @@ export class Editions {
     if (isGivenUp && this.local.remembers && this.local.spec.witness) this.#void(keyOf(prepared));
     if (commits) this.state.commits = true;
     else delete this.state.commits;
-    if (edition) this.#learn({ ...NO_EDITION, edition });
+    if (revision) this.#learn({ ...NO_REVISION, edition: revision });
     if (has >= (this.state.proposal?.edition.generation ?? Infinity)) this.state.proposal = null;
     this.local.urgent = true;
   }
@@ -282,28 +282,28 @@ export class Editions {
 
   /** Returns the generation of the revision that `server` is known to have persisted. */
   echoOf(server: string): number {
-    const { editions } = server === this.local.me ? this.disk.written : this.peers.heartbeat(server) ?? {};
-    return editions?.edition.generation ?? 0;
+    const { editions: revisions } = server === this.local.me ? this.disk.written : this.peers.heartbeat(server) ?? {};
+    return revisions?.edition.generation ?? 0;
   }
 
   /**
    * Returns the revision state for the heartbeat; undefined if there is none. Only a persisted revision is reported.
    */
-  news(): EditionNews | undefined {
+  news(): HeartbeatRevision | undefined {
     const written = this.disk.written.editions;
     const applying = this.echoOf(this.local.me) < this.record.edition.generation
       ? { applies: true } as const
       : this.#applying;
     if (written === undefined && !applying.applies) return undefined;
-    return { ...written ?? NO_EDITION, runs: this.runs, ...applying };
+    return { ...written ?? NO_REVISION, runs: this.runs, ...applying };
   }
 
-  receive({ editions }: AdmittedHeartbeat): void {
-    if (editions) this.#learn(editions);
+  receive({ editions: revisions }: AdmittedHeartbeat): void {
+    if (revisions) this.#learn(revisions);
   }
 
   /** Updates the cluster's progress with the revision. */
-  advance(progress: Partial<EditionRecord>): void {
+  advance(progress: Partial<ConfigRevisionRecord>): void {
     this.#write({ ...this.record, ...progress });
   }
 
@@ -362,7 +362,7 @@ export class Editions {
         server === me
           ? !mayCommit(this.#applying, stamp)
           : this.peers.mutual(server) && this.peers.confirmedMs(server) > sinceMs + timing.detectionMs &&
-            (this.version.speaks(server) ?? 0) >= EDITIONS_VERSION &&
+            (this.version.speaks(server) ?? 0) >= REVISIONS_VERSION &&
             (this.peers.heartbeat(server)?.file?.running ?? null) === this.state.digest;
       const isPending = (server: string) => mayCommit(this.peers.heartbeat(server)?.editions ?? {}, stamp);
       const involved = [...servers, ...stamp.asked];
@@ -412,26 +412,26 @@ export class Editions {
   }
 
   #void(key: string): void {
-    this.#learn({ ...NO_EDITION, voided: [key] });
+    this.#learn({ ...NO_REVISION, voided: [key] });
   }
 
-  #learn(theirs: EditionRecord): void {
+  #learn(theirs: ConfigRevisionRecord): void {
     const mine = this.record;
-    const edition = theirs.edition.generation > mine.edition.generation ? theirs.edition : mine.edition;
+    const revision = theirs.edition.generation > mine.edition.generation ? theirs.edition : mine.edition;
     const voided = [...new Set([...mine.voided, ...theirs.voided])].sort();
     this.#write({
-      edition,
+      edition: revision,
       cleared: later(mine.cleared, theirs.cleared),
       met: Math.max(mine.met, theirs.met),
-      voided: voided.filter((key) => parseInt(key) > edition.generation),
-      stage: edition.times?.generation === mine.edition.times?.generation ? mine.stage : 0,
+      voided: voided.filter((key) => parseInt(key) > revision.generation),
+      stage: revision.times?.generation === mine.edition.times?.generation ? mine.stage : 0,
     });
   }
 
-  #write(record: EditionRecord): void {
-    const { edition, ...progress } = record, { edition: known, ...before } = this.record;
-    if (edition === known && JSON.stringify(progress) === JSON.stringify(before)) return;
-    if (!this.version.rise(EDITIONS_VERSION)) return;
+  #write(record: ConfigRevisionRecord): void {
+    const { edition: revision, ...progress } = record, { edition: known, ...before } = this.record;
+    if (revision === known && JSON.stringify(progress) === JSON.stringify(before)) return;
+    if (!this.version.rise(REVISIONS_VERSION)) return;
     this.local.durable.editions = record;
     this.local.remember();
   }

@@ -8,11 +8,11 @@ import type { Local } from "../local.ts";
 import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { FileObstacle } from "../reasons/file.ts";
 import type { Fencing } from "../stopping/fencing.ts";
-import { EDITIONS_VERSION } from "../votes/durable.ts";
+import { REVISIONS_VERSION } from "../votes/durable.ts";
 import type { Witness } from "../votes/witness.ts";
 import type { Difference } from "./difference.ts";
-import { keyOf, nextEdition, type Proposal, RETIMED } from "./edition.ts";
-import type { Editions } from "./editions.ts";
+import { keyOf, nextRevision, type Proposal, RETIMED } from "./edition.ts";
+import type { ConfigRevisions } from "./editions.ts";
 import type { Regrouping } from "./regrouping.ts";
 import type { Retiming } from "./retiming.ts";
 
@@ -60,7 +60,7 @@ export class Proposals {
   constructor(
     private readonly local: Local,
     private readonly version: ClusterVersion,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly regrouping: Regrouping,
     private readonly retiming: Retiming,
     private readonly fencing: Fencing,
@@ -70,55 +70,55 @@ export class Proposals {
   /** Returns what applying a configuration would involve. Has no side effects. */
   decide(wanted: WantedFile): FileDecision {
     const { difference, servers, absent } = wanted;
-    const { record, unknown } = this.editions;
+    const { record, unknown } = this.revisions;
     const stamped = [...unknown.map(keyOf), ...record.voided].map((key) => parseInt(key));
     const asked = [this.local.me, ...this.local.others.filter((server) => !absent.includes(server))];
-    const isNeeded = this.#needsEdition(wanted);
+    const isNeeded = this.#needsRevision(wanted);
     const staying = this.local.spec.servers.filter((server) => asked.includes(server) || servers.includes(server));
-    const old = !isNeeded || this.version.uses >= EDITIONS_VERSION
+    const old = !isNeeded || this.version.uses >= REVISIONS_VERSION
       ? []
       : staying.filter((server) =>
-        !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < EDITIONS_VERSION
+        !wanted.gone.includes(server) && (this.version.speaks(server) ?? 0) < REVISIONS_VERSION
       );
-    const isUsed = this.version.uses >= EDITIONS_VERSION || (isNeeded && old.length === 0);
-    const latest = Math.max(wanted.generation, record.edition.generation, this.editions.abandoned, ...stamped);
+    const isUsed = this.version.uses >= REVISIONS_VERSION || (isNeeded && old.length === 0);
+    const latest = Math.max(wanted.generation, record.edition.generation, this.revisions.abandoned, ...stamped);
     const generation = latest + 1 + (isUsed && this.#mayMissCommits(wanted) ? SKIPPED_GENERATIONS : 0);
-    const edition = nextEdition(record, difference, { generation, digest: wanted.digest, servers });
-    const proposal = isUsed ? { edition, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
+    const revision = nextRevision(record, difference, { generation, digest: wanted.digest, servers });
+    const proposal = isUsed ? { edition: revision, asked, strict: absent.length > 0, over: unknown.map(keyOf) } : null;
     const { uses, couldUse } = this.version.view();
-    const raises = uses < EDITIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
+    const raises = uses < REVISIONS_VERSION && (isUsed || (wanted.hasStopTime === true && couldUse !== null));
     const obstacles = this.#obstacles(wanted, isUsed);
     // Without a revision, nothing keeps an outdated server from starting a changed group, and nothing replaces a stamp.
     if (old.length > 0 && (mayReturn(wanted) || wanted.presented || unknown.length > 0)) {
-      obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old });
+      obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old });
     }
     // Release 0.1.0 does not notice that a new resource is one that it still runs in another group.
-    const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < EDITIONS_VERSION);
+    const behind = (wanted.behind ?? []).filter((server) => (this.version.speaks(server) ?? 0) < REVISIONS_VERSION);
     if (!isUsed && difference.gainers.length > 0 && behind.length > 0) {
       obstacles.push({ kind: "still-applies", servers: behind });
     }
-    if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: EDITIONS_VERSION, old: [] });
-    return { generation, proposal, old, raisesTo: raises ? EDITIONS_VERSION : null, obstacles };
+    if (raises && wanted.presented) obstacles.push({ kind: "needs-version", version: REVISIONS_VERSION, old: [] });
+    return { generation, proposal, old, raisesTo: raises ? REVISIONS_VERSION : null, obstacles };
   }
 
   /**
    * What the witness shows about the prepared configuration: that it is committed (`counts`), or that it never will be.
    */
-  get preparedFate(): Editions["preparedFate"] {
-    return this.editions.preparedFate;
+  get preparedFate(): ConfigRevisions["preparedFate"] {
+    return this.revisions.preparedFate;
   }
 
   /** Returns why this server must keep its prepared configuration. `gone`: the servers that will never return. */
   keepsPrepared(gone: readonly string[]): FileObstacle | undefined {
-    const { doubt } = this.editions;
+    const { doubt } = this.revisions;
     if (doubt === undefined || gone.includes(doubt.coordinator)) return undefined;
     return { kind: "later-file", generation: doubt.generation, servers: [doubt.coordinator] };
   }
 
   get stamping(): Stamping {
-    if (this.editions.isCommittedElsewhere) return "done";
-    if (this.editions.isOutdone) return "overtaken";
-    return this.editions.proposal === null ? "waits" : this.witness.stamping();
+    if (this.revisions.isCommittedElsewhere) return "done";
+    if (this.revisions.isOutdone) return "overtaken";
+    return this.revisions.proposal === null ? "waits" : this.witness.stamping();
   }
 
   /**
@@ -126,21 +126,21 @@ export class Proposals {
    * freeze, so the proposal must be given up.
    */
   get frozenMeanwhile(): string | undefined {
-    const { proposal } = this.editions, { spec, pins } = this.local;
+    const { proposal } = this.revisions, { spec, pins } = this.local;
     const isRemoved = (server?: string) => server !== undefined && !proposal!.edition.servers.includes(server);
     return proposal?.strict ? spec.groups.find(({ name }) => isRemoved(pins.holder(name)))?.name : undefined;
   }
 
   /** Returns whether an absent server may have committed configurations that have left no stamp. */
   #mayMissCommits({ absent, gone }: WantedFile): boolean {
-    return this.local.spec.witness && this.editions.record.edition.generation === 0 &&
-      absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < EDITIONS_VERSION);
+    return this.local.spec.witness && this.revisions.record.edition.generation === 0 &&
+      absent.some((server) => !gone.includes(server) && this.version.usedBy(server) < REVISIONS_VERSION);
   }
 
   /**
    * Returns whether the rules of the first cluster version would be unsafe for this change, or would stop a service.
    */
-  #needsEdition({ difference, absent, gone, servers, presented }: WantedFile): boolean {
+  #needsRevision({ difference, absent, gone, servers, presented }: WantedFile): boolean {
     const { givers, times, votes, disjoint, replaced, changed, removed } = difference;
     if (givers.length + gone.length > 0 || times !== undefined) return true;
     if (presented && (disjoint || removed.length > 0)) return true;
@@ -150,20 +150,20 @@ export class Proposals {
 
   #obstacles(wanted: WantedFile, isUsed: boolean): FileObstacle[] {
     const { difference, servers, absent, gone, generation } = wanted;
-    const { record: { edition, stage }, has, unknown } = this.editions;
+    const { record: { edition: revision, stage }, has, unknown } = this.revisions;
     const { spec } = this.local;
     const found: FileObstacle[] = [];
     // The next revision is derived from the difference to the latest configuration, so this server must have that one.
-    const latest = Math.max(generation, mayReturn(wanted) ? edition.generation : 0);
+    const latest = Math.max(generation, mayReturn(wanted) ? revision.generation : 0);
     if (isUsed && has < latest) found.push({ kind: "file-behind", generation: latest });
     for (const stamp of unknown) {
-      const away = this.editions.holdersOf(stamp)
+      const away = this.revisions.holdersOf(stamp)
         .filter((one) => (absent.includes(one) || !spec.servers.includes(one)) && !gone.includes(one));
       if (away.length > 0) found.push({ kind: "later-file", generation: stamp.generation, servers: away });
     }
     const { uncleared } = this.regrouping;
     if (difference.votes && uncleared.length > 0) found.push({ kind: "not-seen-down", groups: uncleared });
-    if (difference.times && edition.times && stage > 0 && stage < RETIMED) {
+    if (difference.times && revision.times && stage > 0 && stage < RETIMED) {
       found.push({ kind: "still-retimes", servers: this.retiming.awaited });
     }
     if (isUsed && spec.witness && absent.length > 0 && !this.witness.fresh()) found.push({ kind: "witness-needed" });

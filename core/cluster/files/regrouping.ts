@@ -42,14 +42,14 @@ import { isPromisedTo } from "../votes/vote_record.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Witness } from "../votes/witness.ts";
 import { isUncleared, marked, markOf } from "./edition.ts";
-import type { Editions } from "./editions.ts";
+import type { ConfigRevisions } from "./editions.ts";
 
 /** Clears closed groups, and holds back the groups that wait for that. */
 export class Regrouping {
   constructor(
     private readonly local: Local,
     private readonly peers: Peers,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly voteTransfer: VoteTransfer,
     private readonly fencing: Fencing,
     private readonly witness: Witness,
@@ -59,13 +59,13 @@ export class Regrouping {
 
   /** The groups that may still run somewhere under an earlier configuration. */
   get uncleared(): string[] {
-    const { record } = this.editions;
+    const { record } = this.revisions;
     return this.groups.map(({ name }) => name).filter((name) => isUncleared(record, name));
   }
 
   /** Returns why a configuration change keeps every server from starting the group; undefined if it does not. */
   waitsFor(group: string): Why | undefined {
-    const { record } = this.editions;
+    const { record } = this.revisions;
     const servers = this.#behind();
     if (servers.length > 0) return { kind: "other-witness", servers };
     if (!record.edition.heirs.includes(group)) return undefined;
@@ -75,8 +75,8 @@ export class Regrouping {
 
   /** Returns whether this server could clear a group by a claim that starts nothing. */
   mayClear({ name }: GroupRun): boolean {
-    const { record } = this.editions;
-    if (!isUncleared(record, name) || this.editions.unready(name) || this.#behind().length > 0) return false;
+    const { record } = this.revisions;
+    if (!isUncleared(record, name) || this.revisions.unready(name) || this.#behind().length > 0) return false;
     if (this.local.pins.holder(name) !== undefined) return false;
     // The claim could fence another server, which is justified only if an heir waits for this group.
     return !this.fencing.required || record.edition.givers.includes(name) ||
@@ -85,11 +85,11 @@ export class Regrouping {
 
   /** Marks a group as cleared if this server's lease proves it. Returns whether the group is cleared. */
   clear(run: GroupRun): boolean {
-    const { record, runs } = this.editions;
+    const { record, runs } = this.revisions;
     if (!isUncleared(record, run.name)) return true;
     const closed = markOf(record.edition.closed, run.name);
     if (runs < closed || !this.#isConfirmed(run, closed)) return false;
-    this.editions.advance({ cleared: marked(record.cleared, [run.name], closed) });
+    this.revisions.advance({ cleared: marked(record.cleared, [run.name], closed) });
     if (record.edition.givers.includes(run.name)) this.local.say(info({ kind: "handed-over", group: run.name }));
     return true;
   }
@@ -97,20 +97,22 @@ export class Regrouping {
   /** Clears the groups that are up here, and records the cluster's overall progress. */
   watch(): void {
     if (this.local.durable.editions === undefined) return;
-    const { record: { edition, cleared, met }, runs } = this.editions;
-    if (met < (edition.witness ?? 0) && this.#behind().length === 0) this.editions.advance({ met: edition.witness! });
-    if (cleared.all >= edition.generation) return;
+    const { record: { edition: revision, cleared, met }, runs } = this.revisions;
+    if (met < (revision.witness ?? 0) && this.#behind().length === 0) {
+      this.revisions.advance({ met: revision.witness! });
+    }
+    if (cleared.all >= revision.generation) return;
     for (const run of this.groups) if (run.phase === "activating" || run.phase === "online") this.clear(run);
-    const { record } = this.editions;
-    if (runs < edition.generation || edition.removed.some((name) => isUncleared(record, name))) return;
-    if (this.uncleared.length === 0) this.editions.advance({ cleared: marked(cleared, "all", edition.generation) });
+    const { record } = this.revisions;
+    if (runs < revision.generation || revision.removed.some((name) => isUncleared(record, name))) return;
+    if (this.uncleared.length === 0) this.revisions.advance({ cleared: marked(cleared, "all", revision.generation) });
   }
 
   /**
    * Returns the servers that may still count an old set of votes, whose majorities need not overlap with the new ones.
    */
   #behind(): readonly string[] {
-    const { record: { edition: { witness = 0 }, met }, runs } = this.editions;
+    const { record: { edition: { witness = 0 }, met }, runs } = this.revisions;
     if (met >= witness) return [];
     const { me, spec: { servers } } = this.local;
     return servers.filter((one) => (one === me ? runs : this.peers.heartbeat(one)?.editions?.runs ?? 0) < witness);
@@ -121,7 +123,7 @@ export class Regrouping {
    */
   #isConfirmed({ name, epoch, lease }: GroupRun, closed: number): boolean {
     const { me, others, majority, spec } = this.local;
-    const knows = (server: string) => this.editions.echoOf(server) >= closed;
+    const knows = (server: string) => this.revisions.echoOf(server) >= closed;
     const stamped = this.witness.stampOf(name) >= closed;
     // A server that is later left out of a change must not find an unstamped record, unless it knows the revision
     // itself.

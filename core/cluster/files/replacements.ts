@@ -18,7 +18,7 @@ import type { ClusterVersion } from "../protocol/cluster_version.ts";
 import type { AdmittedHeartbeat, Heartbeat } from "../protocol/message.ts";
 import { info, warning } from "../reasons.ts";
 import type { FencingState } from "../stopping/fence_target.ts";
-import { EDITIONS_VERSION } from "../votes/durable.ts";
+import { REVISIONS_VERSION } from "../votes/durable.ts";
 import { differ, type KnownMachine } from "./known_machine.ts";
 
 /** The state that is lost when the agent restarts. The peers' machines are in the durable state. */
@@ -118,7 +118,7 @@ export class Replacements {
   }
 
   #write(server: string, machine: KnownMachine): void {
-    if (this.version.uses < EDITIONS_VERSION) return;
+    if (this.version.uses < REVISIONS_VERSION) return;
     this.local.durable.machines = { ...this.local.durable.machines, [server]: machine };
     this.local.remember();
   }

@@ -41,11 +41,11 @@ import { type ClusterTimes, neededWaitMs } from "../timing.ts";
 import type { Disk } from "../votes/disk.ts";
 import type { Leases } from "../votes/lease.ts";
 import { type Lease, newLease } from "../votes/lease_record.ts";
-import { type EditionRecord, RETIMED } from "./edition.ts";
-import type { Editions } from "./editions.ts";
+import { type ConfigRevisionRecord, RETIMED } from "./edition.ts";
+import type { ConfigRevisions } from "./editions.ts";
 
 /** Returns the timing that a server with this configuration uses in its current stage. */
-export function timesInUse(file: ClusterTimes, { edition: { times }, stage }: EditionRecord): ClusterTimes {
+export function timesInUse(file: ClusterTimes, { edition: { times }, stage }: ConfigRevisionRecord): ClusterTimes {
   if (times === undefined || stage === RETIMED) return file;
   const { before } = times;
   if (stage === 0) return before;
@@ -61,14 +61,14 @@ export class Retiming {
     private readonly local: Local,
     private readonly disk: Disk,
     private readonly peers: Peers,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly leases: Leases,
     private readonly groups: readonly GroupRun[],
   ) {}
 
   /** The servers for which the next stage waits; empty if the timing does not change. */
   get awaited(): string[] {
-    const { edition: { times }, stage } = this.editions.record;
+    const { edition: { times }, stage } = this.revisions.record;
     if (times === undefined || stage === RETIMED) return [];
     return this.local.spec.servers.filter((server) => this.#stageOf(server) < Math.max(1, stage));
   }
@@ -81,13 +81,13 @@ export class Retiming {
 
   /** Enters the next stage if all servers allow it. */
   advance(): void {
-    const { record: { edition: { times }, stage }, runs } = this.editions;
+    const { record: { edition: { times }, stage }, runs } = this.revisions;
     if (times === undefined || stage === RETIMED) return;
     const stages = this.local.spec.servers.map((server) => this.#stageOf(server));
     // A server that is a stage ahead has already seen all the others reach the previous stage.
     const next = Math.max(...stages, Math.min(...stages) + 1);
     if (next <= stage || (runs < times.generation && next < RETIMED)) return;
-    this.editions.advance({ stage: next });
+    this.revisions.advance({ stage: next });
     if (next === RETIMED) this.local.say(info({ kind: "timing-changed", generation: times.generation }));
   }
 
@@ -133,8 +133,8 @@ export class Retiming {
 
   #stageOf(server: string): number {
     const isMe = server === this.local.me;
-    const { editions } = isMe ? this.disk.written : this.peers.heartbeat(server) ?? {};
-    if (editions?.edition.times?.generation !== this.editions.record.edition.times?.generation) return 0;
-    return isMe ? this.stage : editions?.stage ?? 0;
+    const { editions: revisions } = isMe ? this.disk.written : this.peers.heartbeat(server) ?? {};
+    if (revisions?.edition.times?.generation !== this.revisions.record.edition.times?.generation) return 0;
+    return isMe ? this.stage : revisions?.stage ?? 0;
   }
 }

@@ -20,7 +20,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
 import type { Local } from "../local.ts";
@@ -78,7 +78,7 @@ export class Freeze {
     private readonly votes: PinVotes,
     private readonly groups: readonly GroupRun[],
     private readonly voteTransfer: Pick<VoteTransfer, "explain">,
-    private readonly editions: Pick<Editions, "isChanging" | "mayBeRemoved">,
+    private readonly revisions: Pick<ConfigRevisions, "isChanging" | "mayBeRemoved">,
     private readonly ballot: Pick<Ballot, "reclaim">,
   ) {}
 
@@ -167,7 +167,7 @@ export class Freeze {
     const down = resources.slice(raised).map(({ name }) => name);
     if (down.length > 0) return { kind: "not-whole", resources: down };
     if (unseen !== undefined) return { kind: "unseen", resource: unseen };
-    if (this.editions.isChanging || this.editions.mayBeRemoved) return { kind: "file-changes" };
+    if (this.revisions.isChanging || this.revisions.mayBeRemoved) return { kind: "file-changes" };
     return this.local.boot === undefined ? { kind: "needs-its-agent", server: this.local.me } : undefined;
   }
 
@@ -204,7 +204,7 @@ export class Freeze {
   }
 
   #confirm(run: GroupRun, pin: Pin): void {
-    if (this.editions.mayBeRemoved) return;
+    if (this.revisions.mayBeRemoved) return;
     const { votes, alone } = this.votes.of(run, pin);
     if (this.#isLeased(run) && votes.length >= this.local.majority && !alone) this.local.pins.confirm(run.name);
   }

@@ -25,7 +25,7 @@
  * @module
  */
 import type { Event } from "../events.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Local } from "../local.ts";
 import { hasNext } from "../numbers.ts";
@@ -72,7 +72,7 @@ export class Restarts {
     private readonly leases: Leases,
     private readonly votes: PinVotes,
     private readonly groups: readonly GroupRun[],
-    private readonly editions: Pick<Editions, "isChanging">,
+    private readonly revisions: Pick<ConfigRevisions, "isChanging">,
   ) {}
 
   /** True if any group is to keep running after this agent exits. */
@@ -100,7 +100,7 @@ export class Restarts {
     }).map(({ name }) => name);
     // The next agent must find the groups defined as they run. For the same reason, a leaving agent commits no
     // configuration.
-    if (this.editions.isChanging) this.#giveUp("configuration");
+    if (this.revisions.isChanging) this.#giveUp("configuration");
     if (others.some((server) => this.peers.everHeard(server) && !this.peers.heartbeat(server)?.waivers)) {
       this.#giveUp("earlier-release");
     }

@@ -13,7 +13,7 @@
 import { assert } from "../assert.ts";
 import type { Discards } from "../copies/discards.ts";
 import type { ReplicaFitness } from "../copies/copy_fitness.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { Regrouping } from "../files/regrouping.ts";
 import type { Lease } from "../votes/lease_record.ts";
 import type { GroupRun } from "./group.ts";
@@ -51,7 +51,7 @@ export class Claims {
     private readonly starts: Starts,
     private readonly replicas: ReplicaFitness,
     private readonly discards: Discards,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly regrouping: Regrouping,
   ) {}
 
@@ -65,7 +65,7 @@ export class Claims {
       const { lease } = run;
       if (run.phase !== "claiming" || !lease) continue;
       const clears = this.clears(run);
-      const unfit = this.editions.unready(run.name) ?? (clears ? undefined : this.replicas.unready(run));
+      const unfit = this.revisions.unready(run.name) ?? (clears ? undefined : this.replicas.unready(run));
       const held = clears ? undefined : this.regrouping.waitsFor(run.name);
       if (!this.ballot.stands(run)) {
         this.lose(run, { kind: "outvoted" });

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { Regrouping } from "../files/regrouping.ts";
 import type { Candidates } from "./candidates.ts";
 import type { Claims } from "./claims.ts";
@@ -65,7 +65,7 @@ export class Decisions {
     private readonly dependencies: Dependencies,
     private readonly claims: Claims,
     private readonly replicas: ReplicaFitness,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly regrouping: Regrouping,
     private readonly monitors: readonly MonitorState[],
   ) {}
@@ -85,7 +85,7 @@ export class Decisions {
       return;
     }
     if (this.claims.clears(run)) return;
-    if (this.editions.isVacated(run.name) && run.phase !== "stuck" && !this.local.pins.holder(run.name)) {
+    if (this.revisions.isVacated(run.name) && run.phase !== "stuck" && !this.local.pins.holder(run.name)) {
       run.stop("move", { kind: "server", server: this.local.me, is: { kind: "makes-way" } });
     }
     if (run.awaited) this.state.waitsFor.set(run.name, { kind: "awaits-monitors", monitors: run.awaited.monitors });

@@ -5,7 +5,7 @@
  * @module
  */
 import type { ReplicaFitness } from "../copies/copy_fitness.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { GroupRun } from "./group.ts";
 import type { Local } from "../local.ts";
 import type { Candidate } from "./placement.ts";
@@ -42,7 +42,7 @@ export class Fitness {
     private readonly votes: Votes,
     private readonly restraints: Restraints,
     private readonly replicas: ReplicaFitness,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
     private readonly monitors: readonly MonitorState[],
     private readonly leave: { readonly evacuationEndsMs: number | null },
   ) {}
@@ -86,7 +86,7 @@ export class Fitness {
     if (this.leave.evacuationEndsMs !== null) return { kind: "not-ready" };
     const yields = this.presence.yields();
     if (yields !== undefined) return yields;
-    const file = run.active ? undefined : this.editions.unready(run.name);
+    const file = run.active ? undefined : this.revisions.unready(run.name);
     if (file !== undefined) return file;
     if (this.local.nowMs < run.coolUntilMs) {
       return { kind: "cools-down", forMs: Math.ceil(run.coolUntilMs - this.local.nowMs) };

@@ -14,7 +14,7 @@
  * @module
  */
 import type { Dependencies } from "./dependencies.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import type { GroupRun } from "./group.ts";
 import type { VoteTransfer } from "../votes/vote_transfer.ts";
 import type { Local } from "../local.ts";
@@ -82,7 +82,7 @@ export class Leave {
     private readonly groups: readonly GroupRun[],
     private readonly leases: Leases,
     private readonly restarts: Restarts,
-    private readonly editions: Pick<Editions, "mayGetVote">,
+    private readonly revisions: Pick<ConfigRevisions, "mayGetVote">,
   ) {}
 
   get leaving(): boolean {
@@ -206,7 +206,7 @@ export class Leave {
       this.groups.some(({ name }) => this.peers.news(server, name)?.status === "online")
     );
     const taker = [activeServer, ...stay].find((server) =>
-      server !== undefined && this.waits.isKeptBy(server) && this.editions.mayGetVote(server)
+      server !== undefined && this.waits.isKeptBy(server) && this.revisions.mayGetVote(server)
     );
     // The remaining server itself reports whether the witness or tie-breaker (`third`) counts for it. A server that has
     // just started may reach it without having its vote yet.

@@ -23,7 +23,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
   for (const run of parts.groups) groups[run.name] = newsOf(parts, run);
   const asked = standing.news();
   const version = parts.version.news();
-  const editions = parts.editions.news();
+  const revisions = parts.editions.news();
   return {
     from: local.me,
     incarnation: local.incarnation,
@@ -43,7 +43,7 @@ export function heartbeatOf(parts: Parts, sequence: number): Heartbeat {
     ...(local.noPower ? { noPower: true } : {}),
     ...(asked === undefined ? {} : { standing: asked }),
     ...(version === undefined ? {} : { version }),
-    ...(editions === undefined ? {} : { editions: { ...editions, stage: parts.retiming.stage } }),
+    ...(revisions === undefined ? {} : { editions: { ...revisions, stage: parts.retiming.stage } }),
     ...parts.replacements.news(),
     ...(local.obstacles && { obstacles: local.obstacles }),
   };

@@ -10,7 +10,7 @@
  */
 import type { DataRecord, OwnReplica } from "../copies/data_record.ts";
 import type { FailedChange, UndoBar } from "../reasons/file.ts";
-import type { EditionRecord } from "../files/edition.ts";
+import type { ConfigRevisionRecord } from "../files/edition.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Asker, Condition } from "../reasons/why.ts";
@@ -73,7 +73,7 @@ export interface Heartbeat {
   /** Absent if the sender supports only the first cluster version. */
   version?: VersionNews;
   /** The configuration revision that the sender has persisted. Absent if it knows none. */
-  editions?: EditionNews;
+  editions?: HeartbeatRevision;
   /** The identifiers of the sender's machine, and the machines that it has on record (`files/replacements.ts`). */
   machine?: readonly string[];
   machines?: Readonly<Record<string, KnownMachine>>;
@@ -102,7 +102,7 @@ export interface Heartbeat {
 }
 
 /** The sender's configuration revision: its summary of all applied configuration changes (`files/editions.ts`). */
-export interface EditionNews extends EditionRecord {
+export interface HeartbeatRevision extends ConfigRevisionRecord {
   /** The generation of the configuration that it runs. */
   runs: number;
   /** True if it may be about to commit a later revision. */

@@ -5,7 +5,7 @@
  * @module
  */
 import type { DataRecord } from "../copies/data_record.ts";
-import type { EditionRecord } from "../files/edition.ts";
+import type { ConfigRevisionRecord } from "../files/edition.ts";
 import type { KnownMachine } from "../files/known_machine.ts";
 import type { GroupPins } from "../freeze/pin.ts";
 import type { Intent } from "../protocol/message.ts";
@@ -20,7 +20,7 @@ export const NEWEST_VERSION = 2;
 export const STOP_TIME_VERSION = 2;
 
 /** The cluster version from which servers persist configuration revisions and each other's machine IDs. */
-export const EDITIONS_VERSION = 2;
+export const REVISIONS_VERSION = 2;
 
 /** A write for the agent to execute. The agent responds with a `written` event that has the same number. */
 export interface Write {
@@ -69,7 +69,7 @@ export interface DurableState {
    */
   vouched?: string[];
   /** The configuration revision (`files/editions.ts`). Absent if there has been none. */
-  editions?: EditionRecord;
+  editions?: ConfigRevisionRecord;
   /** Server -> its machine. Absent if none is known. */
   machines?: Record<string, KnownMachine>;
 }

@@ -243,8 +243,8 @@ export class VoteTransfer {
   #takeVotes(heartbeat: AdmittedHeartbeat): void {
     const give = heartbeat.voteTransfer.give;
     if (give?.to !== this.local.me) return;
-    const { file, editions } = heartbeat;
-    if (file && file.generation > Math.max(this.generation(), editions?.edition.generation ?? 0)) return;
+    const { file, editions: revisions } = heartbeat;
+    if (file && file.generation > Math.max(this.generation(), revisions?.edition.generation ?? 0)) return;
     const state = this.#memory;
     if (state.unsure.includes(heartbeat.from) && this.local.others.length > 1) return;
     if ((give.votes[heartbeat.from] ?? 0) <= (state.closed[heartbeat.from] ?? 0)) return;

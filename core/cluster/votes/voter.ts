@@ -44,7 +44,7 @@
  * @module
  */
 import { assert } from "../assert.ts";
-import { markOf, NO_EDITION } from "../files/edition.ts";
+import { markOf, NO_REVISION } from "../files/edition.ts";
 import { isOn } from "../freeze/pin.ts";
 import type { Local } from "../local.ts";
 import { type AdmittedHeartbeat, decided, type GroupNews, type Heartbeat } from "../protocol/message.ts";
@@ -245,7 +245,7 @@ export class Voter {
    */
   #behind(group: string, claimant: string): Condition | undefined {
     if (claimant === this.local.me) return undefined;
-    const generation = markOf((this.local.durable.editions ?? NO_EDITION).edition.changed, group);
+    const generation = markOf((this.local.durable.editions ?? NO_REVISION).edition.changed, group);
     const knows = this.peers.heartbeat(claimant)?.editions?.edition.generation ?? 0;
     if (knows < generation) return { kind: "old-file", generation };
     return this.local.data.behind(group, claimant, this.peers.news(claimant, group)?.copy);

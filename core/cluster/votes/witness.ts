@@ -45,7 +45,7 @@
  * @module
  */
 import { keyOf, type Stamp } from "../files/edition.ts";
-import type { Editions } from "../files/editions.ts";
+import type { ConfigRevisions } from "../files/editions.ts";
 import { confirm, isWon, type Lease } from "./lease_record.ts";
 import { latest } from "../copies/data_record.ts";
 import type { Disk } from "./disk.ts";
@@ -164,7 +164,7 @@ export class Witness {
     private readonly waits: GroupWaits,
     private readonly voter: Voter,
     private readonly leases: Leases,
-    private readonly editions: Editions,
+    private readonly revisions: ConfigRevisions,
   ) {}
 
   /** Returns what the status shows. */
@@ -212,7 +212,7 @@ export class Witness {
   /** A later configuration may have given the resources of a group without a record to another group. */
   #mayHaveOldFile(): boolean {
     return [...this.state.pages.values()].some(({ version, stamp }) =>
-      version === undefined || this.editions.forbids(stamp)
+      version === undefined || this.revisions.forbids(stamp)
     );
   }
 
@@ -226,7 +226,7 @@ export class Witness {
     const page = this.state.pages.get(group);
     if (!page) return { kind: "no-witness" };
     if (!this.fresh(group) || page.version === undefined || page.stale) return this.#lost();
-    if (this.editions.forbids(page.stamp)) return { kind: "witness-later-file", generation: page.stamp.changed };
+    if (this.revisions.forbids(page.stamp)) return { kind: "witness-later-file", generation: page.stamp.changed };
     const [server] = this.local.pins.servers(group, this.local.me);
     if (server !== undefined) return { kind: "frozen", group, server };
     const silentMs = Math.floor(this.local.nowMs - page.sinceMs);
@@ -273,7 +273,7 @@ export class Witness {
    */
   #hasOtherGroups(server: string, group: string): boolean {
     const generation = this.peers.heartbeat(server)?.file?.generation ?? 0;
-    return this.peers.news(server, group) === undefined && generation >= this.editions.has;
+    return this.peers.news(server, group) === undefined && generation >= this.revisions.has;
   }
 
   /**
@@ -298,13 +298,13 @@ export class Witness {
   /** Returns the progress of stamping the records with the configuration that this server is about to commit. */
   stamping(): "done" | "waits" | "overtaken" {
     const pages = [...this.state.pages.values()];
-    if (pages.some(({ stamp }) => this.editions.isOvertakenBy(stamp))) return "overtaken";
-    return pages.every((page) => this.editions.isProposed(page.stamp) || this.#needsNoStamp(page)) ? "done" : "waits";
+    if (pages.some(({ stamp }) => this.revisions.isOvertakenBy(stamp))) return "overtaken";
+    return pages.every((page) => this.revisions.isProposed(page.stamp) || this.#needsNoStamp(page)) ? "done" : "waits";
   }
 
   /** Only a server that reaches all the others creates a missing record, and it receives the revision from them. */
   #needsNoStamp({ version }: Page): boolean {
-    return version === null && !this.editions.proposal?.strict;
+    return version === null && !this.revisions.proposal?.strict;
   }
 
   /** Returns the witness's vote record; undefined if this server does not know the current one. */
@@ -343,7 +343,7 @@ export class Witness {
     const next = page.version === undefined || page.stale ? undefined : this.#due(run, page);
     if (next) return this.#write(run, page, next);
     const isKnown = page.version !== undefined && !page.stale && !this.#needsNoStamp(page);
-    if (isKnown && this.editions.stampFor(run.name, page.stamp) !== page.stamp) {
+    if (isKnown && this.revisions.stampFor(run.name, page.stamp) !== page.stamp) {
       return this.#send(run.name, page, page.record ?? { ...emptyVoteRecord(), detectionMs: 0 });
     }
     if (nowMs >= page.dueMs) this.#ask(page, { do: "witness-read", group: run.name, request: ++this.state.requests });
@@ -492,7 +492,7 @@ export class Witness {
   }
 
   #send(group: string, page: Page, content: Omit<WitnessRecord, "writer" | "write">): void {
-    const stamp = this.editions.stampFor(group, page.stamp);
+    const stamp = this.revisions.stampFor(group, page.stamp);
     const record = { ...content, writer: this.local.incarnation, write: ++this.state.writes, ...(stamp && { stamp }) };
     const write = { record, request: ++this.state.requests, expected: page.version ?? null };
     page.writing = { ...write, sentMs: this.local.nowMs };
@@ -529,7 +529,7 @@ export class Witness {
     page.record = record?.holder === null ? null : record;
     if (page.record !== null) delete page.vouched;
     page.stamp = record?.stamp ?? null;
-    this.editions.seen(page.stamp);
+    this.revisions.seen(page.stamp);
     page.stale = false;
   }
 

@@ -23,7 +23,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import { count, edition, failedChange, undoBar } from "../../agent/schemas.ts";
+import { count, failedChange, revision, undoBar } from "../../agent/schemas.ts";
 import { rename } from "../../base/held_files.ts";
 import { exposed } from "../../base/ownership.ts";
 import { writePrivate } from "../../base/private_files.ts";
@@ -87,7 +87,7 @@ export const appliedSchema = z.object({
    * The configuration revision: a summary of all changes so far, for servers that lack this version. Absent if the
    * version was applied under the rules of the first cluster version.
    */
-  edition: z.optional(edition),
+  edition: z.optional(revision),
   /**
    * `asked`: the participating servers, the coordinator first. `strict`: a server is left out. `after`: the generation
    * that the apply was based on. `gone`: the servers that are permanently down. Earlier releases omit the plan.

@@ -9,7 +9,7 @@ import type { FileObstacle } from "../../cluster/reasons/file.ts";
 import { lacksData } from "../../cluster/copies/copy_fitness.ts";
 import type { Condition } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
-import { EDITIONS_VERSION, FIRST_VERSION } from "../../cluster/votes/durable.ts";
+import { FIRST_VERSION, REVISIONS_VERSION } from "../../cluster/votes/durable.ts";
 import type { Change } from "../../config/change.ts";
 
 /**
@@ -38,12 +38,12 @@ export function demands(
     kind: "frozen",
     group: name,
   }));
-  const withoutEdition = old === undefined ? [] : [
+  const withoutRevision = old === undefined ? [] : [
     { groups: change.timing ? view.groups.map(({ name }) => name) : [], why: "timing" as const, old },
     { groups: change.givers.filter((name) => change.moves.includes(name)), why: "regrouped" as const, old },
   ];
   const down = presented && old === undefined ? [] : change.down.map(({ groups, why }) => ({ groups, why }));
-  for (const { groups, ...more } of [...down, ...withoutEdition]) {
+  for (const { groups, ...more } of [...down, ...withoutRevision]) {
     const up = view.groups.filter(({ name, carrier: activeServer, intent, blocked, servers }) =>
       groups.includes(name) && !(blocked && more.why === "removed") &&
       // Without a revision, an agent that restarts would forget the group that it is still cleaning up.
@@ -53,7 +53,7 @@ export function demands(
     if (up.length > 0) found.push({ kind: "up", groups: up.map(({ name }) => name), ...more });
   }
   for (const { name: server, status, speaks = FIRST_VERSION } of view.servers) {
-    const canLeave = old === undefined && speaks >= EDITIONS_VERSION;
+    const canLeave = old === undefined && speaks >= REVISIONS_VERSION;
     if (change.gone.includes(server) && status === "online" && !canLeave) found.push({ kind: "still-runs", server });
   }
   for (const copies of change.copies) {

@@ -6,7 +6,7 @@
  */
 import type { FileView } from "../../agent/reports.ts";
 import type { Engine } from "../../cluster/engine.ts";
-import { EDITIONS_VERSION } from "../../cluster/votes/durable.ts";
+import { REVISIONS_VERSION } from "../../cluster/votes/durable.ts";
 import type { Endpoint } from "../../plugin/options.ts";
 import type { ApplyRequest } from "./apply_request.ts";
 import type { FileNews, Heartbeat } from "../../cluster/protocol/message.ts";
@@ -63,7 +63,7 @@ export class FileChanges {
       load: parts.load,
       view: parts.view,
       hasQuorum: () => parts.engine.hasQuorum,
-      edition: () => parts.engine.state().durable.editions?.edition,
+      revision: () => parts.engine.state().durable.editions?.edition,
       handle: parts.handle,
       renewDropIns: parts.renewDropIns,
       preparedFate: () => parts.engine.proposals.preparedFate,
@@ -136,7 +136,7 @@ export class FileChanges {
     if (servers.some(({ name, status }) => name === server && status === "online")) {
       return { refused: `another machine is still online under the name ${server}`, waits: false };
     }
-    if ((version?.uses ?? 0) < EDITIONS_VERSION) {
+    if ((version?.uses ?? 0) < REVISIONS_VERSION) {
       return {
         refused: "the cluster version is too old to replace a machine; run baton raise-version first",
         waits: false,

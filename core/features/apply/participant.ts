@@ -17,7 +17,7 @@ import { atMost, elapsed } from "../../base/deadline.ts";
 import { digestOf } from "../../base/synced_files.ts";
 import type { Event } from "../../cluster/events.ts";
 import type { Difference } from "../../cluster/files/difference.ts";
-import type { Edition } from "../../cluster/files/edition.ts";
+import type { ConfigRevision } from "../../cluster/files/edition.ts";
 import type { Proposals } from "../../cluster/files/proposals.ts";
 import { allowsUndo, rollbackOf, undoOf } from "../../cluster/files/undo.ts";
 import type { EngineState } from "../../cluster/state.ts";
@@ -54,7 +54,7 @@ import { Versions, type VersionsHost } from "./versions.ts";
 /** What the participant needs from the agent. */
 export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
   /** Returns the latest configuration revision that the engine knows. */
-  edition(): Edition | undefined;
+  revision(): ConfigRevision | undefined;
   /** Cheaper than building a view. */
   hasQuorum(): boolean;
   preparedFate(): Proposals["preparedFate"];
@@ -149,14 +149,14 @@ export class Applying {
 
   /** Reports the running, committed and prepared configurations to the engine. */
   #tell(commits = false): void {
-    const { applied: { generation: has, edition }, isRunning, prepared: next } = this.versions;
+    const { applied: { generation: has, edition: revision }, isRunning, prepared: next } = this.versions;
     if (isRunning) this.#runs = has;
     // While this server is the coordinator, its engine has the proposal instead.
     const isOwn = this.#hold.from === this.host.server;
     const prepared = next?.edition && next.plan && !isOwn &&
       { generation: next.generation, servers: next.edition.servers, asked: next.plan.asked, strict: next.plan.strict };
     const { digest } = this.host.running();
-    const more = { ...edition && { edition }, ...prepared && { prepared }, ...commits && { commits } };
+    const more = { ...revision && { edition: revision }, ...prepared && { prepared }, ...commits && { commits } };
     this.host.handle({ type: "generation", has, runs: this.#runs, digest, ...more });
   }
 
@@ -191,7 +191,7 @@ export class Applying {
 
   get #isAtRest(): boolean {
     const { applied: { generation }, isRunning } = this.versions;
-    return isRunning && Math.max(this.board.generation, this.host.edition()?.generation ?? 0) <= generation &&
+    return isRunning && Math.max(this.board.generation, this.host.revision()?.generation ?? 0) <= generation &&
       !this.#watch.of(generation);
   }
 
@@ -376,9 +376,9 @@ export class Applying {
   }
 
   /** Compares a configuration with the running and the committed one. Throws if the change is not allowed. */
-  async #changeTo(config: ClusterConfig, from: string, { edition, presented }: Applied): Promise<Prepared> {
+  async #changeTo(config: ClusterConfig, from: string, { edition: revision, presented }: Applied): Promise<Prepared> {
     const { server } = this.host;
-    const mayLeave = from !== server && edition !== undefined;
+    const mayLeave = from !== server && revision !== undefined;
     if (!mayLeave && !config.servers.some(({ name }) => name === server)) {
       throw new Error(`the new configuration removes ${server}; apply it from a server that stays in the cluster`);
     }
@@ -447,7 +447,7 @@ export class Applying {
     const isAtWork = this.#hold.commitComes &&
       this.host.view().servers.some(({ name, status }) => name === from && status === "online");
     if (isAtWork || from === this.host.server) return;
-    const [known, fate] = [this.host.edition(), this.host.preparedFate()];
+    const [known, fate] = [this.host.revision(), this.host.preparedFate()];
     const isKnown = known?.generation === prepared.generation && known.digest === prepared.edition.digest;
     if (isKnown || fate === "counts") await this.commit(prepared);
     else if (fate === "superseded") await this.#dropPrepared();
@@ -622,6 +622,6 @@ function rejectedWait({ why }: Rejected, state: Rollback): FileWait {
  * Returns whether an agent that can't start with a configuration may keep running the previous one, while others run
  * the new one.
  */
-function isBearable(change: Change | null, { edition }: Applied): boolean {
-  return change !== null && change.bearable && (!change.timing || edition !== undefined);
+function isBearable(change: Change | null, { edition: revision }: Applied): boolean {
+  return change !== null && change.bearable && (!change.timing || revision !== undefined);
 }

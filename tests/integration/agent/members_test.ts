@@ -38,7 +38,7 @@ function withScripts(scripts, work) {
       });
     });
     const packet = { from: "127.0.0.1", host: "127.0.0.1", port: 1, bytes: "" };
-    const releases = { seal: () => [packet], edition: () => "" };
+    const releases = { seal: () => [packet], fingerprint: () => "" };
     const left = (name = "") => marked(resourceMark(mark, name), signal);
     const extras = { mark, releases, report: (journalEvent) => told.push(journalEvent) };
     try {

@@ -9,7 +9,7 @@ import { timerTest } from "../fake_clock.ts";
 import { down, emergencyStop, recording, up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, sleep } from "./helpers.ts";
 
-const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} as never], edition: () => "1" } };
+const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} as never], fingerprint: () => "1" } };
 
 /** Runs `work` with an address that is up, and whose repair takes a second. */
 function withAddress(work: Parameters<typeof withOrders>[1]): Promise<void> {

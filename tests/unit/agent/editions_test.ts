@@ -1,6 +1,6 @@
 /** Tests when a heartbeat contains the sender's full state, and when only a digest of it. */
 import assert from "node:assert/strict";
-import { Editions } from "../../../core/agent/interconnect/news.ts";
+import { StateSender } from "../../../core/agent/interconnect/news.ts";
 import { heartbeatOf, manyGroups } from "./helpers.ts";
 
 const INTERVAL_MS = 100;
@@ -8,13 +8,13 @@ const MANY = manyGroups(100);
 
 /** Returns a function that sends the next heartbeat, and says whether server2 gets only the digest. */
 function sender() {
-  const editions = new Editions(INTERVAL_MS);
+  const revisions = new StateSender(INTERVAL_MS);
   let sequence = 0;
   const send = (groups = MANY) => {
-    editions.next(heartbeatOf("server1", ++sequence, { sentMs: sequence * INTERVAL_MS, groups }));
-    return editions.isKnownTo("server2");
+    revisions.next(heartbeatOf("server1", ++sequence, { sentMs: sequence * INTERVAL_MS, groups }));
+    return revisions.isKnownTo("server2");
   };
-  return { send, acknowledge: (ago = 0) => editions.heard("server2", (sequence - ago) * INTERVAL_MS) };
+  return { send, acknowledge: (ago = 0) => revisions.heard("server2", (sequence - ago) * INTERVAL_MS) };
 }
 
 Deno.test("heartbeat state: it is sent in full until a heartbeat that contains it is acknowledged", () => {

@@ -12,7 +12,7 @@ import { eventually, FakeOs, resource } from "./helpers.ts";
 const PACKET = { from: "10.0.0.1", host: "10.0.0.2", port: 7710, bytes: "AA==" };
 const EXTRAS: GroupOrdersExtras = {
   mark: ":g:",
-  releases: { seal: () => [PACKET], edition: () => "" },
+  releases: { seal: () => [PACKET], fingerprint: () => "" },
 };
 
 async function releaseOf(resources: ResourceConfig[], extras = EXTRAS): Promise<unknown> {
@@ -73,7 +73,7 @@ Deno.test("a switch may not release while a change in EC2 is pending", async () 
 Deno.test("after a change of the key or the epoch the switch gets a new release", async () => {
   const os = new FakeOs();
   let bytes = "AA==";
-  const releases = { ...EXTRAS.releases!, seal: () => [{ ...PACKET, bytes }], edition: () => bytes };
+  const releases = { ...EXTRAS.releases!, seal: () => [{ ...PACKET, bytes }], fingerprint: () => bytes };
   await withOrders(
     recording([], ["ip"]),
     async ({ order, orders }) => {

@@ -15,7 +15,7 @@ const guard = () => Promise.resolve([["stop"]]);
 async function started(one, members, timing = KILLS_FIRST) {
   const os = Object.assign(new FakeOs(), { serviceMembers: () => Promise.resolve(members) });
   const told = [];
-  const releases = { seal: () => [PACKET], edition: () => "" };
+  const releases = { seal: () => [PACKET], fingerprint: () => "" };
   const extras = {
     mark: ":m:",
     releases,

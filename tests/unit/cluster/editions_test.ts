@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { Editions, newEditions } from "../../../core/cluster/files/editions.ts";
+import { ConfigRevisions, newRevisions } from "../../../core/cluster/files/editions.ts";
 
 const ALL = ["server1", "server2", "server3"];
 
@@ -15,11 +15,11 @@ function fateAfter(...stamps: { asked: string[]; generation?: number }[]) {
     nowMs: 0,
     say() {},
   };
-  const editions = new Editions(newEditions(), local, {}, { confirmedMs: () => 0 });
+  const revisions = new ConfigRevisions(newRevisions(), local, {}, { confirmedMs: () => 0 });
   const servers = ["server1", "server2"];
-  editions.told({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
-  for (const stamp of stamps) editions.seen({ generation: 1, changed: 1, servers, ...stamp });
-  return editions.preparedFate;
+  revisions.told({ has: 0, runs: 0, prepared: { generation: 1, servers, asked: ALL, strict: false } });
+  for (const stamp of stamps) revisions.seen({ generation: 1, changed: 1, servers, ...stamp });
+  return revisions.preparedFate;
 }
 
 Deno.test("revisions: the coordinator's stamp commits a prepared configuration, and the stamp of another one supersedes it", () => {
@@ -39,9 +39,9 @@ Deno.test("revisions: a stamp that a server has added after its commit decides n
 Deno.test("revisions: a restarted coordinator withdraws its stamps only if it had left a server out", () => {
   for (const strict of [true, false]) {
     const local = { me: "server1", spec: { servers: ALL, witness: true }, remembers: true, durable: {}, remember() {} };
-    const editions = new Editions(newEditions(), local, {}, {}, { rise: () => true });
+    const revisions = new ConfigRevisions(newRevisions(), local, {}, {}, { rise: () => true });
     const stamp = { generation: 1, changed: 1, servers: ALL, asked: strict ? ["server1", "server2"] : ALL };
-    editions.told({ has: 0, runs: 0, prepared: { ...stamp, strict } });
-    assert.equal(editions.forbids(stamp), !strict);
+    revisions.told({ has: 0, runs: 0, prepared: { ...stamp, strict } });
+    assert.equal(revisions.forbids(stamp), !strict);
   }
 });

@@ -8,8 +8,8 @@ import { Regrouping } from "../../../core/cluster/files/regrouping.ts";
 function waiting(...runs: [own: number, other?: number]) {
   const local = { me: "server1", spec: { servers: ["server1", "server2"] } };
   const peers = { heartbeat: () => runs[1] === undefined ? undefined : { editions: { runs: runs[1] } } };
-  const editions = { runs: runs[0], record: { edition: { witness: 3, heirs: [] }, met: 0 } };
-  return new Regrouping(...[local, peers, editions] as never as ConstructorParameters<typeof Regrouping>).waitsFor(
+  const revisions = { runs: runs[0], record: { edition: { witness: 3, heirs: [] }, met: 0 } };
+  return new Regrouping(...[local, peers, revisions] as never as ConstructorParameters<typeof Regrouping>).waitsFor(
     "web",
   );
 }

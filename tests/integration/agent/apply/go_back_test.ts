@@ -47,7 +47,7 @@ async function rejecting(
       server: "server1",
       running: () => running,
       handle: () => {},
-      edition: () => undefined,
+      revision: () => undefined,
       startup: {
         committed,
         origin: "stored",

@@ -1,7 +1,7 @@
 /** An apply is interrupted between the preparation and the commit. */
 import assert from "node:assert/strict";
 import { digestOf } from "../../../../core/base/synced_files.ts";
-import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
+import { NO_REVISION } from "../../../../core/cluster/files/edition.ts";
 import { eventually } from "../../../unit/agent/helpers.ts";
 import { type FileServer, fileWith, withServers } from "./servers.ts";
 import { rejectionOf } from "../../messages.ts";
@@ -21,9 +21,9 @@ const servers = ["server1", "server2", "server3"];
 /** Prepares `fileWith(2)` on a server, with server1 as the coordinator. */
 async function prepare({ applying }: FileServer, more = {}) {
   const text = fileWith(2), digest = await digestOf(text);
-  const edition = { ...NO_EDITION.edition, generation: 1, digest, servers };
+  const revision = { ...NO_REVISION.edition, generation: 1, digest, servers };
   const plan = { asked: servers, strict: false, after: 0 };
-  const applied = { generation: 1, digest, order: [], mayMove: false, by: "test", plan, edition, ...more };
+  const applied = { generation: 1, digest, order: [], mayMove: false, by: "test", plan, edition: revision, ...more };
   await applying.prepare("server1", { applied, text });
   return applied;
 }
@@ -118,7 +118,7 @@ function stopsWhileStamping(server: FileServer, stamping: "done" | "waits"): voi
 async function readsItsStamp(server: FileServer): Promise<void> {
   server.leaving = false;
   await server.restart();
-  server.editions.seen({ generation: 1, changed: 1, servers, asked: servers });
+  server.revisions.seen({ generation: 1, changed: 1, servers, asked: servers });
   server.applying.poll();
   await eventually("the commit", () => server.journal.length > 0).finally(() => server.applying.close());
   assert.equal(await Deno.readTextFile(server.path), fileWith(2));

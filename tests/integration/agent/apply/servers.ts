@@ -7,8 +7,8 @@ import { Applying } from "../../../../core/features/apply/participant.ts";
 import { Coordinator } from "../../../../core/features/apply/coordinator.ts";
 import type { Startup } from "../../../../core/features/apply/startup.ts";
 import { digestOf } from "../../../../core/base/synced_files.ts";
-import { Editions, newEditions } from "../../../../core/cluster/files/editions.ts";
-import { NO_EDITION } from "../../../../core/cluster/files/edition.ts";
+import { ConfigRevisions, newRevisions } from "../../../../core/cluster/files/editions.ts";
+import { NO_REVISION } from "../../../../core/cluster/files/edition.ts";
 import { Proposals, type Stamping } from "../../../../core/cluster/files/proposals.ts";
 import type { Reason } from "../../../../core/cluster/reasons.ts";
 import type { View } from "../../../../core/cluster/view.ts";
@@ -22,9 +22,9 @@ const decide = ({ generation }) => ({ generation: generation + 1, proposal: null
 
 /** A fake engine for `me` in a cluster whose configurations have revisions. */
 const decideOn = (me: string) => ({ generation, digest, absent }) => {
-  const edition = { ...NO_EDITION.edition, generation: generation + 1, digest, servers: NAMES };
+  const revision = { ...NO_REVISION.edition, generation: generation + 1, digest, servers: NAMES };
   const asked = [me, ...NAMES.filter((name) => name !== me && !absent.includes(name))];
-  const proposal = { edition, asked, strict: absent.length > 0, over: [] };
+  const proposal = { edition: revision, asked, strict: absent.length > 0, over: [] };
   return { generation: generation + 1, proposal, old: [], obstacles: [] };
 };
 
@@ -41,7 +41,7 @@ export interface FileServer {
   /** Its engine has no quorum. */
   lacksQuorum?: boolean;
   /** The revisions and witness stamps that its engine knows. */
-  editions: Editions;
+  revisions: ConfigRevisions;
   /** If set, configurations have revisions, and the coordinator calls this for the progress of the witness stamp. */
   stamping?: () => Stamping;
   /** Its agent is stopping. */
@@ -100,8 +100,10 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           say() {},
         };
         const peers = { mutual: (peer: string) => !servers.get(peer)!.away, confirmedMs: () => 0 };
-        const editions = server.editions = new Editions(newEditions(), local, {}, peers, { rise: () => true });
-        const proposals = new Proposals(local, {}, editions);
+        const revisions = server.revisions = new ConfigRevisions(newRevisions(), local, {}, peers, {
+          rise: () => true,
+        });
+        const proposals = new Proposals(local, {}, revisions);
         server.applying = await Applying.open({
           server: name,
           running: () => running,
@@ -120,8 +122,8 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           swap: () => Promise.resolve(),
           move: () => undefined,
           restart: () => {},
-          handle: (event) => void (event.type === "generation" && editions.told(event)),
-          edition: () => undefined,
+          handle: (event) => void (event.type === "generation" && revisions.told(event)),
+          revision: () => undefined,
           preparedFate: () => proposals.preparedFate,
           keepsPrepared: (gone) => proposals.keepsPrepared(gone),
           expect: () => {},
