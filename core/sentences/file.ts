@@ -14,9 +14,9 @@ import type {
   FileWait,
   FileWaits,
   Mistake,
+  ReloadedChanges,
   Rollback,
   StartFailure,
-  TakenUp,
 } from "../cluster/reasons/file.ts";
 import { duration } from "../base/durations.ts";
 import { list, worded, type Wording } from "./words.ts";
@@ -169,7 +169,9 @@ function rollbackText(rollback: Rollback, me: string): string {
 }
 
 /** Describes the changes that a running agent has applied without restarting. */
-export function takenUpText({ monitors, options, rules, added, tieBreakers, witness, more = [] }: TakenUp): string {
+export function appliedChangesText(
+  { monitors, options, rules, added, tieBreakers, witness, more = [] }: ReloadedChanges,
+): string {
   const parts = [
     ...monitors.length === 0 ? [] : [`updated the checks or recovery rules of ${named("monitor", monitors)}`],
     ...options.length === 0 ? [] : [`updated the resource options of ${named("group", options)}`],

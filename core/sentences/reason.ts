@@ -13,7 +13,7 @@ import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
 import { failedStopSentences } from "./failed_stop.ts";
-import { failedChangeText, fileWaitText, startFailureText, takenUpText } from "./file.ts";
+import { appliedChangesText, failedChangeText, fileWaitText, startFailureText } from "./file.ts";
 import { pauseSentences } from "./pause.ts";
 import { REPAIR_SENTENCES } from "./repair.ts";
 import { RECOVERY_SENTENCES } from "./recovery.ts";
@@ -498,7 +498,7 @@ const SENTENCES: Wording<JournalEvents> = {
   "file-fetched": ({ generation, peer }) =>
     `This server had an older cluster.yaml; it has fetched generation ${generation} from ${peer}.`,
   "file-goes-on": ({ digest, changes }) =>
-    `The agent reloaded configuration ${short(digest)} without restarting: ${takenUpText(changes)}.`,
+    `The agent reloaded configuration ${short(digest)} without restarting: ${appliedChangesText(changes)}.`,
   "file-restarts": ({ digest }) => `The agent is restarting with configuration ${short(digest)}.`,
   "file-changed-by-hand": (facts) => sentence(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
   "file-set-aside": ({ path, kept }) =>

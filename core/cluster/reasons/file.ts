@@ -107,7 +107,7 @@ export interface FileWaits {
 export type FileWait = Union<FileWaits>;
 
 /** The changes that a running agent has reloaded. The lists contain names. */
-export interface TakenUp {
+export interface ReloadedChanges {
   monitors: readonly string[];
   /** Groups whose resources have changed options. */
   options: readonly string[];

@@ -10,7 +10,7 @@
  */
 import type { DrillJournalEvents } from "./drill.ts";
 import type { FailedStopJournalEvents } from "./failed_stop.ts";
-import type { FailedChange, FileWait, StartFailure, TakenUp } from "./file.ts";
+import type { FailedChange, FileWait, ReloadedChanges, StartFailure } from "./file.ts";
 import type { NotifyJournalEvents } from "./notify.ts";
 import type { RecoveryJournalEvents } from "./recovery.ts";
 import type { RepairJournalEvents } from "./repair.ts";
@@ -325,7 +325,7 @@ interface AgentJournalEvents {
   "leftovers": { group: string; me: string; processes: string };
   "file-in-place": { digest: string; generation: number; by: string };
   "file-fetched": { generation: number; peer: string };
-  "file-goes-on": { digest: string; changes: TakenUp };
+  "file-goes-on": { digest: string; changes: ReloadedChanges };
   "file-restarts": { digest: string };
   "file-changed-by-hand": { path: string; message?: string };
   /** A commit has replaced a file whose edits were not in use. `kept` is the path of its copy. */

@@ -47,12 +47,12 @@ import {
   pretestFile,
   type PretestResult,
 } from "./questions.ts";
-import { TakeUp, type TakeUpHost } from "./take_up.ts";
+import { Rollout, type RolloutHost } from "./take_up.ts";
 import type { Rejected } from "./trial.ts";
 import { Versions, type VersionsHost } from "./versions.ts";
 
 /** What the participant needs from the agent. */
-export interface ApplyingHost extends TakeUpHost, VersionsHost, PresenterHost {
+export interface ApplyingHost extends RolloutHost, VersionsHost, PresenterHost {
   /** Returns the latest configuration revision that the engine knows. */
   revision(): ConfigRevision | undefined;
   /** Cheaper than building a view. */
@@ -109,7 +109,7 @@ export class Applying {
    * so that it stays easy to correct.
    */
   #isBound: boolean;
-  readonly #taking: TakeUp;
+  readonly #taking: Rollout;
   readonly #watch: ChangeWatch;
   /** What the rollback of a failed change is waiting for, and the earliest time of the next attempt. */
   #undoing: { waits: FileWait; notBeforeMs: number } | undefined;
@@ -125,7 +125,7 @@ export class Applying {
     this.#isBound = host.startup.origin !== "first";
     this.#files = new LocalFiles(host, host.startup);
     this.#presenter = new Presenter(host, this.board, host.startup.presented);
-    this.#taking = new TakeUp(host, this.board);
+    this.#taking = new Rollout(host, this.board);
     this.#watch = new ChangeWatch(versions.store.stateDir, host.server);
     // The predecessor of a rejected configuration may be of any earlier generation.
     this.#runs = versions.rejected ? 0 : versions.applied.generation;
@@ -463,7 +463,7 @@ export class Applying {
       else await this.#rollForward();
       await this.#undo();
       if (versions.rejected) await this.#goBack(versions.rejected);
-      else if (!versions.isRunning) await this.#takeUp();
+      else if (!versions.isRunning) await this.#advanceRollout();
       else await this.#watchFiles();
     } catch (thrown) {
       if (this.#closed.signal.aborted) return;
@@ -599,7 +599,7 @@ export class Applying {
   }
 
   /** Advances the switch from the running version to the committed one. */
-  async #takeUp(): Promise<void> {
+  async #advanceRollout(): Promise<void> {
     await this.#renewing;
     const { versions, versions: { committed, version: { applied } } } = this;
     const config = await this.host.load({ text: committed.text });
@@ -610,7 +610,7 @@ export class Applying {
     this.#runs = applied.generation;
     this.board.keepOnly(config.servers.map(({ name }) => name));
     this.#tell();
-    await versions.tookUp(committed);
+    await versions.markLoaded(committed);
   }
 }
 

@@ -20,7 +20,7 @@ import { agreementOn, type Presented } from "./presented.ts";
  */
 const HOLD_MS = 5_000;
 /** After the commit they are held back up to this long, for the agent to load the configuration. */
-const TAKE_UP_MS = 15_000;
+const HOLD_AFTER_COMMIT_MS = 15_000;
 /** The first and the maximum retry delay after a refusal. */
 const AGAIN_MS = { first: 250, longest: 10_000 };
 
@@ -62,7 +62,7 @@ export class Presenter {
   /** Notes that the presented configuration is committed, or that another one has replaced it. */
   committed(): void {
     this.file = undefined;
-    if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = performance.now() + TAKE_UP_MS;
+    if (this.#holdsUntilMs !== undefined) this.#holdsUntilMs = performance.now() + HOLD_AFTER_COMMIT_MS;
   }
 
   /** Releases the held groups after the timeout, or when no configuration remains to be loaded. */

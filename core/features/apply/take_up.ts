@@ -12,7 +12,7 @@ import type { FileNews } from "../../cluster/protocol/message.ts";
 import { blockingObstacle } from "../../cluster/protocol/obstacle.ts";
 import { info, type Reason, warning } from "../../cluster/reasons.ts";
 import type { Watch } from "../../cluster/files/undo.ts";
-import type { FailedChange, FileWait, TakenUp } from "../../cluster/reasons/file.ts";
+import type { FailedChange, FileWait, ReloadedChanges } from "../../cluster/reasons/file.ts";
 import type { Why } from "../../cluster/reasons/why.ts";
 import type { View } from "../../cluster/view.ts";
 import { type Change, changeOf } from "../../config/change.ts";
@@ -23,7 +23,7 @@ import type { Applied } from "./config_store.ts";
 import type { FileNewsBoard } from "./file_news.ts";
 
 /** What the rollout needs from the agent. */
-export interface TakeUpHost {
+export interface RolloutHost {
   server: string;
   /** Returns the configuration with which the agent runs now. */
   running(): ClusterConfig;
@@ -47,7 +47,7 @@ export interface TakeUpHost {
 const LEAVE_MS = 1_000;
 
 /** Rolls out committed configurations on one agent. */
-export class TakeUp {
+export class Rollout {
   /** True once the agent's restart or shutdown was requested. Nothing remains to be done then. */
   restarting = false;
   #waitingSinceMs: number | null = null;
@@ -63,7 +63,7 @@ export class TakeUp {
   #vacated: readonly string[] = [];
 
   constructor(
-    private readonly host: TakeUpHost,
+    private readonly host: RolloutHost,
     private readonly board: FileNewsBoard,
   ) {}
 
@@ -185,7 +185,7 @@ export class TakeUp {
     await this.host.swap(text);
     this.#vacated = [];
     this.host.record([
-      info({ kind: "file-goes-on", digest: config.digest, changes: takenUp(before, change) }),
+      info({ kind: "file-goes-on", digest: config.digest, changes: reloadSummary(before, change) }),
       // An agent normally logs these at startup. This one does not restart, and the operator may have applied the
       // configuration on another server.
       ...config.warnings.map((message) => warning({ kind: "file-warning", path: config.path, message })),
@@ -230,10 +230,10 @@ function canStop({ groups }: View, names: readonly string[]): boolean {
 }
 
 /** Summarizes, for the journal, the changes that a running agent has loaded. */
-function takenUp(
+function reloadSummary(
   { groups: before }: ClusterConfig,
   { monitors, groups, moves, tieBreakers, witness, ...change }: Change,
-): TakenUp {
+): ReloadedChanges {
   const added = groups.filter((name) => !before.some((group) => group.name === name));
   const removed = change.down.find(({ why }) => why === "removed")?.groups ?? [];
   const rules = groups.filter((name) => ![...added, ...moves, ...removed].includes(name));

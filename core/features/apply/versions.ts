@@ -118,7 +118,7 @@ export class Versions {
   }
 
   /** Records that the running agent has loaded this content. */
-  async tookUp(content: Content): Promise<void> {
+  async markLoaded(content: Content): Promise<void> {
     this.runs = content;
     if (this.isRunning) await Trial.pass(this.store.stateDir);
   }

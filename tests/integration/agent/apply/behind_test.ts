@@ -12,7 +12,7 @@ const intent = { version: 1, run: true, by: "test" };
 /** Commits `text` on all servers, but loads it only on server1. Then server2 runs a group. */
 async function behind(servers: readonly FileServer[], text: string, mayMove = false): Promise<void> {
   await servers[0]!.coordinator.apply(request(text, mayMove), soon());
-  await servers[0]!.takeUp();
+  await servers[0]!.loadCommitted();
   for (const server of servers) server.groups = [{ name: "g", carrier: "server2", intent }];
 }
 
@@ -47,7 +47,7 @@ Deno.test("a group that only the up-to-date servers know must be stopped before 
       ),
       soon(),
     );
-    await one!.takeUp();
+    await one!.loadCommitted();
     one!.groups = [{ name: "h", carrier: "server1", intent }];
     await wording(t, await rejectionOf(two!.coordinator.apply(request(fileWith(2)), soon())));
   }));

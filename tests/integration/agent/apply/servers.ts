@@ -35,7 +35,7 @@ export interface FileServer {
   coordinator: Coordinator;
   applying: Applying;
   /** Loads the committed configuration. */
-  takeUp(): Promise<void>;
+  loadCommitted(): Promise<void>;
   /** Simulates an agent restart, keeping the directory. */
   restart(origin?: Startup["origin"]): Promise<void>;
   /** Its engine has no quorum. */
@@ -88,7 +88,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
       await Deno.writeTextFile(path, fileWith(1), { mode: 0o644 });
       let running = await load(path, fileWith(1));
       const journal: Reason[] = [];
-      const takeUp = async () => void (running = await load(path, server.applying.versions.committed.text));
+      const loadCommitted = async () => void (running = await load(path, server.applying.versions.committed.text));
       const restart = async (origin = "stored") => {
         await server.applying?.close();
         const local = {
@@ -140,7 +140,7 @@ export async function withServers(work: (servers: FileServer[]) => Promise<void>
           }),
         );
       };
-      const server = { name, path, takeUp, restart, away: false, journal, groups: [] } as FileServer;
+      const server = { name, path, loadCommitted, restart, away: false, journal, groups: [] } as FileServer;
       servers.set(name, server);
       await restart();
     }

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import type { Applied } from "../../../../core/features/apply/config_store.ts";
 import { FileNewsBoard } from "../../../../core/features/apply/file_news.ts";
-import { TakeUp, type TakeUpHost } from "../../../../core/features/apply/take_up.ts";
+import { Rollout, type RolloutHost } from "../../../../core/features/apply/take_up.ts";
 import { info, type Reason, warning } from "../../../../core/cluster/reasons.ts";
 import type { FileWait } from "../../../../core/cluster/reasons/file.ts";
 import type { View } from "../../../../core/cluster/view.ts";
@@ -30,7 +30,7 @@ interface Taken {
 async function taken(config: ClusterConfig, groups: View["groups"] = []): Promise<Taken> {
   const noted: Reason[] = [];
   const did: string[] = [];
-  const host: TakeUpHost = {
+  const host: RolloutHost = {
     server: "server1",
     running: () => OLD,
     view: () => ({ servers: OLD.servers, groups, votes: { quorum: true, visible: [] } }) as unknown as View,
@@ -42,7 +42,7 @@ async function taken(config: ClusterConfig, groups: View["groups"] = []): Promis
     retire: () => void did.push("retire"),
     restart: () => void did.push("restart"),
   };
-  const waits = await new TakeUp(host, new FileNewsBoard()).next(config, "", APPLIED);
+  const waits = await new Rollout(host, new FileNewsBoard()).next(config, "", APPLIED);
   return { waits, noted, did };
 }
 
