@@ -51,9 +51,9 @@ class ControlError extends Error {
 
 async function route(controlled: Controlled, request: IncomingMessage): Promise<unknown> {
   const url = new URL(request.url ?? "/", "http://control");
-  const [, room = "", name] = decodeURI(url.pathname).split("/");
+  const [, section = "", name] = decodeURI(url.pathname).split("/");
   const text = (key: string) => url.searchParams.get(key) ?? undefined;
-  switch (`${request.method} ${room}`) {
+  switch (`${request.method} ${section}`) {
     case "GET state":
       return {
         region: controlled.cloud.region,

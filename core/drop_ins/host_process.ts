@@ -329,8 +329,8 @@ function startsPrograms({ what }: Ask): boolean {
 
 /** Executes a request of a drop-in. `context` is the agent's context of the call. */
 async function serve({ what, args }: Ask, context: PluginContext, signal: AbortSignal): Promise<unknown> {
-  const [room, name = ""] = what.split(".", 2);
-  if (room === "os" && Object.hasOwn(OS_CALLS, name)) {
+  const [namespace, name = ""] = what.split(".", 2);
+  if (namespace === "os" && Object.hasOwn(OS_CALLS, name)) {
     const kinds = OS_CALLS[name]!;
     if (args.length !== kinds.length || !args.every((arg, index) => typeof arg === kinds[index])) {
       throw new TypeError(`${what} expects the arguments (${[...kinds, "signal"].join(", ")})`);
@@ -338,14 +338,14 @@ async function serve({ what, args }: Ask, context: PluginContext, signal: AbortS
     if (OS_CHANGES.includes(name)) refuseIfReadOnly(what, context);
     return await method(context.os, name)(...args, signal);
   }
-  if (room === "imds" && IMDS_CALLS.includes(name)) return await method(context.imds, name)({ signal });
-  if (room === "ec2" && Object.hasOwn(EC2_CALLS, name)) {
+  if (namespace === "imds" && IMDS_CALLS.includes(name)) return await method(context.imds, name)({ signal });
+  if (namespace === "ec2" && Object.hasOwn(EC2_CALLS, name)) {
     if (EC2_CALLS[name as keyof typeof EC2_CALLS] === "changes") refuseIfReadOnly(what, context);
     const [role, ...given] = args;
     const ec2 = await context.ec2();
     return await method(typeof role === "string" ? ec2.assuming(role) : ec2, name)(...given, { signal });
   }
-  if (room === "inspect" && Object.hasOwn(INSPECTIONS, name) && "inspect" in context) {
+  if (namespace === "inspect" && Object.hasOwn(INSPECTIONS, name) && "inspect" in context) {
     return await method(await (context as PreflightContext).inspect(), name)(...args, { signal });
   }
   throw new TypeError(`a drop-in plugin can't use ${what.slice(0, 80)}`);

@@ -35,9 +35,9 @@ function cutTo(text: string, width: number): string {
 }
 
 /** Shrinks the widest column until the total fits in `available`. */
-function fit(widths: number[], room: number): void {
-  if (room === Infinity) return;
-  for (let excess = widths.reduce((a, b) => a + b, 0) - room; excess > 0; excess--) {
+function fit(widths: number[], available: number): void {
+  if (available === Infinity) return;
+  for (let excess = widths.reduce((a, b) => a + b, 0) - available; excess > 0; excess--) {
     const widest = widths.indexOf(Math.max(...widths));
     if (widths[widest]! <= MIN_WIDTH) return;
     widths[widest]! -= 1;

@@ -16,7 +16,8 @@ import { systemOf } from "./system_of.ts";
 
 type Context = PluginContext<MirrorDiskOptions>;
 
-const NO_ROOM = "the existing data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the " +
+const NO_SPACE_REMEDY =
+  "the existing data is unchanged. DRBD needs 32 MiB per TiB plus 1 MiB for its metadata after the " +
   "end of the file system: enlarge the volume without growing the file system, or set clusterPartition to a " +
   "separate partition for the metadata";
 
@@ -43,7 +44,7 @@ export async function createReplica(context: Context, keepData = false): Promise
   const named = (index: number) => volumes.length === 1 ? name : `${name}/${index}`;
   for (const [index, volume] of volumes.entries()) {
     if (!keepData) await systemOf(context).erase(volume);
-    await drbdadm(["create-md", "--force"], named(index), keepData ? NO_ROOM : "").catch(async (fault) => {
+    await drbdadm(["create-md", "--force"], named(index), keepData ? NO_SPACE_REMEDY : "").catch(async (fault) => {
       if (keepData && index === 0) await forget(context, DISK_FAILED_FILE);
       throw fault;
     });

@@ -13,11 +13,11 @@ import { load, save } from "./saved.ts";
 import type { Bounds } from "./search.ts";
 import { Seen } from "./seen.ts";
 
-const ROOM = 1 << 18;
+const CAPACITY = 1 << 18;
 
 for (const small of SMALL) {
   Deno.test(`after any single fault, exactly one server runs the group in the end (${small})`, async () => {
-    const exploration = beginning({ small, only: THEMES, budget: 1, haste: 1 }, Seen.withRoomFor(ROOM));
+    const exploration = beginning({ small, only: THEMES, budget: 1, haste: 1 }, Seen.withCapacity(CAPACITY));
     await explore(exploration, 1, () => true);
     assert.equal(exploration.found, null);
     assert.deepEqual(exploration.tasks, []);
@@ -28,16 +28,16 @@ for (const small of SMALL) {
 const BOUNDS: Bounds = { small: "three", only: ["partition"], budget: 2, haste: 99 };
 
 Deno.test("two workers visit the same states as one, and so does a search that is saved and resumed", async () => {
-  const alone = beginning(BOUNDS, Seen.withRoomFor(ROOM));
+  const alone = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
   await explore(alone, 1, () => true);
-  const together = beginning(BOUNDS, Seen.withRoomFor(ROOM));
+  const together = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
   await explore(together, 2, () => true);
   assert.equal(together.seen.count(), alone.seen.count());
   const folder = await Deno.makeTempDir();
   try {
     const path = `${folder}/search`;
     let turns = 0;
-    let part = beginning(BOUNDS, Seen.withRoomFor(ROOM));
+    let part = beginning(BOUNDS, Seen.withCapacity(CAPACITY));
     // Interrupt the search repeatedly.
     while (part.tasks.length > 0) {
       let asked = 0;
@@ -55,7 +55,7 @@ Deno.test("two workers visit the same states as one, and so does a search that i
 
 Deno.test("the split brain that a tie-breaker can't prevent is found, with the shortest history", async () => {
   const small = "two-and-tie-breaker";
-  const exploration = beginning({ small, only: ["both-sides"], budget: 1, haste: 1 }, Seen.withRoomFor(ROOM));
+  const exploration = beginning({ small, only: ["both-sides"], budget: 1, haste: 1 }, Seen.withCapacity(CAPACITY));
   await explore(exploration, 1, () => true);
   const way = shorten(small, exploration.found?.way ?? []);
   const text = formatWay(small, way);

@@ -17,12 +17,12 @@ export interface Known {
 }
 
 /** More capacity for states than any of the searches needs, and enough time on a busy machine, in milliseconds. */
-const ROOM = 4_000_000;
+const CAPACITY = 4_000_000;
 const FOR_MS = 500_000;
 
 /** Searches for a known history in an engine without its fix. Returns null if it was not found. */
 export async function rediscover({ fault, bounds }: Known): Promise<Caught | null> {
-  const order: Order = { bounds, room: ROOM, forMs: FOR_MS };
+  const order: Order = { bounds, room: CAPACITY, forMs: FOR_MS };
   const run = ["--allow-all", "--no-check", "tests/explore/one.ts", JSON.stringify(order)];
   return JSON.parse(await runBroken(fault, run));
 }

@@ -16,7 +16,7 @@ import { taskOptions } from "../../sandbox/demo/task_options.ts";
 /** With this budget, a search that finds nothing takes minutes on one core. */
 const BUDGET = 2;
 /** A table for 8 million states: 64 MB. */
-const ROOM = 8_000_000;
+const CAPACITY = 8_000_000;
 /** A prohibitive cost for acting early, so that moves are only made once the cluster has settled. */
 const AT_REST = 99;
 
@@ -37,7 +37,7 @@ of faults. Prints the shortest history that breaks a rule.
   --complete N     only budgets up to N have to be finished in that time;
                    default: all
   --jobs J         how many processes; default: one for each processor
-  --room WORLDS    how many states to remember; default ${ROOM}
+  --room WORLDS    how many states to remember; default ${CAPACITY}
   --save FILE      keep the search here when it is ended, by its time or
                    Ctrl-C; the same command continues it
   --play FILE      print a history
@@ -129,7 +129,7 @@ Deno.exit(unfinished.length > 0 ? 3 : 0);
 /** Runs one search and prints its results. Returns whether it finished. Exits the program on a violation. */
 async function runSearch(bounds: Bounds, goesOn: () => boolean): Promise<boolean> {
   const path = args.save === undefined ? undefined : `${args.save}.${bounds.small}.${bounds.budget}`;
-  const exploration = (path && await load(path)) || beginning(bounds, Seen.withRoomFor(number("room", ROOM)));
+  const exploration = (path && await load(path)) || beginning(bounds, Seen.withCapacity(number("room", CAPACITY)));
   if (JSON.stringify(exploration.bounds) !== JSON.stringify(bounds)) wrong(`${path} is of a search with other bounds`);
   const startedMs = performance.now();
   const before = exploration.figures.passes;

@@ -15,7 +15,7 @@ for (
   budget <= bounds.budget && caught === null && performance.now() < untilMs;
   budget++
 ) {
-  const exploration = beginning({ ...bounds, budget }, Seen.withRoomFor(room));
+  const exploration = beginning({ ...bounds, budget }, Seen.withCapacity(room));
   await explore(exploration, 1, () => performance.now() < untilMs);
   const { found, figures } = exploration;
   if (!found) continue;

@@ -20,7 +20,7 @@ export class Seen {
     this.#mask = buffer.byteLength / 8 - 1;
   }
 
-  static withRoomFor(slots: number): Seen {
+  static withCapacity(slots: number): Seen {
     return new Seen(new SharedArrayBuffer(8 * 2 ** Math.ceil(Math.log2(slots))));
   }
 

@@ -17,12 +17,12 @@ export interface Mutant extends Fault {
 /**
  * The packages that are mutated. The engine has its own mutants, which the simulator checks (`deno task mutations`).
  */
-export const ROOMS = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
+export const PACKAGES = ["core/agent", "core/aws", "core/config", "core/features", "core/http", "plugins"] as const;
 
 /** Selects up to `count` mutants of a package below `root`. */
-export async function draw(root: string, room: string, count: number, seed: number): Promise<Mutant[]> {
+export async function draw(root: string, packagePath: string, count: number, seed: number): Promise<Mutant[]> {
   const sources = new Map<string, string>();
-  for await (const file of sourcesOf(root, room)) sources.set(file, await Deno.readTextFile(join(root, file)));
+  for await (const file of sourcesOf(root, packagePath)) sources.set(file, await Deno.readTextFile(join(root, file)));
   const lots: { lot: string; mutant: Mutant }[] = [];
   for (const [file, source] of sources) {
     const seen = new Map<string, number>();

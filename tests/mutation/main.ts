@@ -3,7 +3,7 @@
  * the tests that execute the line. Needs Linux and root.
  */
 import { fileURLToPath } from "node:url";
-import { draw, type Mutant, ROOMS } from "./draw.ts";
+import { draw, type Mutant, PACKAGES } from "./draw.ts";
 import { EQUIVALENT } from "./equivalent.ts";
 import { Judges } from "./judges.ts";
 import { NoticedBy } from "./noticed_by.ts";
@@ -67,12 +67,12 @@ const known: Known = new Map();
 const outcomes = new Map<Mutant, Outcome>();
 const saved = await Saved.open(args.save);
 const noticedBy = await NoticedBy.open(new URL("./noticed_by.json", import.meta.url));
-const rooms: Mutant[][] = [];
-for (const room of ROOMS) {
-  const mutants = await draw(ROOT, room, count, seed);
-  rooms.push(mutants.filter(({ file, what, from }) => `${file} ${what} ${from}`.includes(args.only)));
+const packages: Mutant[][] = [];
+for (const packagePath of PACKAGES) {
+  const mutants = await draw(ROOT, packagePath, count, seed);
+  packages.push(mutants.filter(({ file, what, from }) => `${file} ${what} ${from}`.includes(args.only)));
 }
-const queue = Array.from({ length: count }, (_, turn) => rooms.flatMap((mutants) => mutants.slice(turn, turn + 1)))
+const queue = Array.from({ length: count }, (_, turn) => packages.flatMap((mutants) => mutants.slice(turn, turn + 1)))
   .flat();
 /** The mutants that were tried. */
 const all: Mutant[] = [];
@@ -117,9 +117,9 @@ const share = (mutants: readonly Mutant[]): string => {
   const noticed = mutants.filter((mutant) => outcomes.get(mutant)?.noticed).length;
   return `${noticed} of ${mutants.length} noticed`;
 };
-for (const room of ROOMS) {
-  const here = all.filter(({ file }) => file.startsWith(`${room}/`));
-  if (here.length > 0) console.log(`${room.padEnd(12)} ${share(here)}`);
+for (const packagePath of PACKAGES) {
+  const here = all.filter(({ file }) => file.startsWith(`${packagePath}/`));
+  if (here.length > 0) console.log(`${packagePath.padEnd(12)} ${share(here)}`);
 }
 console.log(`all          ${share(all)}, ${EQUIVALENT.length} that change nothing are listed`);
 if (untried > 0) console.log(`${untried} could not be tried`);

@@ -18,7 +18,7 @@ const CORE = [
   ...["base", "compat", "cluster", "operations", "problems", "sentences", "simulation", "os", "aws", "plugin"],
   ...["config", "drop_ins", "agent", "status", "http", "explain", "cli", "features", "win32"],
 ].map((name) => `core/${name}`);
-const all = (rooms: readonly string[]) => Object.fromEntries(rooms.map((room) => [room, "all" as const]));
+const all = (packages: readonly string[]) => Object.fromEntries(packages.map((pkg) => [pkg, "all" as const]));
 
 /**
  * The features that depend on other features. A feature that none depends on can be deleted with its directory and its
@@ -144,9 +144,9 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
       ["history", "history/story", "setup", "whatif"].map((one) => [`core/features/${one}`, "types"]),
     ),
   },
-  "core/cli": { ...all(CORE.filter((room) => room !== "core/features")), plugins: "all" },
+  "core/cli": { ...all(CORE.filter((pkg) => pkg !== "core/features")), plugins: "all" },
   "core/app": { ...all(CORE), "core/features": REGISTRY, plugins: "all" },
-  "core/features": Object.fromEntries(CORE.map((room) => [room, "types"])),
+  "core/features": Object.fromEntries(CORE.map((pkg) => [pkg, "types"])),
   plugins: { "core/base": "all", "core/plugin": "all", "core/aws": "all", "core/os": "types" },
   // The mock of AWS shares no code with the product that it tests.
   sandbox: {},
@@ -172,7 +172,7 @@ const ARROWS: Readonly<Record<string, Readonly<Record<string, Access>>>> = {
 
 /** The top-level directories to which the rules apply. */
 export const FOLDERS: readonly string[] = [
-  ...new Set([...Object.keys(ARROWS).map((room) => room.split("/")[0] ?? ""), "tests"]),
+  ...new Set([...Object.keys(ARROWS).map((pkg) => pkg.split("/")[0] ?? ""), "tests"]),
 ];
 
 /**
@@ -205,7 +205,7 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The packages that may use no clock, I/O or randomness, such as the engine and its simulator. */
-const PURE_ROOMS = [
+const PURE_PACKAGES = [
   "core/cluster",
   "core/problems",
   "core/operations",
@@ -220,7 +220,7 @@ const IMPURE =
   /\b(?:Deno|performance|crypto|process|globalThis)\s*\.|\bDate\b|\bMath\s*\.\s*random\b|\b(?:fetch|setTimeout|setInterval|queueMicrotask)\s*\(/g;
 
 /** The package whose mutable state must all be in one copyable tree, and the one class that holds that tree. */
-const STATE_ROOM = "core/cluster";
+const STATE_PACKAGE = "core/cluster";
 const STATE_HOLDER = "core/cluster/engine.ts";
 /** Matches the body of an exported class, as the formatter lays it out. */
 const CLASS = /^export class [^\n]*\{\n(?:(?!\}).*\n)*\}/gm;
@@ -258,7 +258,7 @@ const DIRECT_FILES = ["core/base/direct_request.ts", "sandbox/demo/ask_directly.
  * The packages that run in the process that renews leases. Their callbacks must be named (`core/base/callbacks.ts`), so
  * that an error in one is reported with its origin.
  */
-const GUARDED_ROOMS = [
+const GUARDED_PACKAGES = [
   ...["base", "agent", "os", "aws", "drop_ins", "http", "plugin"].map((name) => `core/${name}`),
   "plugins",
 ];
@@ -303,7 +303,7 @@ const WITHOUT_DURATIONS = ["core/cluster", "core/simulation", "sandbox", "packag
  * The packages that must report to operators through structured reasons, and a pattern for callbacks that take a
  * message instead.
  */
-const REASON_ROOMS = ["core/cluster", "core/agent", "core/drop_ins"];
+const REASON_PACKAGES = ["core/cluster", "core/agent", "core/drop_ins"];
 const SENTENCE_PORT =
   /\b(?:complain|note|onTrouble|record|refused|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
 
@@ -314,7 +314,7 @@ const SENTENCE_PORT =
 const SENTENCE_FACT =
   /\b(?:(?:why|waits|changes)\??: (?:"[^"\n]* [^"\n]*"|`)|(?:waits|changes)\??: string\b|(?<!\b(?:status|symptom|reached): [^\s,]+,\s*|\bkind: "(?:unreached|error)", )message: (?:"[^"\n]* [^"\n]*"|`))/g;
 
-const CONSOLE_ROOMS = ["core/cli", "packaging", "tests", "bench"];
+const CONSOLE_PACKAGES = ["core/cli", "packaging", "tests", "bench"];
 
 /** Matches a doc comment that begins with "What" instead of a noun. */
 const VAGUE_DOCSTRING = /(?<=\/\*\*(?:\s*\n\s*\*)? )What\b/g;
@@ -327,8 +327,8 @@ const UNFINISHED = new RegExp(`\\b(?:${["TO" + "DO", "FIX" + "ME", "X" + "XX"].j
 const FEATURE = /^core\/features\/(\w+)(?=\/)/;
 
 /** Returns the package of a file, such as `core/agent` or `plugins`. */
-export function roomOf(path: string): string {
-  const inner = [STORY, MODEL].find((room) => path.startsWith(`${room}/`)) ?? FEATURE.exec(path)?.[0];
+export function packageOfFile(path: string): string {
+  const inner = [STORY, MODEL].find((pkg) => path.startsWith(`${pkg}/`)) ?? FEATURE.exec(path)?.[0];
   if (inner !== undefined) return inner;
   const [first = "", second = ""] = path.split("/");
   return first === "core" ? `core/${second}` : first;
@@ -336,14 +336,15 @@ export function roomOf(path: string): string {
 
 /** The rules that a file breaks, one line each. `path` is relative to the root of the repository. */
 export function violations(path: string, source: string): string[] {
-  const room = roomOf(path);
+  const pkg = packageOfFile(path);
   const code = bareCode(source);
   const found: string[] = [];
   // A feature's files that do not import the command line may run in an agent.
   const feature = FEATURE.exec(path)?.[1];
-  const inAgent = IN_AGENT.includes(feature ?? "") && !PURE_ROOMS.includes(room) && !/"\.\.\/\.\.\/cli\//.test(source);
+  const inAgent = IN_AGENT.includes(feature ?? "") && !PURE_PACKAGES.includes(pkg) &&
+    !/"\.\.\/\.\.\/cli\//.test(source);
   for (const each of importsOf(source)) {
-    const problem = importProblem(path, room, each);
+    const problem = importProblem(path, pkg, each);
     if (problem !== undefined) found.push(`${path}:${each.line}: ${problem}`);
   }
   const forbid = (text: string, pattern: RegExp, why: string) => {
@@ -351,14 +352,14 @@ export function violations(path: string, source: string): string[] {
       found.push(`${path}:${lineAt(text, match.index)}: ${match[0].trim()} ${why}`);
     }
   };
-  if (!WITHOUT_DURATIONS.includes(room) && path !== DURATIONS) {
+  if (!WITHOUT_DURATIONS.includes(pkg) && path !== DURATIONS) {
     forbid(source, OWN_DURATIONS, `has its own units; use ${DURATIONS}`);
   }
   forbid(source, UNFINISHED, "marks unfinished work");
   forbid(source, VAGUE_DOCSTRING, "begins a docstring; say what kind of thing it is");
   forbid(source, NOBODY_NAMED, "names nobody; say which server, process or person it is");
-  if (PURE_ROOMS.includes(room) || PURE_BASE.includes(path)) forbid(code, IMPURE, "has no place in the engine");
-  if (room === STATE_ROOM && path !== STATE_HOLDER) {
+  if (PURE_PACKAGES.includes(pkg) || PURE_BASE.includes(path)) forbid(code, IMPURE, "has no place in the engine");
+  if (pkg === STATE_PACKAGE && path !== STATE_HOLDER) {
     for (const { 0: body, index } of code.matchAll(CLASS)) {
       for (const field of body.matchAll(OWN_FIELD)) {
         const line = lineAt(code, index + field.index);
@@ -368,14 +369,14 @@ export function violations(path: string, source: string): string[] {
       }
     }
   }
-  if (room !== "tests") {
+  if (pkg !== "tests") {
     if (!POWER_FILES.includes(path)) forbid(source, POWER_WORDS, "turns a machine off; ask for it with Os.power");
     if (!POWER_CALLERS.includes(path)) {
       forbid(code, /\.power\s*\(/g, `is asked for in ${POWER_CALLERS.join(", ")} only`);
     }
     const ask = `obeys HTTP_PROXY or NODE_USE_ENV_PROXY; ask with ${DIRECT_FILES[0]}`;
     if (!DIRECT_FILES.includes(path)) {
-      if (path !== WEBHOOKS && room !== "core/console") forbid(code, PROXIED, ask);
+      if (path !== WEBHOOKS && pkg !== "core/console") forbid(code, PROXIED, ask);
       forbid(source, HTTP_REQUEST, ask);
     }
     if (path !== MACHINE_CHOICE) forbid(code, REAL_MACHINES, `is made in ${MACHINE_CHOICE} only`);
@@ -383,18 +384,18 @@ export function violations(path: string, source: string): string[] {
   if (path.startsWith("tests/unit/") && !UNQUICK_HELPERS.includes(path)) {
     forbid(code, UNQUICK, "is not for tests/unit; tests/integration has the same rooms");
   }
-  if (room.startsWith("core/") && path !== "core/base/held_files.ts") {
+  if (pkg.startsWith("core/") && path !== "core/base/held_files.ts") {
     forbid(code, /\bDeno\.rename\(/g, "fails on Windows while a file is open; use core/base/held_files.ts");
   }
   if (path !== VARIABLES) forbid(code, SETS_VARIABLES, `is one for all tests at once; use ${VARIABLES}`);
-  if ((GUARDED_ROOMS.includes(room) || inAgent) && !UNGUARDED_FILES.includes(path)) {
+  if ((GUARDED_PACKAGES.includes(pkg) || inAgent) && !UNGUARDED_FILES.includes(path)) {
     forbid(code, BARE_CALLBACKS, "runs a callback without a name; use core/base/callbacks.ts");
   }
-  if (REASON_ROOMS.includes(room) || (inAgent && feature !== "notify" && feature !== "preflight")) {
+  if (REASON_PACKAGES.includes(pkg) || (inAgent && feature !== "notify" && feature !== "preflight")) {
     forbid(source, SENTENCE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/happening.ts");
     forbid(source, SENTENCE_FACT, "is a sentence; give the reason a kind in core/cluster/reasons, with its facts");
   }
-  if (!CONSOLE_ROOMS.includes(room) && !path.startsWith("sandbox/demo/")) {
+  if (!CONSOLE_PACKAGES.includes(pkg) && !path.startsWith("sandbox/demo/")) {
     forbid(code, /\bconsole\s*\./g, "outside the command line; use the log");
   }
   for (const offset of floatingThens(code)) {
@@ -403,47 +404,47 @@ export function violations(path: string, source: string): string[] {
   return found;
 }
 
-function importProblem(path: string, room: string, { specifier, typeOnly }: Import): string | undefined {
+function importProblem(path: string, pkg: string, { specifier, typeOnly }: Import): string | undefined {
   if (specifier.startsWith(".")) {
     if (!/\.(?:tsx?|js|mjs|json|yaml|sh)$/.test(specifier)) return `${specifier} has no extension`;
     const target = posix.normalize(posix.join(posix.dirname(path), specifier));
-    return arrowProblem(path, room, target, typeOnly);
+    return arrowProblem(path, pkg, target, typeOnly);
   }
-  if (specifier.startsWith("node:")) return PURE_ROOMS.includes(room) ? `the engine imports ${specifier}` : undefined;
+  if (specifier.startsWith("node:")) return PURE_PACKAGES.includes(pkg) ? `the engine imports ${specifier}` : undefined;
   if (/^[a-z]+:/.test(specifier)) return `${specifier} belongs into the import map of deno.json`;
-  if (room === "tests") return undefined;
+  if (pkg === "tests") return undefined;
   const name = specifier.split("/").slice(0, specifier.startsWith("@") ? 2 : 1).join("/");
-  return PACKAGES[name]?.some((user) => user === room || (user === "core/features" && FEATURE.test(path)))
+  return PACKAGES[name]?.some((user) => user === pkg || (user === "core/features" && FEATURE.test(path)))
     ? undefined
-    : `${room} imports the package ${name}`;
+    : `${pkg} imports the package ${name}`;
 }
 
-function arrowProblem(path: string, room: string, target: string, typeOnly: boolean): string | undefined {
+function arrowProblem(path: string, pkg: string, target: string, typeOnly: boolean): string | undefined {
   if (target === VARIABLES && path !== VARIABLES && !ALONE.test(path)) {
     return `${target} is for tests that have their process for themselves`;
   }
-  if (room === "tests" || room === "main.ts") return undefined;
+  if (pkg === "tests" || pkg === "main.ts") return undefined;
   // The version is defined in one place only.
-  if (target === "deno.json") return room === "core/cli" ? undefined : `${room} may not import ${target}`;
-  const targetRoom = roomOf(target);
-  if (targetRoom === room) return undefined;
+  if (target === "deno.json") return pkg === "core/cli" ? undefined : `${pkg} may not import ${target}`;
+  const targetPackage = packageOfFile(target);
+  if (targetPackage === pkg) return undefined;
   const [feature, other] = [FEATURE.exec(path)?.[1], FEATURE.exec(target)?.[1]];
   if (path === "core/features/mod.ts" && target.endsWith("/feature.ts")) return undefined;
   // These import example files as text, and the demo belongs to the sandbox.
-  if (targetRoom === "examples" && (feature === "setup" || path === "sandbox/demo/cluster.ts")) return undefined;
-  if (feature === "demo" && targetRoom === "sandbox") return undefined;
-  if (feature !== undefined && !PURE_ROOMS.includes(room)) {
+  if (targetPackage === "examples" && (feature === "setup" || path === "sandbox/demo/cluster.ts")) return undefined;
+  if (feature === "demo" && targetPackage === "sandbox") return undefined;
+  if (feature !== undefined && !PURE_PACKAGES.includes(pkg)) {
     const allowed = other === undefined
-      ? targetRoom === "plugins" || (CORE.includes(targetRoom) && (targetRoom !== "core/features" || typeOnly))
+      ? targetPackage === "plugins" || (CORE.includes(targetPackage) && (targetPackage !== "core/features" || typeOnly))
       : other === feature || NEEDS[feature]?.includes(other);
-    return allowed ? undefined : `${room} may not import ${target}`;
+    return allowed ? undefined : `${pkg} may not import ${target}`;
   }
-  const access = ARROWS[room]?.[targetRoom];
+  const access = ARROWS[pkg]?.[targetPackage];
   if (access === "all" || (access === "types" && typeOnly)) return undefined;
   if (Array.isArray(access) && access.includes(target)) return undefined;
   return access === "types"
-    ? `${room} may import only types of ${targetRoom}, not ${target}`
-    : `${room} may not import ${target}`;
+    ? `${pkg} may import only types of ${targetPackage}, not ${target}`
+    : `${pkg} may not import ${target}`;
 }
 
 /** Offsets of `.then(` in statements that neither await, return, store nor hand on the promise. */

@@ -3,12 +3,12 @@ import { join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { circles } from "./house_circles.ts";
 import { deadExports } from "./house_exports.ts";
-import { FOLDERS, roomOf, violations } from "./house_rules.ts";
+import { FOLDERS, packageOfFile, violations } from "./house_rules.ts";
 import { bareCode, importsOf } from "./house_source.ts";
 
 const ROOT = fileURLToPath(new URL("../..", import.meta.url));
 
-const packageOf = (path: string) => roomOf(path).split("/", 2).join("/");
+const packageOf = (path: string) => packageOfFile(path).split("/", 2).join("/");
 
 async function sources(folder: string): Promise<string[]> {
   const found: string[] = [];
@@ -74,9 +74,9 @@ Deno.test("architecture: every dependency has a documented reason, one exact ver
 Deno.test("architecture: docs/architecture.md has a row for every package, and names only files that exist", async () => {
   const page = await Deno.readTextFile(join(ROOT, "docs/architecture.md"));
   const paths = [...(await allTexts()).keys()];
-  const rooms = new Set(paths.filter((path) => path !== "main.ts").map(packageOf));
+  const packageNames = new Set(paths.filter((path) => path !== "main.ts").map(packageOf));
   const rows = [...page.matchAll(/^\| `([\w/]+)`/gm)].map((row) => row[1] ?? "");
-  assert.deepEqual(rows.toSorted(), [...rooms].toSorted());
+  assert.deepEqual(rows.toSorted(), [...packageNames].toSorted());
   const named = [...page.matchAll(/`([\w./-]+\.ts)`/g)].map((file) => file[1] ?? "");
   assert.ok(named.length > 20, "the page names no files");
   assert.deepEqual(named.filter((name) => !paths.some((path) => path === name || path.endsWith(`/${name}`))), []);

@@ -156,7 +156,7 @@ async function endOf(process: Handle, job: Job | undefined, group: Job | undefin
 // up those that write the state of the agent. So the pipes are polled, less often the longer they are quiet.
 
 /** The buffer size of a pipe. */
-const ROOM = 1 << 20;
+const PIPE_BUFFER_BYTES = 1 << 20;
 /** The bounds of the polling interval. */
 const PAUSE_MS = { min: 2, max: 100 } as const;
 
@@ -180,7 +180,9 @@ async function poll<T>(
 /** Returns the two ends of a new pipe. */
 function createPipe(): { read: Handle; write: Handle } {
   const [read, write] = [new BigUint64Array(1), new BigUint64Array(1)];
-  if (!kernel32().CreatePipe(read, write, null, ROOM)) throw new Error("Windows can't create another pipe");
+  if (!kernel32().CreatePipe(read, write, null, PIPE_BUFFER_BYTES)) {
+    throw new Error("Windows can't create another pipe");
+  }
   return { read: read[0]!, write: write[0]! };
 }
 
@@ -196,7 +198,7 @@ function readable(pipe: Handle): ReadableStream<Uint8Array> {
   const read = () => {
     if (!PeekNamedPipe(pipe, null, 0, null, count, null)) return null;
     if (count[0] === 0) return undefined;
-    const bytes = new Uint8Array(Math.min(ROOM, count[0]!));
+    const bytes = new Uint8Array(Math.min(PIPE_BUFFER_BYTES, count[0]!));
     return ReadFile(pipe, bytes, bytes.length, count, null) ? bytes.subarray(0, count[0]) : null;
   };
   return new ReadableStream({

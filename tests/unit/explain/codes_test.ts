@@ -93,14 +93,14 @@ Deno.test("catalogue: an entry lists exactly the types that can produce its code
 /** Returns the files whose functions a type gets through its context instead of importing them. */
 function lent(files: readonly string[]): string[] {
   const text = files.map((file) => sources.get(file)).join("\n");
-  const rooms: [RegExp, RegExp][] = [
+  const packages: [RegExp, RegExp][] = [
     [/\b(?:ec2|imds|storeSettings)\b/, /^core\/aws\//],
     [/\b(?:os|exec)\b/, /^core\/os\//],
     [/\btcp\b/, /^core\/plugin\/tcp\.ts$/],
     [/\b(?:http|httpFault)\b/, /^core\/plugin\/http_fault\.ts$/],
   ];
-  const used = rooms.filter(([word]) => word.test(text));
-  return [...sources.keys()].filter((path) => used.some(([, room]) => room.test(path)));
+  const used = packages.filter(([word]) => word.test(text));
+  return [...sources.keys()].filter((path) => used.some(([, directoryPattern]) => directoryPattern.test(path)));
 }
 
 Deno.test("catalogue: every entry has all its fields filled in", () => {
