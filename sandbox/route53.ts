@@ -184,6 +184,6 @@ function absolute(name: string): string {
   return lower.endsWith(".") ? lower : `${lower}.`;
 }
 
-function invalid(sentence: string): Ec2Error {
-  return new Ec2Error("InvalidChangeBatch", `[${sentence}]`);
+function invalid(message: string): Ec2Error {
+  return new Ec2Error("InvalidChangeBatch", `[${message}]`);
 }

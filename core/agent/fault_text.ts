@@ -20,7 +20,7 @@ export function numberOf(thrown: unknown): number {
 }
 
 /** Returns the message of an error, followed by the remedy. */
-export function sentenceOf(thrown: unknown): string {
+export function messageOf(thrown: unknown): string {
   if (isTimeout(thrown)) return `Timeout occurred: ${thrown.message}`;
   if (thrown instanceof Fault && thrown.remedy !== "") return `${thrown.message}; ${thrown.remedy}`;
   return plainText(thrown instanceof Error ? thrown.message : String(thrown));
@@ -28,7 +28,7 @@ export function sentenceOf(thrown: unknown): string {
 
 /** Returns an error as data: its code, its symptom, and its message with the remedy. */
 export function saidOf(thrown: unknown): Said & { code: number } {
-  return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: sentenceOf(thrown) };
+  return { code: numberOf(thrown), ...defined({ symptom: symptomOf(thrown) }), message: messageOf(thrown) };
 }
 
 /** Returns a check result as data, with the code that is displayed for it. */
@@ -43,7 +43,7 @@ function symptomOf(thrown: unknown): string | undefined {
 
 /** Returns, for example, "(5 : the VPC does not exist; correct its id)". */
 export function faultText(thrown: unknown): string {
-  return numbered(numberOf(thrown), sentenceOf(thrown));
+  return numbered(numberOf(thrown), messageOf(thrown));
 }
 
 /**

@@ -12,7 +12,7 @@ import { type Reason, warning } from "../cluster/reasons.ts";
 import type { JournalEvent, Unprepared } from "../cluster/reasons/happening.ts";
 import { soon } from "../base/callbacks.ts";
 import { plainValue } from "../base/plain_text.ts";
-import { sentenceOf } from "../sentences/reason.ts";
+import { messageOf } from "../sentences/reason.ts";
 import { rename, whenFree } from "../base/held_files.ts";
 
 /**
@@ -74,7 +74,7 @@ export class Journal {
   readonly record = (reasons: readonly Reason[]): void => {
     for (const reason of reasons) {
       this.#passToHistory(reason);
-      const text = sentenceOf(reason);
+      const text = messageOf(reason);
       const line = plainValue({ time: new Date().toISOString(), server: this.server, text, ...reason });
       this.#recent.push(line);
       if (this.#recent.length > RECENT) this.#recent.shift();

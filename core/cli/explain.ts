@@ -271,7 +271,7 @@ export function renderReason(word: string, { meaning, todo }: ReasonEntry, style
 export function renderExplanation(explanation: Explanation, style: Style): string {
   const { name, is, state, why, failures, reasons, todo } = explanation;
   const lines = [...wrapped(`${style.bold(name)} is ${is}`, "  ", ""), "", `State: ${style.bold(state)}`];
-  for (const sentence of why) lines.push(...wrapped(sentence, "  "));
+  for (const message of why) lines.push(...wrapped(message, "  "));
   for (const failed of failures) {
     const { of, code, message } = failed;
     const meaning = meaningOf(code);

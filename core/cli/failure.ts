@@ -8,7 +8,7 @@ import { IdentityError } from "../agent/identity.ts";
 import { InterconnectError } from "../agent/interconnect/interconnect.ts";
 import { KeyError } from "../agent/keys/key.ts";
 import { StateError } from "../agent/state/state_folder.ts";
-import { numberOf, sentenceOf } from "../agent/fault_text.ts";
+import { messageOf, numberOf } from "../agent/fault_text.ts";
 import { WatchdogError } from "../agent/power/watchdog.ts";
 import { ConfigError } from "../config/problem.ts";
 import { explained, Fault, FAULT_CODES, type FaultCode, referenceOf } from "../base/fault.ts";
@@ -53,7 +53,7 @@ export function describeFailure(error: unknown): DescribedFailure {
   if (error instanceof ConfigError) {
     return { text: error.toString(), status: 2, located: true, details: { problems: error.problems } };
   }
-  if (error instanceof Fault) return { text: explained(sentenceOf(error), numberOf(error)), status: 1 };
+  if (error instanceof Fault) return { text: explained(messageOf(error), numberOf(error)), status: 1 };
   if (error instanceof UsageError) return { text: explained(error.message, error.code), status: 2 };
   if (error instanceof WorkError) {
     return { text: explained(error.message, error.code), status: 1, details: error.details };

@@ -59,10 +59,10 @@ export function checkClaims(
   const owners = new Map<string, Claimed>();
   for (const { config, at } of groups.flatMap(({ resources }) => resources)) {
     const told = new Set<string>();
-    const say = (about: string, place: Place, sentence: string) => {
+    const say = (about: string, place: Place, message: string) => {
       if (told.has(about)) return;
       told.add(about);
-      context.problems.add(place, sentence, FAULT_CODES.fileName);
+      context.problems.add(place, message, FAULT_CODES.fileName);
     };
     const volumes = [...config.options.keys()].flatMap((server) =>
       volumesOn(config, server).map((options) => [server, options] as const)

@@ -210,13 +210,13 @@ async function validateEach(
 ): Promise<void> {
   const said = new Map<string, string[]>();
   for (const server of sound) {
-    for (const sentence of await validateSafely(request, values.get(server) ?? {})) {
-      said.set(sentence, [...said.get(sentence) ?? [], server]);
+    for (const message of await validateSafely(request, values.get(server) ?? {})) {
+      said.set(message, [...said.get(message) ?? [], server]);
     }
   }
-  for (const [sentence, servers] of said) {
+  for (const [message, servers] of said) {
     const where = servers.length === request.servers.length ? "" : ` (${servers.join(", ")})`;
-    context.problems.add(request.at.keyPlace, `${sentence}${where}`, FAULT_CODES.fileType);
+    context.problems.add(request.at.keyPlace, `${message}${where}`, FAULT_CODES.fileType);
   }
 }
 

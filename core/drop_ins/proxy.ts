@@ -36,7 +36,7 @@ export function proxyOf(type: string, declaration: Declaration, call: CallDropIn
   const ask = (method: string, context?: PluginContext, ...args: unknown[]) => call(method, context, args);
   const remote: RemoteQuestions = {
     ...(hasOwnRules(declaration)
-      ? { validate: async (options) => sentences(type, await call("validate", undefined, [options])) }
+      ? { validate: async (options) => parseValidationMessages(type, await call("validate", undefined, [options])) }
       : {}),
     companion: only(
       "companion",
@@ -144,7 +144,7 @@ function written(type: string, value: unknown): { version: string } | "conflict"
   return { version };
 }
 
-function sentences(type: string, value: unknown): string[] {
+function parseValidationMessages(type: string, value: unknown): string[] {
   if (!Array.isArray(value)) throw new TypeError(`validate() in the plugin "${type}" must return an array of strings`);
   return value.slice(0, 32).map((each) => plainText(String(each), MAX_MESSAGE));
 }

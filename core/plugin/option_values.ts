@@ -196,13 +196,13 @@ function ok(value: unknown): ParsedOption {
   return { ok: true, value };
 }
 
-function problem(sentence: string): ParsedOption {
-  return { ok: false, problem: sentence };
+function problem(message: string): ParsedOption {
+  return { ok: false, problem: message };
 }
 
 /** Returns a problem that quotes the written value, unless it is secret. */
-function wrong(spec: OptionSpec, value: unknown, sentence: string): ParsedOption {
-  if (spec.secret) return problem(sentence);
+function wrong(spec: OptionSpec, value: unknown, message: string): ParsedOption {
+  if (spec.secret) return problem(message);
   const shown = (JSON.stringify(value) ?? String(value)).slice(0, 80);
-  return problem(`${sentence} (got ${shown})`);
+  return problem(`${message} (got ${shown})`);
 }

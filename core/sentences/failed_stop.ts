@@ -20,7 +20,7 @@ export const FAILED_STOP_CLAUSES: Wording<FailedStopWhys> = {
 };
 
 /** Returns the messages for these journal entries. */
-export function failedStopSentences(
+export function failedStopMessages(
   clause: (why: Why) => string,
 ): Wording<Omit<FailedStopJournalEvents<Why>, "operator-unblocks">> {
   return {

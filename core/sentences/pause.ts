@@ -29,7 +29,7 @@ export const PAUSE_CLAUSES: Wording<PauseWhys> = {
 };
 
 /** Returns the messages for these journal entries. */
-export function pauseSentences(clause: (why: Why) => string): Wording<PauseJournalEvents<Why>> {
+export function pauseMessages(clause: (why: Why) => string): Wording<PauseJournalEvents<Why>> {
   return {
     "paused": ({ group, limitMs }) =>
       `${group} is paused. It resumes if quorum returns within ${measured(limitMs)} and no other server takes it over.`,

@@ -12,19 +12,19 @@ import type { Said } from "../cluster/reasons/kinds.ts";
 import type { NotifyJournalEvents } from "../cluster/reasons/notify.ts";
 import type { OperatorWording } from "../operations/operation.ts";
 import { OPERATIONS } from "../operations/table.ts";
-import { failedStopSentences } from "./failed_stop.ts";
+import { failedStopMessages } from "./failed_stop.ts";
 import { appliedChangesText, failedChangeText, fileWaitText, startFailureText } from "./file.ts";
-import { pauseSentences } from "./pause.ts";
-import { REPAIR_SENTENCES } from "./repair.ts";
-import { RECOVERY_SENTENCES } from "./recovery.ts";
-import { SERVICE_SENTENCES } from "./service.ts";
-import { SWITCH_SENTENCES } from "./switch.ts";
+import { pauseMessages } from "./pause.ts";
+import { REPAIR_MESSAGES } from "./repair.ts";
+import { RECOVERY_MESSAGES } from "./recovery.ts";
+import { SERVICE_MESSAGES } from "./service.ts";
+import { SWITCH_MESSAGES } from "./switch.ts";
 import { activeServersText, clause, comingText, fenceClause, predicate, STEPS, stepText, voters } from "./why.ts";
-import { capital, inSentences, list, quoted, sentence, worded, type Wording } from "./words.ts";
-import { RESTART_SENTENCES } from "./restart.ts";
+import { capital, joinClauses, list, quoted, withFullStop, worded, type Wording } from "./words.ts";
+import { RESTART_MESSAGES } from "./restart.ts";
 
 /** The messages about notifications. */
-const NOTIFY_SENTENCES: Wording<NotifyJournalEvents> = {
+const NOTIFY_MESSAGES: Wording<NotifyJournalEvents> = {
   "receiver-fails": ({ receiver, message }) =>
     `A notification could not be delivered to ${receiver}; Baton keeps retrying. ${message}`,
   "receiver-works": ({ receiver }) => `Notifications are being delivered to ${receiver} again.`,
@@ -35,17 +35,17 @@ const NOTIFY_SENTENCES: Wording<NotifyJournalEvents> = {
 type Kinds = "drop-in-killed" | "drop-ins-killed" | "drop-in-apart" | "drop-in-renewed" | "drop-in-outdated";
 
 /** The messages about the processes of drop-in plugins. */
-const DROP_IN_SENTENCES: Wording<Pick<JournalEvents, Kinds>> = {
+const DROP_IN_MESSAGES: Wording<Pick<JournalEvents, Kinds>> = {
   "drop-in-killed": ({ dropIn, message }) =>
-    sentence(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
+    withFullStop(`The process of the drop-in plugin "${dropIn}" was killed: ${message}`),
   "drop-ins-killed": ({ count, suspects, message }) =>
     `The process shared by ${count} drop-in plugins was killed: ${message}. The suspected plugins are ` +
     `${few(suspects.map((name) => `"${name}"`))}. Baton splits them between two processes to find the faulty one.`,
   "drop-in-apart": ({ dropIn, message }) =>
-    sentence(`The drop-in plugin "${dropIn}" now runs in its own process: ${message}`),
+    withFullStop(`The drop-in plugin "${dropIn}" now runs in its own process: ${message}`),
   "drop-in-renewed": ({ dropIn }) => `The new version of the drop-in plugin "${dropIn}" is in use now.`,
   "drop-in-outdated": ({ dropIn, message }) =>
-    sentence(
+    withFullStop(
       `The new version of the drop-in plugin "${dropIn}" can't be used, and the old one stays in use: ${message}`,
     ),
 };
@@ -63,7 +63,7 @@ const DEEDS: Readonly<Record<DrillHow, (activeServer: string, forMs: number | nu
 };
 
 /** The messages about drills. */
-const DRILL_SENTENCES: Wording<DrillJournalEvents> = {
+const DRILL_MESSAGES: Wording<DrillJournalEvents> = {
   "drill": ({ group, by, how, carrier: activeServer, forMs }) =>
     `${by} started a failover drill of ${group}: ${DEEDS[how](activeServer, forMs)}.`,
   "drill-ended": (result) => {
@@ -107,7 +107,7 @@ const TOKENS: Readonly<Record<Credentials, string>> = {
 };
 
 /** The messages about requests to the API. */
-const ACCESS_SENTENCES: Wording<
+const ACCESS_MESSAGES: Wording<
   Pick<JournalEvents, "operation" | "operation-denied" | "tokens-refused" | "access-unusable">
 > = {
   "operation": ({ operation, by, from, token, asked, refused }) => {
@@ -115,7 +115,7 @@ const ACCESS_SENTENCES: Wording<
     const what = `${by} at ${from} requested the operation "${operation}"${
       fields.length > 0 ? ` (${fields.join(", ")})` : ""
     }${token === undefined ? "" : ` with ${TOKENS[token]}`}`;
-    return refused === null ? `${what}.` : sentence(`${what}, which was refused: ${refused}`);
+    return refused === null ? `${what}.` : withFullStop(`${what}, which was refused: ${refused}`);
   },
   "operation-denied": ({ operation, from, token, unrecorded }) =>
     `A client at ${from} requested the operation "${operation}" with ${TOKENS[token]}, and was denied.` +
@@ -124,7 +124,8 @@ const ACCESS_SENTENCES: Wording<
   "tokens-refused": ({ from, count, forMs }) =>
     `${from} sent more than ${count} invalid API tokens within a minute. ` +
     `Its requests with a token are refused for ${duration(forMs)}.`,
-  "access-unusable": ({ message }) => sentence(`The API keeps using its previous tokens and certificate: ${message}`),
+  "access-unusable": ({ message }) =>
+    withFullStop(`The API keeps using its previous tokens and certificate: ${message}`),
 };
 
 const REFUSALS: Wording<Refusals> = {
@@ -139,7 +140,7 @@ const REFUSALS: Wording<Refusals> = {
     `it does not come from the address that cluster.yaml lists for ${peer}, so a second machine is using that name`,
 };
 
-const SENTENCES: Wording<JournalEvents> = {
+const MESSAGES: Wording<JournalEvents> = {
   ...Object.assign({}, ...Object.values(OPERATIONS).map(({ journal }) => journal)) as OperatorWording,
 
   // Servers.
@@ -182,11 +183,11 @@ const SENTENCES: Wording<JournalEvents> = {
     `${peer} has different timing in its cluster.yaml: its detection time is ${measured(detectionMs)}, ` +
     `but ${me} requires at least ${measured(neededMs)}. ${me} ignores the votes of ${peer}.`,
   "tie-breaker-reached": ({ name, again, message }) =>
-    sentence(`The tie-breaker ${named(name)}is reachable${again ? " again" : ""}: ${message}`),
+    withFullStop(`The tie-breaker ${named(name)}is reachable${again ? " again" : ""}: ${message}`),
   "tie-breaker-lost": ({ name, failure }) =>
-    sentence(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
+    withFullStop(`The tie-breaker ${named(name)}is unreachable: ${failureText(failure)}`),
   "witness-reached": ({ again }) => `The witness is reachable${again ? " again" : ""}.`,
-  "witness-lost": ({ failure }) => sentence(`Baton can't use the witness: ${failureText(failure)}`),
+  "witness-lost": ({ failure }) => withFullStop(`Baton can't use the witness: ${failureText(failure)}`),
   "disk-slow": ({ me, is, limitMs }) =>
     `${me} ${predicate(is)} (limit ${measured(limitMs)}). A slow disk delays cluster decisions, ` +
     "so groups are placed on other servers where possible.",
@@ -223,7 +224,7 @@ const SENTENCES: Wording<JournalEvents> = {
   "fencing": ({ me, peer, why }) => `${me} is fencing ${peer}: ${fenceClause(why, peer)}.`,
   "fencing-withheld": ({ me, peer, why }) =>
     `${me} needs to fence ${peer}: ${fenceClause(why, peer)}. Fencing was skipped because of --no-power.`,
-  "fence-confirmed": ({ peer, message }) => sentence(`${peer} is confirmed to be off: ${message}`),
+  "fence-confirmed": ({ peer, message }) => withFullStop(`${peer} is confirmed to be off: ${message}`),
   "terminated": ({ peer, instance }) => `${peer} is confirmed to be off: ${instance} is terminated.`,
   "fence-confirmed-by": ({ peer, by }) =>
     `${by} has confirmed that ${peer} is off. Baton accepts this confirmation without verifying it.`,
@@ -265,23 +266,24 @@ const SENTENCES: Wording<JournalEvents> = {
   "online": ({ group, tookMs }) => `${group} is online after ${measured(tookMs)}.`,
   "online-without": ({ group, without }) =>
     `${group} stays online without its resource${without.length === 1 ? "" : "s"} ${list(without)}.`,
-  "deactivating": ({ group, again, why }) => sentence(`${again ? "Restarting" : "Stopping"} ${group}: ${clause(why)}`),
+  "deactivating": ({ group, again, why }) =>
+    withFullStop(`${again ? "Restarting" : "Stopping"} ${group}: ${clause(why)}`),
   "deactivated": ({ resource }) => `Stopped the resource ${resource}.`,
   "deactivation-failed": ({ resource, failure, again }) =>
     `Failed to stop the resource ${resource}. ${quoted(failure)}${again ? " Retrying." : ""}`,
   "released": ({ group }) => `Released ${group}: this server no longer holds the group.`,
   "lease-lost": ({ group, why, pauses }) =>
     `${pauses ? "Pausing" : "Emergency stop (self-fencing) of"} ${group}: ${clause(why)}.`,
-  ...pauseSentences(clause),
-  ...RESTART_SENTENCES,
+  ...pauseMessages(clause),
+  ...RESTART_MESSAGES,
   "emergency-stopped": ({ group }) => `The emergency stop is complete: all resources of ${group} are stopped.`,
   "emergency-stop-failed": ({ group, why, again }) =>
-    inSentences([
+    joinClauses([
       `The emergency stop of the group ${group} failed: ${clause(why)}`,
       ...again === undefined ? [] : [clause(again)],
     ]) + ".",
   "emergency-stop-withheld": ({ group, why, again }) =>
-    inSentences([`The emergency stop of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
+    joinClauses([`The emergency stop of the group ${group} failed: ${clause(why)}`, clause(again)]) + ".",
   "dual-active": ({ group, carriers: activeServers, stops }) =>
     `Split brain: ${group} is active on two servers, ${activeServersText(activeServers)}. ` +
     `${stops === null ? "Both are" : `${stops} is`} stopping it.`,
@@ -318,7 +320,7 @@ const SENTENCES: Wording<JournalEvents> = {
   "not-retimed": ({ group, failure }) =>
     `The new timing settings in cluster.yaml do not apply to the group ${group} yet. A helper process stops the ` +
     "group if the agent hangs, and needs the new timeouts first. Baton could not update that process, and will " +
-    `retry. Error: ${sentence(failure.message)}`,
+    `retry. Error: ${withFullStop(failure.message)}`,
   "timing-changed": ({ generation }) => `All servers now use the timing of configuration generation ${generation}.`,
   "replacement-waits": ({ peer }) =>
     `A new machine is using the server name ${peer}. It can't vote until the old machine is confirmed to be gone.`,
@@ -340,10 +342,10 @@ const SENTENCES: Wording<JournalEvents> = {
   "drain-waits": ({ group, drained, why }) =>
     `${group} stays on the drained server ${drained} for now: ${clause(why)}.`,
   "failback": ({ group, to }) => `${group} is failing back to ${to}, which is healthy again.`,
-  "leaving": ({ me, why }) => sentence(`${me} is leaving the cluster gracefully: ${clause(why)}`),
-  "left": ({ me, why }) => sentence(`${me} has left the cluster: ${clause(why)}`),
+  "leaving": ({ me, why }) => withFullStop(`${me} is leaving the cluster gracefully: ${clause(why)}`),
+  "left": ({ me, why }) => withFullStop(`${me} has left the cluster: ${clause(why)}`),
   "left-at-once": ({ me, why }) =>
-    sentence(`The agent on ${me} is exiting without a graceful shutdown: ${clause(why)}`),
+    withFullStop(`The agent on ${me} is exiting without a graceful shutdown: ${clause(why)}`),
 
   // Freezes.
   "freeze-refused": ({ group, why }) => `The group ${group} can't be frozen: ${clause(why)}.`,
@@ -465,15 +467,15 @@ const SENTENCES: Wording<JournalEvents> = {
     } not have the new key (the first in the file) yet`;
     return `The cluster key file was changed: ${keys} accepted now${waiting.length === 0 ? "" : more}.`;
   },
-  "key-unusable": ({ message }) => sentence(`The agent keeps using its previous cluster keys: ${message}`),
-  ...ACCESS_SENTENCES,
-  ...DRILL_SENTENCES,
-  ...REPAIR_SENTENCES,
-  ...RECOVERY_SENTENCES,
-  ...SERVICE_SENTENCES,
-  ...NOTIFY_SENTENCES,
+  "key-unusable": ({ message }) => withFullStop(`The agent keeps using its previous cluster keys: ${message}`),
+  ...ACCESS_MESSAGES,
+  ...DRILL_MESSAGES,
+  ...REPAIR_MESSAGES,
+  ...RECOVERY_MESSAGES,
+  ...SERVICE_MESSAGES,
+  ...NOTIFY_MESSAGES,
   ...REPLICA_MESSAGES,
-  ...DROP_IN_SENTENCES,
+  ...DROP_IN_MESSAGES,
   "state-folder-lost": ({ dir, message }) =>
     `The state directory ${dir} is unusable: ${message}. The next time the agent has to save its state ` +
     "(for example, when a group starts or moves), the agent will exit. The groups on this server will then be " +
@@ -500,12 +502,12 @@ const SENTENCES: Wording<JournalEvents> = {
   "file-goes-on": ({ digest, changes }) =>
     `The agent reloaded configuration ${short(digest)} without restarting: ${appliedChangesText(changes)}.`,
   "file-restarts": ({ digest }) => `The agent is restarting with configuration ${short(digest)}.`,
-  "file-changed-by-hand": (facts) => sentence(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
+  "file-changed-by-hand": (facts) => withFullStop(capital(fileWaitText({ ...facts, kind: "changed-by-hand" }))),
   "file-set-aside": ({ path, kept }) =>
     `${path} had unapplied edits, and was replaced by the cluster's configuration. ` +
     `The edited file is saved as ${kept}.`,
-  "file-warning": ({ path, message }) => sentence(`${path}: ${message}`),
-  "file-not-taken-up": ({ why }) => sentence(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
+  "file-warning": ({ path, message }) => withFullStop(`${path}: ${message}`),
+  "file-not-taken-up": ({ why }) => withFullStop(`The new cluster.yaml can't be applied: ${fileWaitText(why)}`),
   "file-rejected": ({ digest, why, before }) =>
     `Configuration ${short(digest)} failed on this server: ${startFailureText(why)}. ` +
     `The agent has fallen back to the previous configuration, from ${before}.`,
@@ -552,8 +554,8 @@ const SENTENCES: Wording<JournalEvents> = {
   "watchdog-not-fed": ({ device, message }) => `The watchdog ${device} can't be fed: ${message}.`,
   "watchdog-withheld": ({ device }) =>
     `The watchdog ${device} is not used because of --no-power: the machine will not reset if the agent hangs.`,
-  ...SWITCH_SENTENCES,
-  ...failedStopSentences(clause),
+  ...SWITCH_MESSAGES,
+  ...failedStopMessages(clause),
 
   // Interconnect.
   "traffic-refused": ({ what, why, from, times }) =>
@@ -570,8 +572,8 @@ const SENTENCES: Wording<JournalEvents> = {
 };
 
 /** Returns the message for a journal entry. */
-export function sentenceOf(reason: Reason): string {
-  return worded(SENTENCES, reason);
+export function messageOf(reason: Reason): string {
+  return worded(MESSAGES, reason);
 }
 
 /** Describes why the history can't be written, without the full stop. */

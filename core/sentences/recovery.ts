@@ -3,7 +3,7 @@ import type { RecoveryJournalEvents } from "../cluster/reasons/recovery.ts";
 import { list, quoted, type Wording } from "./words.ts";
 
 /** The journal messages about a recovery that is cut short or deferred. */
-export const RECOVERY_SENTENCES: Wording<RecoveryJournalEvents> = {
+export const RECOVERY_MESSAGES: Wording<RecoveryJournalEvents> = {
   "restart-given-up": ({ monitor, afterMs, usualMs }) =>
     `Monitor ${monitor} still fails ${measured(afterMs)} after the restart, although the service normally starts ` +
     `in ${measured(usualMs)}. A standby is ready, so Baton treats the restart as failed and goes on to the next ` +

@@ -2,7 +2,7 @@ import type { RepairJournalEvents } from "../cluster/reasons/repair.ts";
 import type { Wording } from "./words.ts";
 
 /** The journal messages about repairing a resource in place, without restarting it. */
-export const REPAIR_SENTENCES: Wording<RepairJournalEvents> = {
+export const REPAIR_MESSAGES: Wording<RepairJournalEvents> = {
   "repaired": ({ resource, monitor, failure: { code, message } }) =>
     `${resource} was repaired in place after ${monitor} detected an error. (${code ? `${code} : ` : ""}${message})`,
   "repair-failed": ({ resource, monitor, failure }) =>

@@ -20,7 +20,7 @@ export const RESTART_CLAUSES: Wording<RestartWhys> = {
 };
 
 /** The messages for these journal entries. */
-export const RESTART_SENTENCES: Wording<RestartJournalEvents> = {
+export const RESTART_MESSAGES: Wording<RestartJournalEvents> = {
   "restart-keeps": ({ group, withinMs }) =>
     `${group} keeps running while the agent restarts. If the agent does not return, ` +
     `the group fails over after ${measured(withinMs)}.`,

@@ -4,7 +4,7 @@ import type { ServiceJournalEvents } from "../cluster/reasons/service.ts";
 import type { Wording } from "./words.ts";
 
 /** The journal messages about the state of a service, as its checks and probes report it. */
-export const SERVICE_SENTENCES: Wording<ServiceJournalEvents> = {
+export const SERVICE_MESSAGES: Wording<ServiceJournalEvents> = {
   "service-fails": ({ group, monitor, passedAgoMs }) =>
     `${group} is not serving: monitor ${monitor} has not passed ${
       passedAgoMs === null ? "since its start" : `for ${measured(passedAgoMs)}`

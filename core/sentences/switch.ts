@@ -1,11 +1,11 @@
 import type { SwitchJournalEvents } from "../cluster/reasons/switch.ts";
 import type { TrackingGap } from "../cluster/stopping/sight.ts";
-import { sentence, type Wording } from "./words.ts";
+import { withFullStop, type Wording } from "./words.ts";
 
 /**
  * The journal messages about dead man's switches: the helper processes that stop a group if its agent dies or hangs.
  */
-export const SWITCH_SENTENCES: Wording<SwitchJournalEvents> = {
+export const SWITCH_MESSAGES: Wording<SwitchJournalEvents> = {
   "peer-died": ({ peer, group }) =>
     `The agent of ${peer} has died. Its helper process has stopped ${group}, so another server may take over.`,
   "switch-fired": ({ group }) =>
@@ -14,7 +14,7 @@ export const SWITCH_SENTENCES: Wording<SwitchJournalEvents> = {
   "switch-tied": ({ group, message }) =>
     `If the agent is killed, its helper process might be killed too. That helper must survive to stop the group ` +
     `${group}. Otherwise, the group keeps running here while another server takes over. Baton tried to detach ` +
-    `the helper from the agent, but failed. Cause: ${sentence(message)} On Linux, run the agent as root. ` +
+    `the helper from the agent, but failed. Cause: ${withFullStop(message)} On Linux, run the agent as root. ` +
     "For details, run: baton check --here",
   "switch-lost": ({ group, message }) =>
     `Baton could not start or replace a helper process for ${group} (${message}). ` +

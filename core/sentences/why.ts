@@ -23,7 +23,7 @@ import { ago, measured } from "../base/durations.ts";
 import { FAILED_STOP_CLAUSES } from "./failed_stop.ts";
 import { obstacleRemedy, obstacleText } from "./obstacle.ts";
 import { PAUSE_CLAUSES } from "./pause.ts";
-import { inSentences, list, quoted, worded, type Wording } from "./words.ts";
+import { joinClauses, list, quoted, worded, type Wording } from "./words.ts";
 import { RESTART_CLAUSES } from "./restart.ts";
 
 const CLAUSES: Wording<Whys> = {
@@ -36,7 +36,7 @@ const CLAUSES: Wording<Whys> = {
       : `startup cleanup failed to stop the parts of ${group} that a previous agent left running ${quoted(failure)}`,
   "chosen": ({ placement, before }) =>
     before !== null && placement.kind === "next"
-      ? inSentences([clause(placement), clause(before)])
+      ? joinClauses([clause(placement), clause(before)])
       : clause(placement) + (before === null ? "" : `; ${clause(before)}`),
   "start-failed": ({ resource, failure }) => `the resource "${resource}" failed to start ${quoted(failure)}`,
   "stop-failed": ({ resource, failure }) => `the resource "${resource}" failed to stop ${quoted(failure)}`,
@@ -199,7 +199,7 @@ const CLAUSES: Wording<Whys> = {
 
   // Why votes are missing.
   "too-few-agree": ({ votes, total, needed, third }) =>
-    inSentences([
+    joinClauses([
       `the group needs ${needed} of ${total} quorum votes to start, but has ` +
       (votes.length === 0 ? "none" : `only the vote${votes.length === 1 ? "" : "s"} of ${list(voters(votes))}`),
       ...third.map(clause),
@@ -207,7 +207,7 @@ const CLAUSES: Wording<Whys> = {
   "never-confirmed": ({ needed, total }) =>
     `the local server did not get quorum. It needs ${needed} of ${total} votes to run the group`,
   "last-confirmed": ({ needed, total, agoMs, limitMs, absent }) =>
-    inSentences([
+    joinClauses([
       `the local server has had no quorum for ${measured(agoMs)} (limit ${measured(limitMs)})`,
       `It needs ${needed} of ${total} votes to keep running the group`,
       ...absent.map(clause),

@@ -26,7 +26,7 @@ export function worded<Kinds>(words: Wording<Kinds>, of: { kind: keyof Kinds }):
  * Adds a full stop to `text` unless it has one, which may be followed by a code in brackets: "Failed. (5 : no such
  * id)".
  */
-export function sentence(text: string): string {
+export function withFullStop(text: string): string {
   return /[.!?]$|[.!?] \(\d+ : [^]*\)$/.test(text) ? text : `${text}.`;
 }
 
@@ -36,7 +36,7 @@ export function capital(text: string): string {
 }
 
 /** Joins clauses as sentences, without the last full stop. A name at the start of a clause keeps its case. */
-export function inSentences(clauses: readonly string[]): string {
+export function joinClauses(clauses: readonly string[]): string {
   return clauses.map((text, index) => index > 0 && /^(the|there) /.test(text) ? capital(text) : text).join(". ");
 }
 

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Reason } from "../cluster/reasons.ts";
-import { sentenceOf } from "../sentences/reason.ts";
+import { messageOf } from "../sentences/reason.ts";
 
 /** A line of the trace: a reason of an engine, or something that happened to its machine. */
 export interface Line {
@@ -25,7 +25,7 @@ interface Told {
 
 /** Returns the message of a line. */
 export function textOf({ reason }: Line): string {
-  return reason.kind === "world" ? reason.text : sentenceOf(reason);
+  return reason.kind === "world" ? reason.text : messageOf(reason);
 }
 
 /** Thrown if an invariant does not hold. */

@@ -34,7 +34,7 @@ export class EtcdFault extends Fault {
 /** Returns the fault for an error response. */
 export function refusal(where: string, what: string, { status, text }: EtcdAnswer): EtcdFault {
   const { message, code } = said(text);
-  const sentence = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
+  const description = `${what} was refused by ${where}: ${message ?? "no reason given"} (HTTP ${status}` +
     `${code === undefined ? "" : `, gRPC ${code}`})`;
   const fault = (
     remedy: string,
@@ -43,7 +43,7 @@ export function refusal(where: string, what: string, { status, text }: EtcdAnswe
   ) =>
     new EtcdFault(
       FAULT_CODES.requestFailed,
-      sentence,
+      description,
       { symptom: "store-refuses", remedy, uncertain },
       more.token,
       more.elsewhere,
@@ -121,8 +121,8 @@ export function strange(where: string, what: string): Fault {
 function said(text: string): { message?: string; code?: number } {
   try {
     const { message, error, code } = errorAnswer.parse(JSON.parse(text));
-    const sentence = message ?? error;
-    return { ...defined({ message: sentence, code }) };
+    const description = message ?? error;
+    return { ...defined({ message: description, code }) };
   } catch {
     const line = text.trim().split("\n", 1)[0]!.slice(0, 200);
     return line === "" ? {} : { message: line };

@@ -26,11 +26,11 @@ const MEASURED = /^(?:ext[234]|xfs)$/;
  * Returns a description of what `create` will do. Throws a {@linkcode Fault} if it would destroy data without consent.
  */
 export async function guard(context: MirrorContext, consent: Consent): Promise<string> {
-  const sentences: string[] = [];
+  const messages: string[] = [];
   // All volumes are checked before any is changed.
-  for (const volume of eachVolume(context)) sentences.push(...await guardVolume(volume, consent));
+  for (const volume of eachVolume(context)) messages.push(...await guardVolume(volume, consent));
   return [
-    ...sentences,
+    ...messages,
     consent.keepData
       ? "The file system is kept, and is copied in full to the other server."
       : "The new replica is synchronized from the other server. If the other server has no usable data either, " +

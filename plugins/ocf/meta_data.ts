@@ -61,7 +61,7 @@ export function parseMetaData(xml: string): OcfMetaData {
     if (other) continue;
     actions.set(name, { ...timeMs("timeoutMs", timeout), ...timeMs("intervalMs", interval) });
   }
-  return { description: sentence(root) || root.attributes.name || "", parameters, actions };
+  return { description: descriptionOf(root) || root.attributes.name || "", parameters, actions };
 }
 
 function readParameter(element: XmlElement): OcfParameter {
@@ -74,12 +74,12 @@ function readParameter(element: XmlElement): OcfParameter {
     required: /^(?:1|true|yes)$/i.test(required),
     unique: group !== "" || /^(?:1|true|yes)$/i.test(unique),
     fallback: content.default ?? "",
-    description: sentence(element),
+    description: descriptionOf(element),
   };
 }
 
 /** Returns the short description, or else the beginning of the long one, on one line without its full stop. */
-function sentence(of: XmlElement): string {
+function descriptionOf(of: XmlElement): string {
   for (const name of ["shortdesc", "longdesc"]) {
     const text = (inEnglish(childrenOf(of, name))?.text ?? "").replaceAll(/\s+/g, " ").trim();
     const [first = ""] = text.split(/\.(?= |$)/);

@@ -74,7 +74,7 @@ export async function demo(values: DemoOptions): Promise<number> {
         console.log(`Web consoles: ${cluster.machines.map(({ statusUrl }) => `${statusUrl}/console`).join(" ")}`);
       }
       const story = new Story(cluster, {
-        happens: (text) => console.log(values.verbose ? `\n  ${text}` : `  ${firstSentence(text)}`),
+        happens: (text) => console.log(values.verbose ? `\n  ${text}` : `  ${firstMessage(text)}`),
         came: (step, active) => console.log(values.verbose || !step.ok ? fullResult(step) : briefResult(step, active)),
       });
       const told = kind === "witness" ? tellWitness(story) : tell(story);
@@ -132,7 +132,7 @@ export async function demo(values: DemoOptions): Promise<number> {
   return ok ? 0 : 1;
 }
 
-function firstSentence(text: string): string {
+function firstMessage(text: string): string {
   return text.replace(/(?<=\.) .*/, "");
 }
 

@@ -7,7 +7,7 @@ import type { Command, Event, OperatorRequest } from "../../core/cluster/events.
 import type { Heartbeat } from "../../core/cluster/protocol/message.ts";
 import type { ClusterSpec } from "../../core/cluster/spec.ts";
 import { emptyDurableState } from "../../core/cluster/votes/durable.ts";
-import { sentenceOf } from "../../core/sentences/reason.ts";
+import { messageOf } from "../../core/sentences/reason.ts";
 import { Violation } from "../../core/simulation/trace.ts";
 import type { Replica } from "../../core/cluster/copies/copy.ts";
 import { GROUP, RESOURCE } from "./clusters.ts";
@@ -214,7 +214,7 @@ export class SmallWorld implements MirrorWorld {
     const engine = server.own();
     if (!engine) return;
     const output = engine.step(event, this.nowMs);
-    if (this.told) { for (const reason of output.reasons) this.say(server, sentenceOf(reason)); }
+    if (this.told) { for (const reason of output.reasons) this.say(server, messageOf(reason)); }
     this.freezes.heard(server, output.reasons);
     if (this.spec.monitors.length > 0) judge(server.name, server.service, output.reasons);
     this.#tell(server);

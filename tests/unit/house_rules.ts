@@ -304,14 +304,14 @@ const WITHOUT_DURATIONS = ["core/cluster", "core/simulation", "sandbox", "packag
  * message instead.
  */
 const REASON_PACKAGES = ["core/cluster", "core/agent", "core/drop_ins"];
-const SENTENCE_PORT =
+const MESSAGE_PORT =
   /\b(?:complain|note|onTrouble|record|refused|say|tell|warn)\??(?:\(|: (?:readonly )?\()(?:text|message|sentence): string\b|\bkind: "said"/g;
 
 /**
  * Matches a reason's fact that is a prose message. That is allowed only for external text (`message`), and next to the
  * result of a check or the symptom of a failure.
  */
-const SENTENCE_FACT =
+const MESSAGE_FACT =
   /\b(?:(?:why|waits|changes)\??: (?:"[^"\n]* [^"\n]*"|`)|(?:waits|changes)\??: string\b|(?<!\b(?:status|symptom|reached): [^\s,]+,\s*|\bkind: "(?:unreached|error)", )message: (?:"[^"\n]* [^"\n]*"|`))/g;
 
 const CONSOLE_PACKAGES = ["core/cli", "packaging", "tests", "bench"];
@@ -392,8 +392,8 @@ export function violations(path: string, source: string): string[] {
     forbid(code, BARE_CALLBACKS, "runs a callback without a name; use core/base/callbacks.ts");
   }
   if (REASON_PACKAGES.includes(pkg) || (inAgent && feature !== "notify" && feature !== "preflight")) {
-    forbid(source, SENTENCE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/happening.ts");
-    forbid(source, SENTENCE_FACT, "is a sentence; give the reason a kind in core/cluster/reasons, with its facts");
+    forbid(source, MESSAGE_PORT, "takes a sentence; give the reason a kind in core/cluster/reasons/happening.ts");
+    forbid(source, MESSAGE_FACT, "is a sentence; give the reason a kind in core/cluster/reasons, with its facts");
   }
   if (!CONSOLE_PACKAGES.includes(pkg) && !path.startsWith("sandbox/demo/")) {
     forbid(code, /\bconsole\s*\./g, "outside the command line; use the log");

@@ -13,7 +13,7 @@ import { print, printMessage, UsageError, WorkError } from "../../cli/command.ts
 import type { Options } from "../../cli/options.ts";
 import { onReaderGone, printNews } from "../../cli/reader.ts";
 import { folded, type Style, styleFor } from "../../base/style.ts";
-import { sentenceOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/reason.ts";
 import { ALL_RECORDS, askedHistory, historyOf } from "./client.ts";
 import type { JoinedHistory } from "./joined_history.ts";
 import { groupOf, recordKey } from "./story/record.ts";
@@ -101,7 +101,7 @@ function lineText({ record, ms }: Placed, style: Style): string {
   if (record.event.type !== "reason") return "";
   const { reason } = record.event;
   const time = `${localTime(ms).slice(0, 10)} ${bareClock(ms)}`;
-  const text = sentenceOf(reason);
+  const text = messageOf(reason);
   const said = reason.level === "error" ? style.bad(text) : reason.level === "warning" ? style.warn(text) : text;
   return `${style.dim(time)} ${record.server}: ${said}`;
 }

@@ -7,7 +7,7 @@ import { may } from "../../http/access.ts";
 import { Refused } from "../../http/refusal.ts";
 import type { ConsoleQuery } from "../../http/feature.ts";
 import type { JoinedHistory } from "./joined_history.ts";
-import { sentenceOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/reason.ts";
 
 /** The largest number of lines in an answer. */
 const MAX_LINES = 200;
@@ -50,7 +50,7 @@ export function search({ records, missing }: JoinedHistory, query: string, toMs:
   const all = records.flatMap(({ wallMs: ms, server, event }) => {
     if (event.type !== "reason" || ms < fromMs || ms > toMs) return [];
     const { level, code } = event.reason;
-    const text = sentenceOf(event.reason);
+    const text = messageOf(event.reason);
     const searched = `${server} ${level} ${code} ${text}`.toLowerCase();
     return words.every((word) => searched.includes(word)) ? [{ ms, server, level, text }] : [];
   }).reverse().sort((a, b) => b.ms - a.ms);

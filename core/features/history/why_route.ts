@@ -5,7 +5,7 @@
  */
 import * as z from "zod/mini";
 import { defined } from "../../base/defined.ts";
-import { sentenceOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/reason.ts";
 import { briefTitle, storyTitle } from "../../sentences/outage.ts";
 import { type ToldStory, toldStory } from "./story/text.ts";
 import type { AgentView } from "../../agent/agent.ts";
@@ -61,7 +61,7 @@ export function whyAnswer(
     title: storyTitle(change),
     brief: briefTitle(change),
   }));
-  const powerActions = actions.map((reason) => ({ ...reason, text: sentenceOf(reason) }));
+  const powerActions = actions.map((reason) => ({ ...reason, text: messageOf(reason) }));
   return { ...told, story: story && toldStory(story, present?.certain), earlier, powerActions, missing, present };
 }
 

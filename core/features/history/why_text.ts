@@ -12,7 +12,7 @@ import { bareClock, localTime } from "../../base/local_time.ts";
 import { type Story, tellStory, type Told } from "./story/story.ts";
 import type { Present } from "../../http/present.ts";
 import { type WhyAnswer, whyAnswer } from "./why_route.ts";
-import { sentenceOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/reason.ts";
 import { beginningText, briefBeginningText, briefPhaseText, phaseText } from "./story/text.ts";
 import { AgentClient } from "../../cli/agent_client.ts";
 import { WorkError } from "../../cli/command.ts";
@@ -96,7 +96,7 @@ export function renderTold(
   const summary = (verbose ? storyTitle : briefTitle)(story, present?.certain);
   const title = `${beganMs === null ? "" : `${localTime(beganMs)}: `}${summary}`;
   const more = [
-    ...(story.drill?.result ? wrapped(sentenceOf(story.drill.result), "") : []),
+    ...(story.drill?.result ? wrapped(messageOf(story.drill.result), "") : []),
     ...online.filter(({ group }) => group === story.group)
       .flatMap(({ group, server, sinceMs }) =>
         wrapped(`${group} has been online on ${server} since ${localTime(sinceMs)}.`, "")

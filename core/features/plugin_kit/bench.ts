@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { sentenceOf } from "../../sentences/reason.ts";
+import { messageOf } from "../../sentences/reason.ts";
 import { info } from "../../cluster/reasons.ts";
 import { join } from "node:path";
 import { Contexts } from "../../agent/contexts.ts";
@@ -37,7 +37,7 @@ export class PluginBench {
     const log: PluginLog = { debug: line(""), info: line(""), warn: line("warning: ") };
     this.#dropIns = new DropIns({
       log: () => log,
-      report: (journalEvent) => line("note: ")(sentenceOf(info(journalEvent))),
+      report: (journalEvent) => line("note: ")(messageOf(info(journalEvent))),
     });
     this.#contexts = new Contexts(server, os, { callTimeoutMs: CALL_TIMEOUT_MS }, () => log, () => LEASE_MS);
   }

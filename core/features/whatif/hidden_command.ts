@@ -7,7 +7,7 @@
 import os from "node:os";
 import { deserialize } from "node:v8";
 import type { Engine } from "../../cluster/engine.ts";
-import { sentence } from "../../sentences/words.ts";
+import { withFullStop } from "../../sentences/words.ts";
 import type { Machine } from "../../simulation/machine.ts";
 import type { World } from "../../simulation/world.ts";
 import { Recorder } from "../history/recorder.ts";
@@ -43,7 +43,7 @@ export function foresee(scenario: Scenario, wanted?: string): Foreseen {
   // The simulated history also has the cluster's initial start, which is not the outage of interest.
   const isNew = story !== null && chosen !== undefined && chosen.outages.length > 0 && chosen.before.length > 0;
   return {
-    question: sentence(nameOf(scenario)),
+    question: withFullStop(nameOf(scenario)),
     groups: groups.map((one) => ({
       name: one.group,
       before: one.before.join(" and ") || "no server",
@@ -54,7 +54,7 @@ export function foresee(scenario: Scenario, wanted?: string): Foreseen {
     })),
     chosen: chosen === undefined ? null : {
       group: chosen.group,
-      decides: sentence(chosen.decides),
+      decides: withFullStop(chosen.decides),
       story: isNew ? { ...toldStory(story, true), because: [] } : null,
     },
   };

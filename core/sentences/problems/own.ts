@@ -5,7 +5,7 @@
 import type { FileWait } from "../../cluster/reasons/file.ts";
 import { fileWaitText } from "../file.ts";
 import { historyProblem } from "../reason.ts";
-import { capital, list, sentence } from "../words.ts";
+import { capital, list, withFullStop } from "../words.ts";
 import type { Words } from "./told.ts";
 
 type Kinds =
@@ -22,7 +22,7 @@ type Kinds =
 export const OWN_WORDS: Words<Kinds> = {
   "state-folder": ({ message }, { name }) => ({
     what: `${name} can't use its state directory`,
-    why: sentence(
+    why: withFullStop(
       `The next time the agent on ${name} has to save its state (for example, when a group starts or moves), ` +
         `the agent will exit. The groups on ${name} will then be stopped. Cause: ${message}`,
     ),
@@ -40,9 +40,9 @@ export const OWN_WORDS: Words<Kinds> = {
   }),
   "file-differs": ({ is, waits }, { name }) => ({
     what: is === "other" ? `${name} has a different cluster.yaml` : `${name} still runs the previous cluster.yaml`,
-    why: sentence(
+    why: withFullStop(
       waits
-        ? waitSentence(waits, name)
+        ? waitMessage(waits, name)
         : "Servers with different configurations may disagree about groups, timing and votes",
     ),
     todo: [
@@ -66,7 +66,7 @@ export const OWN_WORDS: Words<Kinds> = {
   }),
   "history-waits": ({ problem }, { name }) => ({
     what: `${name} can't write its history database`,
-    why: sentence(
+    why: withFullStop(
       `Cause: ${historyProblem(problem)}. No group is affected, and ${name} will write the records later`,
     ),
     todo: [
@@ -79,7 +79,7 @@ export const OWN_WORDS: Words<Kinds> = {
   }),
   "drop-in-outdated": ({ why }, { name }) => ({
     what: `the new version of the drop-in plugin ${name} is not in use`,
-    why: sentence(why),
+    why: withFullStop(why),
     todo: [`fix the plugin's file; the previous version stays in use until then`],
   }),
 };
@@ -110,7 +110,7 @@ function editWords(wait: FileWait, server: string): { what: string; todo: string
 }
 
 /** Returns the wait's text, capitalized unless it begins with a server name or is an external error message. */
-function waitSentence(wait: FileWait, server: string): string {
+function waitMessage(wait: FileWait, server: string): string {
   const text = fileWaitText(wait, server);
   return text.startsWith(`${server} `) || wait.kind === "failed" ? text : capital(text);
 }

@@ -5,7 +5,7 @@
 import { measured } from "../../base/durations.ts";
 import { obstacleRemedy, obstacleText } from "../obstacle.ts";
 import { predicate, told } from "../why.ts";
-import { list, quoted, sentence } from "../words.ts";
+import { list, quoted, withFullStop } from "../words.ts";
 import { bringBack, confirmOff, makeReady, unreadyText, votesText, votesTodo } from "./away.ts";
 import type { Words } from "./told.ts";
 
@@ -46,7 +46,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "vote-unreachable": ({ vote, message, servers }, { name }) => ({
     what: `the ${vote} ${name === vote ? "" : `${name} `}is unreachable${servers ? ` from ${list(servers)}` : ""}`,
-    why: sentence(`If a server fails, the ${vote}'s vote will not be available for quorum. Last error: ${message}`),
+    why: withFullStop(`If a server fails, the ${vote}'s vote will not be available for quorum. Last error: ${message}`),
     todo: [
       `fix the ${vote}, or the network path to it: baton explain ${name === vote ? `${vote}-lost` : name}` +
       (servers ? ` on ${servers[0]}` : ""),
@@ -54,7 +54,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "witness-read-only": ({ servers, obstacle }) => ({
     what: `the witness accepts no writes from ${list(servers)}`,
-    why: sentence(
+    why: withFullStop(
       `If a server fails or is stopped, the witness's vote will not be available for quorum: ` +
         `${servers[0]} ${obstacleText(obstacle)}`,
     ),
@@ -65,13 +65,13 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "witness-untested": ({ servers, obstacle }) => ({
     what: `${list(servers)} can't test write access to the witness`,
-    why: `${sentence(`${servers[0]} ${obstacleText(obstacle)}`)} If the store became full or ` +
+    why: `${withFullStop(`${servers[0]} ${obstacleText(obstacle)}`)} If the store became full or ` +
       "read-only, Baton would not notice until a failover needed the witness's vote.",
     todo: [obstacleRemedy(obstacle, list(servers))],
   }),
   "fence-failed": ({ said }, { name }) => ({
     what: `fencing could not power off ${name}`,
-    why: sentence(`${name} may still be running: ${told(said)}`),
+    why: withFullStop(`${name} may still be running: ${told(said)}`),
     todo: [confirmOff(name), "fix the fencing: baton explain fence"],
   }),
   "fence-unready": ({ fence, status, found }, { name }) => ({
@@ -81,7 +81,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "server-unclear": ({ message }, { name }) => ({
     what: `${name} is running, but its packets can't be read`,
-    why: sentence(`Its vote does not count: ${message}`),
+    why: withFullStop(`Its vote does not count: ${message}`),
     // Don't suggest `confirm-stopped` here: the server is running.
     todo: [`fix the cause: baton explain ${name}`],
   }),
@@ -94,7 +94,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "server-not-ready": ({ unready }, { name, group = "a group" }) => ({
     what: `${name} is not ready to take over ${group}`,
-    why: sentence(unreadyText(unready)),
+    why: withFullStop(unreadyText(unready)),
     todo: [
       unready.found === null
         ? makeReady(unready, group, "the other servers")
@@ -131,7 +131,7 @@ export const SERVER_WORDS: Words<Kinds> = {
   }),
   "clocks-differ": ({ message }, { name }) => ({
     what: `the clock of ${name} is out of sync with the local clock`,
-    why: sentence(message[0]!.toUpperCase() + message.slice(1)),
+    why: withFullStop(message[0]!.toUpperCase() + message.slice(1)),
     todo: ["synchronize both servers with NTP: baton explain 40"],
   }),
   "server-left": (_, { name }) => ({

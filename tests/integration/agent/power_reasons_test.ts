@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import { MachineEnd, PowerLog } from "../../../core/agent/power/machine_end.ts";
 import { PowerReasons } from "../../../core/agent/power/power_reasons.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { inFolder } from "../../unit/agent/helpers.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -17,7 +17,7 @@ const WHY = {
 
 async function reported(dir: string, signal = new AbortController().signal): Promise<string[]> {
   const lines: string[] = [];
-  await new PowerReasons(dir, "server1").report((reasons) => lines.push(...reasons.map(sentenceOf)), signal, 0);
+  await new PowerReasons(dir, "server1").report((reasons) => lines.push(...reasons.map(messageOf)), signal, 0);
   return lines;
 }
 

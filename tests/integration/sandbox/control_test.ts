@@ -36,10 +36,10 @@ Deno.test("control: faults come and go", () =>
 Deno.test("control: a list with an invalid fault is rejected as a whole, with a message", () =>
   withSandbox(async (sandbox) => {
     const ask = control(sandbox);
-    const refused = async (fault: unknown, sentence: RegExp) => {
+    const refused = async (fault: unknown, message: RegExp) => {
       const answer = await ask("POST", "/faults", fault);
       assert.equal(answer.status, 400);
-      assert.match(answer.body.error, sentence);
+      assert.match(answer.body.error, message);
     };
     await refused({ kind: "slow" }, /kind is "slow": .*latency, throttle/);
     await refused({ kind: "latency" }, /needs ms/);

@@ -1,6 +1,6 @@
 /** Tests how the agent reacts to an uncaught error in its own code. */
 import assert from "node:assert/strict";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { Breakdown, type BreakdownPorts } from "../../../core/agent/breakdown.ts";
 import { eventually } from "./helpers.ts";
 import { wordingOf } from "../../wording.ts";
@@ -11,7 +11,7 @@ function broken(leave: () => void = () => {}, leaveMs = 60_000) {
   const said: string[] = [];
   const did: string[] = [];
   const ports: BreakdownPorts = {
-    record: (reasons) => said.push(...reasons.map((reason) => `${reason.code}: ${sentenceOf(reason)}`)),
+    record: (reasons) => said.push(...reasons.map((reason) => `${reason.code}: ${messageOf(reason)}`)),
     leave: () => {
       did.push("leave");
       leave();

@@ -4,7 +4,7 @@ import { type Ask, Declined } from "../../../core/agent/channel/question.ts";
 import { type DrillRequest, Drills } from "../../../core/features/drill/drills.ts";
 import type { Reason } from "../../../core/cluster/reasons.ts";
 import { hindranceText } from "../../../core/features/drill/refusals.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { toldView } from "../../../core/sentences/view.ts";
 import { World } from "../../../core/simulation/world.ts";
 import { clusterOf } from "../../sim/kinds.ts";
@@ -68,7 +68,7 @@ async function cluster({ noPower = "" } = {}) {
         ask,
         record: (reasons: readonly Reason[]) => {
           for (const reason of reasons) note(reason.kind);
-          journal.push(...reasons.map((reason) => `${name}: ${sentenceOf(reason)}`));
+          journal.push(...reasons.map((reason) => `${name}: ${messageOf(reason)}`));
         },
         isolation: {
           begin(forMs) {

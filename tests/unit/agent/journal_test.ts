@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { join } from "node:path";
 import { Journal, type JournalLine } from "../../../core/agent/journal.ts";
 import { info } from "../../../core/cluster/reasons.ts";
@@ -11,7 +11,7 @@ async function linesOf(path: string): Promise<Record<string, unknown>[]> {
   return text.trimEnd().split("\n").map((line) => JSON.parse(line));
 }
 
-const textOf = (at: number) => sentenceOf(reasons(at, at + 1)[0]!);
+const textOf = (at: number) => messageOf(reasons(at, at + 1)[0]!);
 const reasons = (from: number, to: number) =>
   Array.from(
     { length: to - from },
@@ -27,7 +27,7 @@ Deno.test("lines reach the file, the memory and the listener in the order in whi
       if (at % 10 === 0) await new Promise((resolve) => setTimeout(resolve, 1));
     }
     await journal.flush();
-    const wanted = reasons(0, 50).map(sentenceOf);
+    const wanted = reasons(0, 50).map(messageOf);
     const lines = await linesOf(join(dir, "journal.jsonl"));
     assert.deepEqual(lines.map(({ text }) => text), wanted);
     assert.deepEqual(heard.map(({ text }) => text), wanted);
@@ -83,7 +83,7 @@ Deno.test("the journal is rotated at its size limit, and only one older file is 
       kept.push(...(await linesOf(join(dir, name))).map(({ text }) => text));
     }
     // The kept lines have no gap, up to the latest one.
-    assert.deepEqual(kept, reasons(90 - kept.length, 90).map(sentenceOf));
+    assert.deepEqual(kept, reasons(90 - kept.length, 90).map(messageOf));
   }));
 
 Deno.test("a line larger than the size limit does not rotate an empty journal", () =>

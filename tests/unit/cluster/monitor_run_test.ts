@@ -1,7 +1,7 @@
 /** Tests one monitor in the engine: how check results change its state, and how its recovery escalates. */
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { emptyDurableState } from "../../../core/cluster/votes/durable.ts";
 import { Local, newLocal } from "../../../core/cluster/local.ts";
 import type { RecoveryHands } from "../../../core/cluster/recovery/escalation.ts";
@@ -80,7 +80,7 @@ function bench(recovery: Partial<RecoverySpec> = {}, monitor: Partial<MonitorSpe
   };
   scripts();
   const said = () => {
-    const texts = desk.reasons.map(sentenceOf);
+    const texts = desk.reasons.map(messageOf);
     desk.reasons = [];
     return texts.join("\n");
   };
@@ -167,7 +167,7 @@ Deno.test("an unknown result is neither a failure nor a success: it is ignored, 
   assert.equal(warned.run.state.status, "unknown");
   warned.judge("error");
   assert.deepEqual(warned.done, ["reactivate"], "unknown must not have wiped out the failure before it");
-  assert.match(warned.logged("monitor-unknown").map(sentenceOf).join("\n"), /\(106 : said\)/);
+  assert.match(warned.logged("monitor-unknown").map(messageOf).join("\n"), /\(106 : said\)/);
   const counted = bench({ onUnknown: "recover" });
   counted.judge("unknown");
   assert.deepEqual(counted.done, ["reactivate"]);
@@ -212,7 +212,7 @@ Deno.test("a step waits for its own script, whose failure does not stop it", () 
     assert.equal(done.length, index + 1);
   }
   assert.deepEqual(done, ["reactivate", "fail over", "final action shutdown"]);
-  assert.match(sentenceOf(logged("recovery-script-failed")[1]!), /tcpw1.* failover .*\(6 : too slow\)/);
+  assert.match(messageOf(logged("recovery-script-failed")[1]!), /tcpw1.* failover .*\(6 : too slow\)/);
 });
 
 Deno.test("a step is skipped if the error, the target or the server is gone when its script ends", () => {
@@ -228,7 +228,7 @@ Deno.test("a step is skipped if the error, the target or the server is gone when
     change(at);
     at.run.escalation.ran(1);
     assert.deepEqual(at.done, []);
-    assert.match(at.logged(kind).map(sentenceOf).join("\n"), /tcpw1.*reactivation|reactivation.*tcpw1/, kind);
+    assert.match(at.logged(kind).map(messageOf).join("\n"), /tcpw1.*reactivation|reactivation.*tcpw1/, kind);
     assert.equal(at.run.escalation.inFlight, false);
   }
 });
@@ -288,7 +288,7 @@ Deno.test("a slow check is reported once, until a check is quick again", async (
   check(850);
   check(990);
   assert.deepEqual(slow(), [[850, 1_000]]);
-  await wording(t, logged("monitor-slow").map(sentenceOf));
+  await wording(t, logged("monitor-slow").map(messageOf));
   check(10);
   check(900);
   assert.deepEqual(slow(), [[850, 1_000], [900, 1_000]]);

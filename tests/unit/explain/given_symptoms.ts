@@ -36,7 +36,7 @@ export function madeIn(path: string, source: string): Made[] {
 }
 
 /** Returns the strings of a source that have three words or more. Interpolated values appear as `…`. */
-export function sentencesIn(source: string): string[] {
+export function messagesIn(source: string): string[] {
   const strings = source.matchAll(/"((?:[^"\\\n]|\\.)*)"|`((?:[^`\\]|\\[^])*)`/g);
   return [...strings]
     .map(([, plain, template]) => plain ?? template!.replaceAll(/\$\{[^{}]*(?:\{[^{}]*\}[^{}]*)*\}/g, "…"))

@@ -6,7 +6,7 @@ import { soundSymptom, SYMPTOMS } from "../../../core/base/symptom.ts";
 import { causesOf, CODES, meaningOf } from "../../../core/explain/codes.ts";
 import { bareCode } from "../house_source.ts";
 import { sourcesBelow } from "./given_codes.ts";
-import { madeIn, sentencesIn } from "./given_symptoms.ts";
+import { madeIn, messagesIn } from "./given_symptoms.ts";
 
 const sources = await sourcesBelow("core", "plugins");
 /** The sources that real agents run, which excludes the simulator and the examples for plugin authors. */
@@ -45,7 +45,7 @@ Deno.test("symptoms: no pattern for external text matches one of Baton's own mes
   const ours = [...sources].filter(([path]) =>
     path !== "core/base/outside_text.ts" && !path.startsWith("core/explain/")
   )
-    .flatMap(([path, source]) => sentencesIn(source).map((text) => ({ path, text })));
+    .flatMap(([path, source]) => messagesIn(source).map((text) => ({ path, text })));
   assert.ok(ours.length > 1_000, String(ours.length));
   const read = ours.flatMap(({ path, text }) => {
     const symptom = symptomIn(text);

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import { type Story, tellStory } from "../../../core/features/history/story/story.ts";
 import { storyTitle } from "../../../core/sentences/outage.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { beginningText, phaseText } from "../../../core/features/history/story/text.ts";
 import { APART_MS, BEGIN_MS, Recorded } from "./recorded.ts";
 import { wordingOf } from "../../wording.ts";
@@ -140,7 +140,7 @@ Deno.test("outage report: a drill has its own measured result, not that of a lat
   recorder.reason(info({ kind: "drill-ended", ...result }));
   const measured = storyOf(cluster).drill!.result!;
   assert.equal(measured.outageMs, 210);
-  await wording(t, sentenceOf(measured));
+  await wording(t, messageOf(measured));
 
   recorder.reason(info({ kind: "drill", ...part, carrier: "server2", forMs: null }));
   cluster.play("move failover1 server1", "run 3s");

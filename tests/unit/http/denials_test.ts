@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Reason } from "../../../core/cluster/reasons.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { Denials, MAX_DENIALS } from "../../../core/http/app.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -14,7 +14,7 @@ Deno.test("refused operations: an unauthenticated client can't fill the journal,
   assert.equal(reasons.length, MAX_DENIALS);
   denials.recordDenial("move", { from: "192.0.2.7", token: "view" }, 3_600_000);
   assert.equal(reasons.length, MAX_DENIALS + 1);
-  assert.match(sentenceOf(reasons.at(-1)!), new RegExp(`192\\.0\\.2\\.7 .*"move".* ${10_000 - MAX_DENIALS} `));
+  assert.match(messageOf(reasons.at(-1)!), new RegExp(`192\\.0\\.2\\.7 .*"move".* ${10_000 - MAX_DENIALS} `));
   denials.recordDenial("move", stranger, 3_600_000);
-  await wording(t, reasons.slice(-2).map(sentenceOf));
+  await wording(t, reasons.slice(-2).map(messageOf));
 });

@@ -4,7 +4,7 @@ import type { Reason } from "../../../core/cluster/reasons.ts";
 import type { Why } from "../../../core/cluster/reasons/why.ts";
 import type { StatusSource } from "../../../core/http/source.ts";
 import type { PassedRequest } from "../../../core/operations/operation.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { endpointOf, journalOf, operationsOf, TOKEN } from "./endpoint.ts";
 import { wordingOf } from "../../wording.ts";
 
@@ -150,6 +150,6 @@ Deno.test("the journal records who requested what, from where, and the outcome",
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST" }));
   const headers = { Authorization: `Bearer ${TOKEN}` };
   await answer(new Request("http://localhost/api/v1/operations/move", { method: "POST", headers, body: "[" }));
-  await wording(t, reasons.map(sentenceOf));
+  await wording(t, reasons.map(messageOf));
   assert.equal(reasons[0]!.group, "web");
 });

@@ -72,8 +72,8 @@ Deno.test("an edited drop-in is reloaded", async () => {
   try {
     const file = join(folder, "mine.js");
     const descriptions: string[] = [];
-    for (const [index, sentence] of ["Old.", "New."].entries()) {
-      await Deno.writeTextFile(file, MONITOR.replace("Checks something.", sentence));
+    for (const [index, message] of ["Old.", "New."].entries()) {
+      await Deno.writeTextFile(file, MONITOR.replace("Checks something.", message));
       await Deno.utime(file, 1_000 + index, 1_000 + index);
       descriptions.push((await loadPlugin("mine", "monitor", { builtIns, dropInDirs: [folder] })).description);
     }

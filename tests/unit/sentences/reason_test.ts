@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { info } from "../../../core/cluster/reasons.ts";
 import type { JournalEvent } from "../../../core/cluster/reasons/happening.ts";
-import { sentenceOf } from "../../../core/sentences/reason.ts";
+import { messageOf } from "../../../core/sentences/reason.ts";
 import { wordingOf } from "../../wording.ts";
 
 const wording = wordingOf(import.meta);
@@ -39,13 +39,13 @@ const EVENTS: readonly JournalEvent[] = [
 
 for (const journalEvent of EVENTS) {
   Deno.test(`message: ${journalEvent.kind}${"times" in journalEvent ? `, ${journalEvent.times} times` : ""}`, async (t) => {
-    await wording(t, sentenceOf(info(journalEvent)));
+    await wording(t, messageOf(info(journalEvent)));
   });
 }
 
 Deno.test("message: a kind or a fact of another version is named, and nothing throws", () => {
-  const later = { kind: "of-later", code: "claim", level: "info" } as unknown as Parameters<typeof sentenceOf>[0];
-  assert.match(sentenceOf(later), /^"of-later"/);
+  const later = { kind: "of-later", code: "claim", level: "info" } as unknown as Parameters<typeof messageOf>[0];
+  assert.match(messageOf(later), /^"of-later"/);
   const why = { kind: "of-later" } as unknown as (typeof refused)["why"];
-  assert.match(sentenceOf(info({ ...refused, why, times: 1 })), /Rejected .*: "of-later" \(unknown/);
+  assert.match(messageOf(info({ ...refused, why, times: 1 })), /Rejected .*: "of-later" \(unknown/);
 });

@@ -11,7 +11,7 @@ import type { Phase } from "./phases.ts";
 import type { Story } from "./story.ts";
 import type { Reason } from "../../../cluster/reasons.ts";
 import { numbered } from "../../../cluster/numbers.ts";
-import { sentenceOf } from "../../../sentences/reason.ts";
+import { messageOf } from "../../../sentences/reason.ts";
 import { measured } from "../../../base/durations.ts";
 import { list, quoted } from "../../../sentences/words.ts";
 import { explainedVoters } from "../../../sentences/why.ts";
@@ -55,14 +55,14 @@ export function toldStory(story: Story, certain = false): ToldStory {
     brief: briefTitle(story, certain),
     beginning: beginningText(story),
     ...story,
-    drill: story.drill && { ...story.drill, result: result && { ...result, text: sentenceOf(result) } },
+    drill: story.drill && { ...story.drill, result: result && { ...result, text: messageOf(result) } },
     without: [...story.without],
     phases: story.phases.map((phase) => ({
       ...phase,
       text: phaseText(phase, story),
       brief: briefPhaseText(phase, story),
     })),
-    because: story.because.map((reason) => ({ ...reason, text: sentenceOf(reason) })),
+    because: story.because.map((reason) => ({ ...reason, text: messageOf(reason) })),
   };
 }
 
@@ -99,7 +99,7 @@ export function beginningText({ group, began, from, because }: Story): string[] 
           : reason.kind === "repaired"
           ? `Clients could not reach ${group}, because the resource "${reason.resource}" was not working. ` +
             quoted(reason.failure)
-          : sentenceOf(reason)
+          : messageOf(reason)
       );
     default:
       return from === null ? ["The history has no earlier records of this group."] : [];
@@ -144,7 +144,7 @@ function waitText({ kind, cause, server, reason }: Phase, { group }: Story): str
       return `${server} ran a recovery script for ${reason?.monitor}.`;
     case "unrecovered":
       if (reason?.kind === "recovery-deferred" || (reason?.kind === "service-answers" && reason.kept)) {
-        return sentenceOf(reason);
+        return messageOf(reason);
       }
       if (kind === "start") return `${group} recovered on ${server} without a restart by Baton.`;
       return `Group ${group} ${goesOn ? "is" : "was"} still failing on ${server}, and Baton ${
@@ -168,7 +168,7 @@ function actionText({ kind, cause, server, resource, failure, reason }: Phase, {
         : `${server} stopped ${resource}${cause === "restart" ? " to restart it" : ""}.`;
     case "emergency-stop":
       if (reason?.kind === "paused") return `${server} paused the processes of ${group} (self-fencing).`;
-      if (reason?.kind === "pause-ended") return sentenceOf(reason);
+      if (reason?.kind === "pause-ended") return messageOf(reason);
       return failed
         ? `${server} could not stop all of ${group} during self-fencing.${failed}`
         : `${server} stopped ${group} immediately (self-fencing).`;

@@ -9,7 +9,7 @@ import { EMERGENCY_STOP_SHARE } from "../../../cluster/stopping/emergency_stop.t
 import type { Why } from "../../../cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../../cluster/spec.ts";
 import { clause } from "../../../sentences/why.ts";
-import { sentence } from "../../../sentences/words.ts";
+import { withFullStop } from "../../../sentences/words.ts";
 import { SURE } from "../../../simulation/fence.ts";
 import { CALM, type Conditions } from "../../../simulation/conditions.ts";
 import { World } from "../../../simulation/world.ts";
@@ -99,7 +99,7 @@ export class Stage {
 
   /** Injects a fault. */
   strike(fault: Fault): void {
-    this.world.tell(sentence(wordsOf(fault)));
+    this.world.tell(withFullStop(wordsOf(fault)));
     this.#strike(fault);
     this.ledger.follow();
   }
@@ -213,7 +213,7 @@ export class Stage {
       machines.find(({ running }) => running);
     if (!machine) return this.world.tell("refused: no agent is running to accept the request.");
     const refused = machine.deliver({ type: "operator", request })?.refused;
-    if (refused !== undefined) this.world.tell(sentence(`refused: ${clause(refused)}`));
+    if (refused !== undefined) this.world.tell(withFullStop(`refused: ${clause(refused)}`));
   }
 
   /** Lets time pass until the groups are served, on the server `on` if it is given. */
