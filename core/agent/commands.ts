@@ -25,7 +25,7 @@ export interface CommandReceivers {
   orders: ReadonlyMap<string, Pick<GroupOrders, "ticket" | "execute" | "guard" | "retime">>;
   monitors: Pick<Monitors, "run" | "repair">;
   mirrors: Pick<Replicas, "execute">;
-  scripts: Pick<RecoveryScripts, "order" | "emergencyStop">;
+  scripts: Pick<RecoveryScripts, "order" | "selfFence">;
   witness: Pick<WitnessRunner, "ask"> | undefined;
   fencing: Pick<FenceRunner, "fenceServer">;
   machineEnd: Pick<MachineEnd, "execute">;
@@ -56,7 +56,7 @@ export class Commands {
       case "emergency-stop": {
         const group = orders.get(command.group)!;
         const ticket = group.ticket();
-        if (command.do === "emergency-stop") scripts.emergencyStop(command.group);
+        if (command.do === "emergency-stop") scripts.selfFence(command.group);
         return () => background.spawn(group.execute(command, ticket));
       }
       case "guard":

@@ -375,7 +375,7 @@ export class Engine {
         // The switch takes the group down anyway. Nothing may start again under this epoch.
         if (run.doomed || !run.leased) return;
         this.#parts.local.say(error({ kind: "switch-fired", group: run.name, epoch: run.epoch }));
-        return run.emergencyStop({ kind: "switch-fired" });
+        return run.selfFence({ kind: "switch-fired" });
       case "retimed":
         return this.#parts.retiming.answered(run, event.request, event.failure);
       case "unseen":
@@ -397,7 +397,7 @@ export class Engine {
       case "resumed":
         return run.resumed(event.epoch, event.failure);
       case "emergency-stopped":
-        return run.emergencyStopped(event.epoch, event.failure, finalActions);
+        return run.selfFencingEnded(event.epoch, event.failure, finalActions);
     }
   }
 
@@ -467,7 +467,7 @@ export class Engine {
     for (const run of groups) {
       // If this step brings the report that the group is fenced, a power action could not fence it any sooner.
       const isFenced = provesFenced(event, run) || earlier.some((answer) => provesFenced(answer, run));
-      if (!isFenced) run.watchEmergencyStop(finalActions);
+      if (!isFenced) run.checkSelfFencingDeadline(finalActions);
       if (!run.leased || run.phase === "emergency-stop" || run.lost) continue;
       const untilMs = run.lease ? leases.count(run.lease) : -Infinity;
       if (run.lease) shorten(run.lease, untilMs - local.nowMs);
@@ -479,7 +479,7 @@ export class Engine {
       local.say(
         error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, switchAgoMs, ...(pauses && { pauses }) }),
       );
-      run.emergencyStop(why, pauses);
+      run.selfFence(why, pauses);
     }
   }
 
@@ -520,7 +520,7 @@ export class Engine {
     for (const run of groups) {
       if (run.doomed || !(run.active || run.phase === "claiming")) continue;
       local.say(error({ kind: "group-yielded", group: run.name, epoch: run.epoch, me: local.me, is }));
-      run.emergencyStop({ kind: "server", server: local.me, is });
+      run.selfFence({ kind: "server", server: local.me, is });
     }
   }
 
@@ -652,7 +652,7 @@ export class Engine {
     const times = [startedMs + spec.timing.detectionMs, witness.wakeMs()];
     times.push(fencing.wakeMs(), disk.wakeMs, this.#state.headStart.untilMs, this.#parts.restarts.wakeMs());
     for (const run of this.#parts.groups) {
-      times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.emergencyStopDeadlineMs);
+      times.push(voter.opensAtMs(run.name), run.nextClaimMs, run.selfFencingDeadlineMs);
       if (spec.tieBreaker) times.push(tieBreaker.supportsAtMs(this.#parts.waits.waitMs(run.name)));
       if (run.lease) times.push(leases.count(run.lease));
     }

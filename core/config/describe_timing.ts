@@ -5,8 +5,8 @@
  * @module
  */
 import { duration, noLess, noMore } from "../base/durations.ts";
-import { EMERGENCY_STOP_SHARE } from "../cluster/stopping/emergency_stop.ts";
-import { emergencyStopBudget, emergencyStopMs, endMs, powerMs, switchMs } from "../cluster/stopping/stop_budget.ts";
+import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
+import { agentSelfFenceMs, endMs, powerMs, selfFencingBudget, switchMs } from "../cluster/stopping/stop_budget.ts";
 import {
   CLOCK_DRIFT,
   LOST_HEARTBEATS,
@@ -61,7 +61,7 @@ export function describeTiming(config: ClusterConfig): string[] {
     ),
     ...describeWitness(config),
     ...(config.watchdog === undefined ? [] : [describeWatchdog(config.timing, config.watchdog)]),
-    ...describeEmergencyStop(config),
+    ...describeSelfFencing(config),
     ...describeStopLoad(config),
     ...describeRouteLoad(config),
     ...config.groups.flatMap((group) => describeGroup(config, group)),
@@ -82,9 +82,9 @@ function describeWitness({ witness, timing: { leaseMs } }: ClusterConfig): strin
 /**
  * Describes how the stop time is divided, and so how much time a stop script really gets after the lease has expired.
  */
-function describeEmergencyStop({ timing: { stopMs }, emergencyStop: action }: ClusterConfig): string[] {
-  const wholeMs = emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), action);
-  const { addressesMs, stopsMs, killMs, againMs } = emergencyStopBudget(wholeMs);
+function describeSelfFencing({ timing: { stopMs }, emergencyStop: action }: ClusterConfig): string[] {
+  const wholeMs = agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), action);
+  const { addressesMs, stopsMs, killMs, againMs } = selfFencingBudget(wholeMs);
   const rest = action === "stop-service"
     ? `the agent gives up and exits within ${noMore(endMs(stopMs))} (\`emergencyStop: ${action}\`). A helper ` +
       `process then has ${noMore(switchMs(stopMs, action))} to stop the resource`

@@ -5,8 +5,8 @@
  *
  * @module
  */
-import { emergencyStopBudget, emergencyStopMs } from "../cluster/stopping/stop_budget.ts";
-import { EMERGENCY_STOP_SHARE } from "../cluster/stopping/emergency_stop.ts";
+import { agentSelfFenceMs, selfFencingBudget } from "../cluster/stopping/stop_budget.ts";
+import { SELF_FENCING_SHARE } from "../cluster/stopping/emergency_stop.ts";
 import { MAX_DETECTION_MS, timingFor } from "../cluster/timing.ts";
 import type { ClusterConfig } from "./config.ts";
 import { duration, noMore } from "../base/durations.ts";
@@ -78,8 +78,8 @@ function said({ groups, commands }: StopLoad): string {
 }
 
 /** Returns the time that all stop scripts and services have together during self-fencing, in milliseconds. */
-function stopsMsOf({ emergencyStop }: Pick<ClusterConfig, "emergencyStop">, stopMs: number): number {
-  return emergencyStopBudget(emergencyStopMs(Math.floor(stopMs * EMERGENCY_STOP_SHARE), emergencyStop)).stopsMs;
+function stopsMsOf({ emergencyStop: selfFencing }: Pick<ClusterConfig, "emergencyStop">, stopMs: number): number {
+  return selfFencingBudget(agentSelfFenceMs(Math.floor(stopMs * SELF_FENCING_SHARE), selfFencing)).stopsMs;
 }
 
 /**

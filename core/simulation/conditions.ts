@@ -22,7 +22,7 @@ export interface Conditions {
   deactivateMs: [number, number];
   deactivateFails: number;
   /** The range of the share of its budget that self-fencing takes; above 1 it never finishes in time. */
-  emergencyStopShare: [number, number];
+  selfFencingShare: [number, number];
   /**
    * The time that a slow service needs from the first stop request, however often that is repeated. Absent: the service
    * is not slow, and the other fields determine its stop.
@@ -50,5 +50,5 @@ export const CALM: Conditions = {
   activateFails: 0,
   deactivateMs: [1, 20],
   deactivateFails: 0,
-  emergencyStopShare: [0.05, 0.5],
+  selfFencingShare: [0.05, 0.5],
 };

@@ -119,8 +119,8 @@ export class DeadMansSwitch {
   }
 
   #mayEndMachine(): boolean {
-    const { noPower, spec: { emergencyStop, groups } } = this.machine;
-    return !noPower && emergencyStop !== "stop-service" &&
+    const { noPower, spec: { emergencyStop: selfFencing, groups } } = this.machine;
+    return !noPower && selfFencing !== "stop-service" &&
       groups.some(({ name, servers }) => name === this.group && servers.length > 1);
   }
 

@@ -507,7 +507,7 @@ export class Machine implements Server {
       case "deactivate":
         return this.#work.deactivate(command);
       case "emergency-stop":
-        return this.#work.emergencyStop(command);
+        return this.#work.selfFence(command);
       case "resume":
         return this.#work.resume(command);
       case "guard":

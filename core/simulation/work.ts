@@ -8,7 +8,7 @@
  */
 import type { Command, Event, Failure } from "../cluster/events.ts";
 import { selfFencingMode, type StopFailure, type StopProgress } from "../cluster/stopping/executor.ts";
-import { emergencyStopMs } from "../cluster/stopping/stop_budget.ts";
+import { agentSelfFenceMs } from "../cluster/stopping/stop_budget.ts";
 import { groupTiming } from "../cluster/timing.ts";
 import type { Cloud } from "./cloud.ts";
 import { DeadMansSwitch } from "./dead_mans_switch.ts";
@@ -529,13 +529,13 @@ export class Work {
     });
   }
 
-  emergencyStop({ group, epoch, budgetMs, pause }: Extract<Command, { do: "emergency-stop" }>): void {
+  selfFence({ group, epoch, budgetMs, pause }: Extract<Command, { do: "emergency-stop" }>): void {
     const { machine } = this;
     this.world.invariants.stops(machine, group);
     this.#endOverlaps(group);
     const { host, guard } = this.#of(group);
     const timing = machine.engine?.timing(group) ?? guard.timing;
-    const share = this.random.between(...machine.manners.emergencyStopShare);
+    const share = this.random.between(...machine.manners.selfFencingShare);
     if (guard.state === "calm") guard.state = "hurried";
     if (machine.manners.stalls) return void this.#order(group);
     let isFenced = false;
@@ -544,7 +544,7 @@ export class Work {
     const soon = (then: () => void) => machine.after(0, () => current() && then());
     const current = this.#run(group, {
       mode: pause ? "pause" : host.mayBeFrozen ? "kill" : selfFencingMode(timing),
-      budgetMs: emergencyStopMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
+      budgetMs: agentSelfFenceMs(budgetMs, machine.spec.emergencyStop, timing.stopTimeMs),
       timing,
       // If the switch has already stopped the group, the agent reports that at once.
       workMs: host.isDown ? 0 : share * budgetMs,

@@ -5,7 +5,7 @@ import { persist } from "./retry.ts";
 /** The time limit for a release that the next active server does not depend on. */
 const QUICK_MS = 5_000;
 /** The time limit in self-fencing, after the lease is lost, unless the stop's own deadline is earlier. */
-const EMERGENCY_STOP_MS = 1_000;
+const SELF_FENCING_TIMEOUT_MS = 1_000;
 
 /**
  * Releases `resource` (such as an Elastic IP or a volume) from `holder` in AWS during a deactivation, and retries
@@ -28,7 +28,7 @@ export async function releaseInCloud(
     persist(`the release of ${thing} from ${place}`, { signal: within, log }, () => release(within));
   if (reason === "stop" && !harmless) return await repeated(signal);
   try {
-    await withDeadline(signal, reason === "emergency-stop" ? EMERGENCY_STOP_MS : QUICK_MS, repeated);
+    await withDeadline(signal, reason === "emergency-stop" ? SELF_FENCING_TIMEOUT_MS : QUICK_MS, repeated);
   } catch (error) {
     // In self-fencing, a short stop time may expire before the timeout above. That too only means that EC2 is
     // unreachable.

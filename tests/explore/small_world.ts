@@ -302,7 +302,7 @@ export class SmallWorld implements MirrorWorld {
       case "deactivate":
         return this.#deactivate(server, command);
       case "emergency-stop":
-        return this.#emergencyStop(server, command);
+        return this.#selfFencing(server, command);
       case "monitor":
         server.service = { ...server.service, checked: command.run };
         return command.grace ? this.#check(server) : undefined;
@@ -359,7 +359,7 @@ export class SmallWorld implements MirrorWorld {
     this.#queue.push([server, answer]);
   }
 
-  #emergencyStop(server: Server, { epoch, budgetMs }: Extract<Command, { do: "emergency-stop" }>): void {
+  #selfFencing(server: Server, { epoch, budgetMs }: Extract<Command, { do: "emergency-stop" }>): void {
     this.freezes.stops(server);
     const slow = this.#awaited(server);
     if (slow) return slow.hurry(this.nowMs, budgetMs, { type: "emergency-stopped", group: GROUP, epoch });

@@ -23,7 +23,7 @@ const STEADY: Conditions = {
   activateFails: 0,
   deactivateMs: [10, 10],
   deactivateFails: 0,
-  emergencyStopShare: [0.1, 0.1],
+  selfFencingShare: [0.1, 0.1],
 };
 
 /** A random generator that always returns the middle of a range. */
@@ -313,7 +313,7 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   },
   /** `hang server1`: self-fencing exceeds its time limit; `hang server1 off`: it takes its usual time again. */
   hang: (world, { plain }) => {
-    world.machine(plain[0] ?? "").manners.emergencyStopShare = plain[1] === "off" ? STEADY.emergencyStopShare : [2, 2];
+    world.machine(plain[0] ?? "").manners.selfFencingShare = plain[1] === "off" ? STEADY.selfFencingShare : [2, 2];
   },
   /**
    * `stops server1 10s [GROUP]`: its services need that long from the first request to stop, and nothing can kill them.

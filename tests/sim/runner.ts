@@ -302,7 +302,7 @@ const ACTS: Readonly<Record<string, Act>> = {
         activateFails: params.number("activate-fails", CALM.activateFails),
         deactivateMs: params.range("deactivate", CALM.deactivateMs),
         deactivateFails: params.number("deactivate-fails", CALM.deactivateFails),
-        emergencyStopShare: params.range("emergency-stop", CALM.emergencyStopShare),
+        selfFencingShare: params.range("emergency-stop", CALM.selfFencingShare),
       };
     }
   },

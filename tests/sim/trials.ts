@@ -4,7 +4,7 @@
  */
 import type { OperatorRequest } from "../../core/cluster/events.ts";
 import type { GroupSpec } from "../../core/cluster/spec.ts";
-import { emergencyBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
+import { selfFenceBudgetMs } from "../../core/cluster/stopping/emergency_stop.ts";
 import { worstConfirmationMs } from "../../core/cluster/timing.ts";
 import type { Machine } from "../../core/simulation/machine.ts";
 import { CALM } from "../../core/simulation/conditions.ts";
@@ -59,7 +59,7 @@ const blip: Trial = (world, activeServer, group) => {
 /** The active server is back right after its lease has ended, and its service is slow to stop. The machine stays on. */
 const confirmedStop: Trial = (world, activeServer, group) => {
   const timing = activeServer.engine!.timing(group.name);
-  if (emergencyBudgetMs(timing) < worstConfirmationMs(timing)) return;
+  if (selfFenceBudgetMs(timing) < worstConfirmationMs(timing)) return;
   world.tell(`trial: ${activeServer.name} is cut off until its lease of ${group.name} has ended`);
   expectPatience(world, activeServer, group, () => {
     isolate(world, activeServer);

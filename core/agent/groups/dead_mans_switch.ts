@@ -65,10 +65,10 @@ import type { JournalEvent } from "../../cluster/reasons/happening.ts";
 import { type TrackingGap, trackingGapOf } from "../../cluster/stopping/sight.ts";
 import {
   deadlineMs,
-  type EmergencyStopAction,
-  emergencyStopBudget,
   inheritedDeadlineMs,
   powerMs,
+  type SelfFencingAction,
+  selfFencingBudget,
   type StopTiming,
   SWITCH_NEWS,
   switchBudget,
@@ -108,7 +108,7 @@ export interface SwitchExtras {
   /** The marker that identifies the group's processes; see `marked_processes.ts`. */
   mark?: string;
   /** The action to take if self-fencing leaves something up; default: `shutdown`. */
-  emergencyStop?: EmergencyStopAction;
+  emergencyStop?: SelfFencingAction;
   /** True if the switch may take that action too. */
   mayEndMachine?: boolean;
   /** Returns the stop time of a group without a long lease (which a group gets if it can be killed at once). */
@@ -512,7 +512,7 @@ export class GroupSwitch {
    */
   async #plan(signal: AbortSignal): Promise<SwitchPlan> {
     const { name, resources } = this.group;
-    const { emergencyStop = "shutdown", mark, releases, switches } = this.extras;
+    const { emergencyStop: selfFencing = "shutdown", mark, releases, switches } = this.extras;
     const { server } = this.contexts;
     const planned: SwitchResource[] = [];
     const probes: CommandLine[] = [];
@@ -534,8 +534,8 @@ export class GroupSwitch {
     // started its group with this timing.
     const stop = planned.flatMap(({ address, input, stop }) => address || input !== undefined ? [] : stop);
     const timing = this.#timing;
-    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, emergencyStop);
-    const { stopsMs } = emergencyStopBudget(wholeMs);
+    const { sharesMs: wholeMs, poolMs, stopTimeMs, overtimeMs } = switchBudget(timing, selfFencing);
+    const { stopsMs } = selfFencingBudget(wholeMs);
     const stopMs = Math.floor(stopsMs / stop.length);
     if (stop.length > 0 && stopMs < MIN_COMMAND_MS && !timing.stopTimeMs && !timing.killsFirst) {
       throw new Fault(

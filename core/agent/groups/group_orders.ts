@@ -19,7 +19,7 @@ import type { Unprepared } from "../../cluster/reasons/happening.ts";
 import { selfFencingMode, type StopProgress } from "../../cluster/stopping/executor.ts";
 import { type TrackingGap, trackingGapAfter } from "../../cluster/stopping/sight.ts";
 import { inStopOrder, isKilledAtOnce, type PlannedResource } from "../../cluster/stopping/stop_plan.ts";
-import { emergencyStopMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
+import { agentSelfFenceMs, type StopTiming } from "../../cluster/stopping/stop_budget.ts";
 import type { GroupConfig, ResourceConfig } from "../../config/config.ts";
 import { firstPreactivated } from "../../config/spec.ts";
 import { activatingFor } from "../../os/programs.ts";
@@ -673,7 +673,7 @@ export class GroupOrders {
     const { group, epoch } = order;
     const { watchdog, emergencyStop: action = "shutdown" } = this.extras;
     if (order.again) watchdog?.confirmed(group);
-    else watchdog?.emergencyStop(group);
+    else watchdog?.selfFence(group);
     this.#letGo();
     const letGo = this.#letGo = this.#guard.hold();
     let isFenced = false;
@@ -693,7 +693,7 @@ export class GroupOrders {
       mode: order.pause ? "pause" : this.#fences.frozen.length > 0 ? "kill" : selfFencingMode(timing),
       reason: "emergency-stop",
       resources: this.#plan(),
-      budgetMs: emergencyStopMs(order.budgetMs, action, timing.stopTimeMs),
+      budgetMs: agentSelfFenceMs(order.budgetMs, action, timing.stopTimeMs),
       timing,
       report,
       stopped: (resource) => stopped.push(resource),

@@ -70,7 +70,7 @@ export class RecoveryScripts {
   }
 
   /** Aborts all scripts that work on a group, because it is being self-fenced. */
-  emergencyStop(group: string): void {
+  selfFence(group: string): void {
     for (const { groups, stop } of this.#running) {
       if (groups === "all" || groups === group) {
         stop.abort(new DOMException(`aborted by the emergency stop of group ${group}`, "AbortError"));

@@ -145,7 +145,7 @@ export class Watchdog {
    * Notes that a group is being self-fenced, or that the machine has slept. From now on the group's lease counts as
    * expired.
    */
-  emergencyStop(group: string): void {
+  selfFence(group: string): void {
     const untilMs = this.#held.get(group);
     if (untilMs === undefined) return;
     this.#held.set(group, Math.min(untilMs, this.ports.nowMs()));

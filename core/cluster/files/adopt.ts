@@ -20,8 +20,8 @@ import { timesInUse } from "./retiming.ts";
 
 /** Returns whether an engine that runs with `before` can reload `after`. */
 export function adoptable(before: ClusterSpec, after: ClusterSpec): boolean {
-  const promised = ({ tieBreaker, witness, fence, survivor, emergencyStop }: ClusterSpec) =>
-    text({ tieBreaker, witness, fence, survivor, emergencyStop });
+  const promised = ({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing }: ClusterSpec) =>
+    text({ tieBreaker, witness, fence, survivor, emergencyStop: selfFencing });
   const kept = ({ startup, mirrored, servers }: GroupSpec) => text([startup, mirrored && servers]);
   return promised(before) === promised(after) && before.groups.every((group) => {
     const next = after.groups.find(({ name }) => name === group.name);

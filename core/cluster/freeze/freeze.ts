@@ -127,7 +127,7 @@ export class Freeze {
   /** Self-fences a group that another server may run. If it has not been checked yet, all resources count as up. */
   #abandon(run: GroupRun): void {
     if (run.phase === "adopting") run.adopt(this.#epoch(run.name));
-    run.emergencyStop({ kind: "pin-ended", group: run.name });
+    run.selfFence({ kind: "pin-ended", group: run.name });
   }
 
   #epoch(group: string): number {

@@ -21,7 +21,7 @@ import type { GroupWaits } from "../protocol/group_waits.ts";
 import { checkOf, monitorsAfterStart } from "../recovery/grace.ts";
 import { error, info, warning } from "../reasons.ts";
 import type { Why } from "../reasons/why.ts";
-import { EmergencyStop } from "../stopping/emergency_stop.ts";
+import { SelfFencing } from "../stopping/emergency_stop.ts";
 import type { GroupSpec, ResourceSpec } from "../spec.ts";
 import { GroupFacts, type GroupState } from "./group_state.ts";
 import { handsOver, toPreactivate } from "./overlap.ts";
@@ -41,7 +41,7 @@ export const MAX_COOL_DOWN_MS = 300_000;
 
 /** One group on this server. */
 export class GroupRun extends GroupFacts {
-  readonly #emergency: EmergencyStop;
+  readonly #emergency: SelfFencing;
 
   constructor(
     spec: GroupSpec,
@@ -51,7 +51,7 @@ export class GroupRun extends GroupFacts {
     private readonly waits: GroupWaits,
   ) {
     super(spec, state);
-    this.#emergency = new EmergencyStop(state.emergency, local, () => this.timing);
+    this.#emergency = new SelfFencing(state.emergency, local, () => this.timing);
   }
 
   /** The timing of its lease, or of a lease that would begin now. */
@@ -341,10 +341,10 @@ export class GroupRun extends GroupFacts {
    * stop time, which starts now. With `pause`, it is fenced by pausing its processes if possible. Without it, an
    * existing pause is ended.
    */
-  emergencyStop(why: Why, pause = false): void {
+  selfFence(why: Why, pause = false): void {
     if (this.pauseState && !pause) {
       this.#endPause(why);
-      return this.#orderEmergencyStop();
+      return this.#orderSelfFencing();
     }
     if (this.phase === "emergency-stop") return;
     if (!this.active) return this.release(why);
@@ -352,7 +352,7 @@ export class GroupRun extends GroupFacts {
     if (this.paused && !pauses) this.#endPause(why);
     this.#enter("emergency-stop", why);
     this.#emergency.begin(this.lease, pauses);
-    this.#orderEmergencyStop();
+    this.#orderSelfFencing();
   }
 
   /** True if the configuration allows a pause, all resources are up, and no start or stop is in flight. */
@@ -376,7 +376,7 @@ export class GroupRun extends GroupFacts {
     if (!this.paused || epoch !== this.epoch) return;
     const why: Why = { kind: "pause-failed", failure: { message } };
     // The `resume` command has superseded the command under which the agent would clean up.
-    if (this.phase === "resuming") this.emergencyStop(why);
+    if (this.phase === "resuming") this.selfFence(why);
     else this.#endPause(why);
   }
 
@@ -396,7 +396,7 @@ export class GroupRun extends GroupFacts {
 
   resumed(epoch: number, failure: Failure | undefined): void {
     if (!this.paused || epoch !== this.epoch) return;
-    if (failure) return this.emergencyStop({ kind: "resume-failed", failure });
+    if (failure) return this.selfFence({ kind: "resume-failed", failure });
     if (this.phase !== "resuming" || !this.lease) return;
     this.lease.endedMs = null;
     delete this.lease.next;
@@ -416,7 +416,7 @@ export class GroupRun extends GroupFacts {
 
   retryCleanup(): void {
     if (this.failedCleanup) this.failedCleanup.retryMs = Infinity;
-    this.#orderEmergencyStop();
+    this.#orderSelfFencing();
   }
 
   /** Abandons the cleanup of a fenced group, because the agent is exiting. */
@@ -442,7 +442,7 @@ export class GroupRun extends GroupFacts {
   insist(forMs: number): void {
     const why: Why = { kind: "stop-timeout", group: this.name, withinMs: forMs };
     this.local.say(error({ kind: "emergency-stop-resumed", group: this.name, epoch: this.epoch, why }));
-    this.emergencyStop(why);
+    this.selfFence(why);
   }
 
   /** Drops any extension of the lease. If the lease has ended, only heartbeats sent from now on can renew it. */
@@ -451,11 +451,11 @@ export class GroupRun extends GroupFacts {
     if (this.lease !== null && this.lease.endedMs !== null) this.lease.endedMs = this.local.nowMs;
   }
 
-  #orderEmergencyStop(): void {
+  #orderSelfFencing(): void {
     this.local.order({ do: "emergency-stop", group: this.name, epoch: this.epoch, ...this.#emergency.order });
   }
 
-  emergencyStopped(epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
+  selfFencingEnded(epoch: number, failure: Failure | undefined, hooks: GroupHooks): void {
     if (this.phase !== "emergency-stop" || epoch !== this.epoch) return;
     if (failure && this.state.emergency.fence === "final") {
       this.state.why = { kind: "cleanup-failed", group: this.name, failure };
@@ -463,21 +463,21 @@ export class GroupRun extends GroupFacts {
       return this.#emergency.cleanupFailed(this.why, { group: this.name, epoch });
     }
     if (failure) {
-      return this.#emergencyStopFailed({ kind: "left-over", group: this.name, failure }, hooks);
+      return this.#selfFencingFailed({ kind: "left-over", group: this.name, failure }, hooks);
     }
     this.local.say(info({ kind: "emergency-stopped", group: this.name, epoch }));
     this.release(this.why);
   }
 
   /** Handles self-fencing that has missed its deadline. */
-  watchEmergencyStop(hooks: GroupHooks): void {
+  checkSelfFencingDeadline(hooks: GroupHooks): void {
     const { deadlineMs, failure } = this.state.emergency;
     if (this.phase !== "emergency-stop" || this.local.nowMs < deadlineMs) return;
     const { budgetMs: withinMs } = this.#emergency;
-    this.#emergencyStopFailed(failure ?? { kind: "stop-timeout", group: this.name, withinMs }, hooks);
+    this.#selfFencingFailed(failure ?? { kind: "stop-timeout", group: this.name, withinMs }, hooks);
   }
 
-  get emergencyStopDeadlineMs(): number {
+  get selfFencingDeadlineMs(): number {
     return this.phase === "emergency-stop" ? this.state.emergency.deadlineMs : Infinity;
   }
 
@@ -540,7 +540,7 @@ export class GroupRun extends GroupFacts {
   abandon(hooks: GroupHooks): void {
     this.state.lost = true;
     this.#enter("stuck", this.why);
-    hooks.emergencyStop(this.name, this.local.spec.emergencyStop, this.why);
+    hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, this.why);
   }
 
   /** Hands the rest of a blocked group over to the startup cleanup. The confirmed block replaces the lease. */
@@ -700,24 +700,24 @@ export class GroupRun extends GroupFacts {
     this.state.coolUntilMs = this.local.nowMs + pauseMs;
   }
 
-  #emergencyStopFailed(why: Why, hooks: GroupHooks): void {
+  #selfFencingFailed(why: Why, hooks: GroupHooks): void {
     if (this.paused) this.#endPause(why);
     // The processes are no longer held paused, and the kill has failed. The stop time has long passed.
     if (this.fenced) this.state.emergency.deadlineMs = this.local.nowMs;
     this.#emergency.unfence();
-    const again = hooks.emergencyStopAgain(this.name, this.state.emergency.tries);
+    const again = hooks.selfFencingAgain(this.name, this.state.emergency.tries);
     if (again !== undefined) {
       // An attempt that fails early is handled only at its deadline. Otherwise it would be repeated in a tight loop.
       if (this.local.nowMs < this.state.emergency.deadlineMs) return void (this.state.emergency.failure = why);
       this.#emergency.tell(why, again, { group: this.name, epoch: this.epoch });
       if (again.withheld) this.state.why = { kind: "stop-again", failure: why, again: again.why };
       this.#emergency.next();
-      return this.#orderEmergencyStop();
+      return this.#orderSelfFencing();
     }
     this.state.emergency.deadlineMs = Infinity;
     this.state.lost = true;
     this.#enter("stuck", why);
     this.local.say(error({ kind: "emergency-stop-failed", group: this.name, epoch: this.epoch, why }));
-    hooks.emergencyStop(this.name, this.local.spec.emergencyStop, why);
+    hooks.selfFencingFailed(this.name, this.local.spec.emergencyStop, why);
   }
 }

@@ -7,12 +7,7 @@
  */
 import type { Lease } from "../votes/lease_record.ts";
 import type { Cause, Failure } from "../events.ts";
-import {
-  type EmergencyStopState,
-  type FailedCleanup,
-  newEmergencyStop,
-  type Pause,
-} from "../stopping/emergency_stop.ts";
+import { type FailedCleanup, newSelfFencing, type Pause, type SelfFencingState } from "../stopping/emergency_stop.ts";
 import { Failures, type FailuresState, newFailures } from "../recovery/failures.ts";
 import type { Why } from "../reasons/why.ts";
 import type { GroupSpec } from "../spec.ts";
@@ -96,7 +91,7 @@ export interface GroupState {
   unswept: readonly string[];
   /** True if an operator has confirmed that nothing is left, so the next cleanup counts as a success. */
   excused: boolean;
-  emergency: EmergencyStopState;
+  emergency: SelfFencingState;
   failures: FailuresState;
 }
 
@@ -135,7 +130,7 @@ export function newGroup(name: string, nowMs: number, adopts = false): GroupStat
     leftover: null,
     unswept: [],
     excused: false,
-    emergency: newEmergencyStop(),
+    emergency: newSelfFencing(),
     failures: newFailures(),
   };
 }

@@ -53,9 +53,9 @@ export interface GroupHooks {
    * Returns why a group that failed to stop after its lease expired gets another attempt at self-fencing; undefined if
    * the final action must follow.
    */
-  emergencyStopAgain(group: string, tries: number): Again | undefined;
+  selfFencingAgain(group: string, tries: number): Again | undefined;
   /** Executes the final action for a group that failed to stop after its lease expired. */
-  emergencyStop(group: string, action: PowerAction, why: Why): void;
+  selfFencingFailed(group: string, action: PowerAction, why: Why): void;
   /** Keeps the group down until an operator starts it. */
   giveUp(group: string, by: Asker): void;
 }

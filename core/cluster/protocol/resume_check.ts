@@ -114,7 +114,7 @@ export class ResumeCheck {
       // Heartbeats from before the sleep confirm nothing now, even for a group that is already stopping.
       run.doubtLease();
       if (!run.leased && run.phase !== "claiming") continue;
-      run.emergencyStop({ kind: "suspended", forMs: Math.round(forMs) }, true);
+      run.selfFence({ kind: "suspended", forMs: Math.round(forMs) }, true);
     }
   }
 
@@ -136,7 +136,7 @@ export class ResumeCheck {
       const pauses = run.canPause && switchActedMs(forMs - run.timing.leaseMs, pauseMs) === null;
       const how = pauses ? { switchAgoMs: null, pauses } : { switchAgoMs };
       this.local.say(error({ kind: "lease-lost", group: run.name, epoch: run.epoch, why, ...how }));
-      run.emergencyStop(why, pauses);
+      run.selfFence(why, pauses);
     }
   }
 }

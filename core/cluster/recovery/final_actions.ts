@@ -22,7 +22,7 @@ import type { Alternatives } from "./alternatives.ts";
 import type { Blocks } from "../groups/blocks.ts";
 import type { GroupRun } from "../groups/group.ts";
 import type { Intents } from "../groups/intents.ts";
-import { type Backing, emergencyStopAgain, isCurable, mayRelax, patienceMs } from "../stopping/last_resort.ts";
+import { type Backing, isCurable, mayRelax, patienceMs, selfFencingAgain } from "../stopping/last_resort.ts";
 import type { Leave } from "../groups/leave.ts";
 import type { Local } from "../local.ts";
 import type { GroupHooks } from "../groups/phase.ts";
@@ -141,7 +141,7 @@ export class FinalActions implements GroupHooks {
   }
 
   #watchLeftovers(run: GroupRun, seen: boolean): void {
-    const { nowMs, spec: { emergencyStop } } = this.local;
+    const { nowMs, spec: { emergencyStop: selfFencing } } = this.local;
     const holds = run.lease !== null;
     if (!(holds || seen) || nowMs - run.bornMs < run.timing.leaseMs) return;
     if (this.blocks.spares(run)) return;
@@ -149,19 +149,19 @@ export class FinalActions implements GroupHooks {
     if (isConfirmed && nowMs - run.bornMs < patienceMs(run.timing)) return;
     if (!this.alternatives.mayRunElsewhere(run) && (isConfirmed || !holds)) return;
     // If the action is withheld, the startup cleanup continues, and may yet succeed.
-    if (!this.#withholds(this.#asLast(emergencyStop))) run.abandon(this);
+    if (!this.#withholds(this.#asLast(selfFencing))) run.abandon(this);
   }
 
-  emergencyStopAgain(group: string, tries: number): Again | undefined {
+  selfFencingAgain(group: string, tries: number): Again | undefined {
     const run = this.groups.find(({ name }) => name === group);
-    const why = run && emergencyStopAgain(this.local.nowMs, tries, this.#patient(run, this.alternatives.backing(run)));
+    const why = run && selfFencingAgain(this.local.nowMs, tries, this.#patient(run, this.alternatives.backing(run)));
     if (why !== undefined) return { why, withheld: false };
     const taken = this.#asLast(this.local.spec.emergencyStop);
     if (!this.#withholds(taken) || this.leave.leaving) return undefined;
     return { why: { kind: "power-withheld", action: taken, group }, withheld: true };
   }
 
-  emergencyStop(group: string, action: PowerAction, why: Why): void {
+  selfFencingFailed(group: string, action: PowerAction, why: Why): void {
     const taken = this.#asLast(action);
     if (this.#withholds(taken)) {
       this.local.say(error({ kind: "final-action-withheld", action: taken, why, group }));

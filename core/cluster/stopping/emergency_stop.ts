@@ -15,11 +15,11 @@ import type { Why } from "../reasons/why.ts";
 import type { GroupTiming } from "../timing.ts";
 
 /** Share of the stop time for the stop itself. The rest is for the final action if something did not stop. */
-export const EMERGENCY_STOP_SHARE = 0.75;
+export const SELF_FENCING_SHARE = 0.75;
 
 /** Returns the time for one attempt to self-fence a group, in milliseconds. */
-export function emergencyBudgetMs({ stopMs, stopTimeMs }: Pick<GroupTiming, "stopMs" | "stopTimeMs">): number {
-  return Math.floor((stopMs - stopTimeMs) * EMERGENCY_STOP_SHARE) + stopTimeMs;
+export function selfFenceBudgetMs({ stopMs, stopTimeMs }: Pick<GroupTiming, "stopMs" | "stopTimeMs">): number {
+  return Math.floor((stopMs - stopTimeMs) * SELF_FENCING_SHARE) + stopTimeMs;
 }
 
 /** Why failed self-fencing is retried. */
@@ -59,7 +59,7 @@ const RETRY_MS = 1_000;
 const MAX_RETRY_MS = 15_000;
 
 /** The progress of self-fencing. */
-export interface EmergencyStopState {
+export interface SelfFencingState {
   /** Null while part of the group may act. `frozen` (paused) holds only if the kill that ends the pause succeeds. */
   fence: "frozen" | "final" | null;
   /** True while the heartbeats give up the lease, so that the voters need not wait for it (`votes/waivers.ts`). */
@@ -82,7 +82,7 @@ export interface EmergencyStopState {
 }
 
 /** Returns the state of a group that has not self-fenced. */
-export function newEmergencyStop(): EmergencyStopState {
+export function newSelfFencing(): SelfFencingState {
   return {
     fence: null,
     waives: false,
@@ -99,16 +99,16 @@ export function newEmergencyStop(): EmergencyStopState {
 }
 
 /** The self-fencing of one group, with all its attempts. */
-export class EmergencyStop {
+export class SelfFencing {
   constructor(
-    readonly state: EmergencyStopState,
+    readonly state: SelfFencingState,
     private readonly local: Pick<Local, "nowMs" | "say">,
     private readonly timing: () => GroupTiming,
   ) {}
 
   /** The time for each attempt, in milliseconds. */
   get budgetMs(): number {
-    return emergencyBudgetMs(this.timing());
+    return selfFenceBudgetMs(this.timing());
   }
 
   /** The fields of the command for the current attempt. */

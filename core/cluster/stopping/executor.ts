@@ -23,7 +23,7 @@
  *
  * @module
  */
-import { emergencyStopBudget, type StopTiming } from "./stop_budget.ts";
+import { selfFencingBudget, type StopTiming } from "./stop_budget.ts";
 import { isFencedByOthers, isLocalAddress, isPausable, type PlannedResource } from "./stop_plan.ts";
 
 /** The phases of each mode. */
@@ -426,7 +426,7 @@ class StopRun {
 
 /** Returns the deadline of each phase of self-fencing. Time that a phase does not use goes to the next one. */
 function timesOf({ budgetMs = 0, timing = {} }: StopRequest, nowMs: number) {
-  const { addressesMs, stopsMs, killMs, againMs, graceMs } = emergencyStopBudget(budgetMs, timing);
+  const { addressesMs, stopsMs, killMs, againMs, graceMs } = selfFencingBudget(budgetMs, timing);
   const addressesUntilMs = nowMs + addressesMs;
   const askUntilMs = addressesUntilMs + stopsMs + (timing.stopTimeMs ?? 0);
   const killUntilMs = askUntilMs + killMs;

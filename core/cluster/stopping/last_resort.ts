@@ -96,7 +96,7 @@ export function mayRelax(nowMs: number, relaxations: number, { confirmedUntilMs,
 }
 
 /** Returns why self-fencing is retried after `tries` attempts; undefined if the machine has to go down. */
-export function emergencyStopAgain(nowMs: number, tries: number, backing: Backing): Why | undefined {
+export function selfFencingAgain(nowMs: number, tries: number, backing: Backing): Why | undefined {
   if (nowMs >= backing.confirmedUntilMs) return undefined;
   if (backing.othersReady && tries >= TRIES_BEFORE_OTHERS) return undefined;
   return { kind: "still-confirmed" };

@@ -76,11 +76,11 @@ export class Pauses {
     if (pause.askedMs !== null) pause.askedForMs += nowMs - pause.askedMs;
     pause.askedMs = run.waives || !pause.isHeld ? null : nowMs;
     const obstacle = this.#obstacle(run, pause.before.epoch, leaving);
-    if (obstacle !== undefined) return run.emergencyStop(obstacle);
+    if (obstacle !== undefined) return run.selfFence(obstacle);
     const isConfirmed = nowMs < this.leases.renewedUntilMs(lease) && this.#isUnbroken(lease, pause.before.votes);
     if (pause.isHeld && isConfirmed) return run.unpause();
     const overdue = this.#overdue(run, pause);
-    if (overdue !== undefined) run.emergencyStop(overdue);
+    if (overdue !== undefined) run.selfFence(overdue);
   }
 
   /** Returns why the group must not resume, whatever the votes say; undefined if it may. */

@@ -40,7 +40,7 @@
  *
  * @module
  */
-import { EMERGENCY_STOP_SHARE, emergencyBudgetMs } from "./emergency_stop.ts";
+import { SELF_FENCING_SHARE, selfFenceBudgetMs } from "./emergency_stop.ts";
 import type { ClusterSpec } from "../spec.ts";
 import type { GroupTiming } from "../timing.ts";
 
@@ -50,10 +50,10 @@ export type StopTiming = Pick<GroupTiming, "pauseMs" | "stopMs"> & Partial<StopS
 type StopShape = Pick<GroupTiming, "stopTimeMs" | "killsFirst">;
 
 /** The action that follows if self-fencing leaves something up. */
-export type EmergencyStopAction = ClusterSpec["emergencyStop"];
+export type SelfFencingAction = ClusterSpec["emergencyStop"];
 
 /** The time for each phase of self-fencing, in milliseconds, in their order. */
-export interface EmergencyStopBudget {
+export interface SelfFencingBudget {
   addressesMs: number;
   stopsMs: number;
   killMs: number;
@@ -62,7 +62,7 @@ export interface EmergencyStopBudget {
 }
 
 /** The share of each phase. They add up to 1. */
-const SHARES: Readonly<Record<keyof EmergencyStopBudget, number>> = {
+const SHARES: Readonly<Record<keyof SelfFencingBudget, number>> = {
   addressesMs: 0.125,
   stopsMs: 0.575,
   killMs: 0.1,
@@ -81,12 +81,12 @@ const END_SHARE = 0.125;
 const HEIR_SHARE = 0.5;
 
 /** Divides `budgetMs`, less the pool of the `stopTime`, among the phases of self-fencing. */
-export function emergencyStopBudget(
+export function selfFencingBudget(
   budgetMs: number,
   { stopTimeMs = 0, killsFirst = false }: Partial<StopShape> = {},
-): EmergencyStopBudget {
+): SelfFencingBudget {
   const shares = killsFirst ? FORCED_SHARES : SHARES;
-  const part = (key: keyof EmergencyStopBudget) => Math.floor(Math.max(0, budgetMs - stopTimeMs) * shares[key]);
+  const part = (key: keyof SelfFencingBudget) => Math.floor(Math.max(0, budgetMs - stopTimeMs) * shares[key]);
   return {
     addressesMs: part("addressesMs"),
     stopsMs: part("stopsMs"),
@@ -97,15 +97,15 @@ export function emergencyStopBudget(
 }
 
 /** Returns how much of the engine's `budgetMs` the agent's own self-fencing may take, in milliseconds. */
-export function emergencyStopMs(budgetMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
+export function agentSelfFenceMs(budgetMs: number, action: SelfFencingAction, stopTimeMs = 0): number {
   return action === "stop-service" ? Math.floor((budgetMs - stopTimeMs) * HANDED_OVER) + stopTimeMs : budgetMs;
 }
 
 /** Returns the longest stop that self-fencing would not cut off, in milliseconds. */
-export function uncutStopMs(timing: GroupTiming, action: EmergencyStopAction): number {
+export function uncutStopMs(timing: GroupTiming, action: SelfFencingAction): number {
   const { stopTimeMs } = timing;
-  const { addressesMs, stopsMs, againMs } = emergencyStopBudget(
-    emergencyStopMs(emergencyBudgetMs(timing), action, stopTimeMs),
+  const { addressesMs, stopsMs, againMs } = selfFencingBudget(
+    agentSelfFenceMs(selfFenceBudgetMs(timing), action, stopTimeMs),
     timing,
   );
   // A resource that is killed first must still confirm that with its stop. A stop that fits there is as good as a kill.
@@ -130,7 +130,7 @@ export function overtimeMs({ stopMs, pauseMs, killsFirst }: StopTiming): number 
 export type SwitchBudget = Record<"sharesMs" | "poolMs" | "stopTimeMs" | "overtimeMs", number>;
 
 /** Returns the times of a switch. */
-export function switchBudget(timing: StopTiming, action: EmergencyStopAction): SwitchBudget {
+export function switchBudget(timing: StopTiming, action: SelfFencingAction): SwitchBudget {
   const { stopTimeMs = 0, leaseMs = 0, pauseMs } = timing;
   return {
     sharesMs: switchMs(timing.stopMs - stopTimeMs, action),
@@ -173,8 +173,8 @@ export function switchActedMs(overMs: number, pauseMs: number): number | null {
 }
 
 /** Returns how long the dead man's switch may work, in milliseconds. */
-export function switchMs(stopMs: number, action: EmergencyStopAction, stopTimeMs = 0): number {
-  const share = action === "stop-service" ? HEIR_SHARE : EMERGENCY_STOP_SHARE;
+export function switchMs(stopMs: number, action: SelfFencingAction, stopTimeMs = 0): number {
+  const share = action === "stop-service" ? HEIR_SHARE : SELF_FENCING_SHARE;
   return Math.floor((stopMs - stopTimeMs) * share) + stopTimeMs;
 }
 

@@ -28,7 +28,7 @@ const MAX_RETRY_MS = 3_600_000;
 
 /** The times of a switch, in milliseconds. */
 export interface SwitchTimes {
-  /** The time for fencing, which `emergencyStopBudget` divides. */
+  /** The time for fencing, which `selfFencingBudget` divides. */
   sharesMs: number;
   /** Further time for a graceful stop, as far as the deadline allows. */
   poolMs?: number;

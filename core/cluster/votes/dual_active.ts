@@ -73,6 +73,6 @@ export class DualActive {
       const wish = this.#survives(from) && survivor !== undefined ? { run: true, to: survivor } : { run: false };
       this.intents.want(run.name, wish, { kind: "dual-active", carriers: activeServers });
     }
-    run.emergencyStop({ kind: "dual-active", carriers: activeServers });
+    run.selfFence({ kind: "dual-active", carriers: activeServers });
   }
 }

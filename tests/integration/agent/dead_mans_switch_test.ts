@@ -198,8 +198,8 @@ timerTest("the plan has the resources in their stop order, and the time limit fo
   const kill = () => Promise.resolve([["kill", "db"]] as const);
   const resources = group(off("disk"), off("ip"), off("db", { kill }));
   const timing = { pauseMs: 300, stopMs: 1_490 };
-  for (const emergencyStop of ["shutdown", "stop-service"] as const) {
-    const guard = new GroupSwitch(resources, contexts, () => timing, { emergencyStop, mark: ":m:" });
+  for (const selfFencing of ["shutdown", "stop-service"] as const) {
+    const guard = new GroupSwitch(resources, contexts, () => timing, { emergencyStop: selfFencing, mark: ":m:" });
     await guard.arm(signal);
     assert.deepEqual(os.plans.at(-1), {
       group: "g",
@@ -210,7 +210,7 @@ timerTest("the plan has the resources in their stop order, and the time limit fo
       mark: ":m:",
       poolMs: 0,
       stopTimeMs: 0,
-      sharesMs: emergencyStop === "shutdown" ? 1_117 : 745,
+      sharesMs: selfFencing === "shutdown" ? 1_117 : 745,
       overtimeMs: 1_490,
     });
     await guard.disarm();

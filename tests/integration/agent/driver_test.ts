@@ -52,7 +52,7 @@ const state = (epoch: number): DurableState => ({
 const write = (number: number) => ({ number, state: state(number) });
 
 const activate: Command = { do: "activate", group: "g", resource: "r", epoch: 1, cause: "start", attempt: 1 };
-const emergencyStop: Command = { do: "emergency-stop", group: "g", epoch: 1, budgetMs: 100 };
+const selfFencing: Command = { do: "emergency-stop", group: "g", epoch: 1, budgetMs: 100 };
 const power: Command = { do: "power", action: "shutdown", reason: { kind: "leaves", server: "x" } };
 const exit: Command = { do: "exit", reason: { kind: "leaves", server: "x" } };
 const tick: Event = { type: "tick" };
@@ -118,7 +118,7 @@ timerTest("every write of the state is measured", async () => {
 timerTest(
   "all commands of a step are accepted, and its heartbeat is out, before one of them takes effect",
   async () => {
-    const { engine } = scripted({ heartbeat: heartbeatOf("s", 1), commands: [activate, emergencyStop] });
+    const { engine } = scripted({ heartbeat: heartbeatOf("s", 1), commands: [activate, selfFencing] });
     const { said, own } = ports();
     const driver = new Driver(engine, own);
     driver.handle(tick);
@@ -148,7 +148,7 @@ timerTest("a disk failure is reported once, and from then on only commands that 
   const { engine } = scripted(
     { persist: write(1), heartbeat: heartbeatOf("s", 1) },
     { persist: write(2), heartbeat: heartbeatOf("s", 3), commands: [activate, power] },
-    { heartbeat: heartbeatOf("s", 4), commands: [emergencyStop] },
+    { heartbeat: heartbeatOf("s", 4), commands: [selfFencing] },
   );
   const { said, writes, own } = ports({ accept: ({ do: name }) => () => said.push(name) });
   const driver = new Driver(engine, own);

@@ -7,9 +7,9 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { GroupOrders, type GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
-import { EMERGENCY_STOP_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
 import type { Event } from "../../../core/cluster/events.ts";
-import { emergencyStopMs } from "../../../core/cluster/stopping/stop_budget.ts";
+import { agentSelfFenceMs } from "../../../core/cluster/stopping/stop_budget.ts";
 import { type Timing, TIMING_PRESETS } from "../../../core/cluster/timing.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
@@ -57,7 +57,7 @@ async function withBench(work: (bench: Bench) => Promise<void>, extras: GroupOrd
 }
 
 async function withTime(timing: Timing, work: (bench: Bench) => Promise<void>, extras: GroupOrdersExtras) {
-  const budgetMs = Math.floor(timing.stopMs * EMERGENCY_STOP_SHARE);
+  const budgetMs = Math.floor(timing.stopMs * SELF_FENCING_SHARE);
   const dir = await Deno.makeTempDir({ prefix: "baton-emergency stop-" });
   await Deno.mkdir(join(dir, "nics", "eth0", "addresses"), { recursive: true });
   await Deno.mkdir(join(dir, "services"));
@@ -120,12 +120,12 @@ const DAEMON = 'setsid sh -c \'trap "" TERM HUP; echo $$ >"$0"; sleep 30 & wait\
   'until [ -s "$1/daemon" ]; do sleep 0.01; done';
 
 Deno.test("self-fencing: a stop script that hangs, ignores SIGTERM and has left its session is killed in time", () =>
-  withBench(async ({ dir, os, script, activate, emergencyStop, budgetMs }) => {
+  withBench(async ({ dir, os, script, activate, emergencyStop: selfFencing, budgetMs }) => {
     const stop = 'trap "" TERM; setsid sh -c \'trap "" TERM; echo $$ >"$0"; sleep 30 & wait\' "$1/child" & sleep 30';
     await activate(script("app", DAEMON, stop), vip);
     assert.equal((await os.nics(AbortSignal.timeout(1_000)))[0]?.addresses.length, 1);
     let over = false;
-    const stopping = emergencyStop().finally(() => over = true);
+    const stopping = selfFencing().finally(() => over = true);
     // The address is removed without waiting for anything else.
     await eventually("the address is off", async () => {
       return (await os.nics(AbortSignal.timeout(10_000)))[0]?.addresses.length === 0;
@@ -145,11 +145,11 @@ Deno.test("self-fencing: a stop script that hangs, ignores SIGTERM and has left 
   }));
 
 Deno.test("self-fencing: a stop script that waits for a hung process succeeds once that is killed", () =>
-  withBench(async ({ dir, script, activate, emergencyStop, log, budgetMs }) => {
+  withBench(async ({ dir, script, activate, emergencyStop: selfFencing, log, budgetMs }) => {
     const stop =
       'echo asked >>"$1/log"; while grep -q "^State:.[RSD]" "/proc/$(cat "$1/daemon")/status"; do sleep 0.02; done';
     await activate(script("app", DAEMON, stop));
-    const { failure, ms } = await emergencyStop();
+    const { failure, ms } = await selfFencing();
     assert.equal(failure, undefined);
     assert.ok(ms <= budgetMs, `${ms} ms of ${budgetMs}`);
     // On a busy machine the second attempt may miss its share too, and the time is enough for another.
@@ -159,23 +159,23 @@ Deno.test("self-fencing: a stop script that waits for a hung process succeeds on
   }));
 
 Deno.test("self-fencing: a hanging stop leaves the others their time, and an address without a network causes only a short delay", () =>
-  withBench(async ({ script, activate, emergencyStop, log, budgetMs }) => {
+  withBench(async ({ script, activate, emergencyStop: selfFencing, log, budgetMs }) => {
     const said = (name: string, more = "") => `echo "${name}" >>"$1/log"; ${more}`;
     await activate(
       script("disk", "true", said("disk", "sleep 0.1")),
       eip,
       script("app", "true", said("app", 'trap "" TERM; sleep 30')),
     );
-    const { failure, ms } = await emergencyStop();
+    const { failure, ms } = await selfFencing();
     assert.deepEqual(await log(), ["app", "disk", "app"]);
     assert.deepEqual(failure!.split("; ").map((text) => text.split(":")[0]).sort(), ["app", "eip"]);
     assert.ok(ms <= budgetMs, `${ms} ms of ${budgetMs}`);
   }));
 
 Deno.test("self-fencing: processes that a well-behaved stop script leaves behind are killed too", () =>
-  withBench(async ({ dir, script, activate, emergencyStop, budgetMs }) => {
+  withBench(async ({ dir, script, activate, emergencyStop: selfFencing, budgetMs }) => {
     await activate(script("app", DAEMON, "true"));
-    const { failure, ms } = await emergencyStop();
+    const { failure, ms } = await selfFencing();
     assert.equal(failure, undefined);
     assert.ok(ms < budgetMs / 2, `${ms} ms`);
     assert.deepEqual(await running(new Map([["daemon", Number(await Deno.readTextFile(join(dir, "daemon")))]])), []);
@@ -209,7 +209,7 @@ Deno.test("self-fencing: a service whose stop hangs is killed and stopped again"
   );
   const orders = new GroupOrders(config, contexts, () => TIMING, (event) => answers.push(event));
   try {
-    const budgetMs = Math.floor(TIMING.stopMs * EMERGENCY_STOP_SHARE);
+    const budgetMs = Math.floor(TIMING.stopMs * SELF_FENCING_SHARE);
     await orders.execute({ do: "emergency-stop", group: "g", epoch: 1, budgetMs }, orders.ticket());
     assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
     assert.deepEqual(said, ["stop", "kill", "stop"]);
@@ -223,18 +223,18 @@ Deno.test("self-fencing: a service whose stop hangs is killed and stopped again"
 });
 
 Deno.test("self-fencing: an agent that will hand over to its switch uses half of the time, and leaves the rest to the switch", () =>
-  withBench(async ({ script, activate, emergencyStop, budgetMs }) => {
+  withBench(async ({ script, activate, emergencyStop: selfFencing, budgetMs }) => {
     await activate(script("app", "true", 'trap "" TERM; sleep 30'));
-    const { failure, ms } = await emergencyStop();
+    const { failure, ms } = await selfFencing();
     assert.match(failure!, /^app: no response/);
-    assert.ok(ms <= emergencyStopMs(budgetMs, "stop-service") && ms > 250, `${ms} ms`);
+    assert.ok(ms <= agentSelfFenceMs(budgetMs, "stop-service") && ms > 250, `${ms} ms`);
   }, { emergencyStop: "stop-service" }));
 
 Deno.test("self-fencing: a process that can't be killed causes a failure that names it", () =>
-  withBench(async ({ os, script, activate, emergencyStop }) => {
+  withBench(async ({ os, script, activate, emergencyStop: selfFencing }) => {
     await activate(script("app", "true", "true"));
     os.killMarked = () => Promise.resolve(["nfsd (process 77)"]);
-    const { failure } = await emergencyStop();
+    const { failure } = await selfFencing();
     assert.match(failure ?? "", /: nfsd \(process 77\)$/);
   }));
 

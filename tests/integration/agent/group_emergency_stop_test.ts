@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Fault } from "../../../core/base/fault.ts";
-import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { down, recording, selfFencing, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -9,7 +9,7 @@ timerTest("a command that was superseded while it waited for the disk is not exe
   await withOrders(recording(said, ["app"]), async ({ orders, answers }) => {
     const early = orders.ticket();
     const late = orders.ticket();
-    await orders.execute(emergencyStop(500), late);
+    await orders.execute(selfFencing(500), late);
     await orders.execute(up("app"), early);
     assert.deepEqual(said, ["down app emergency-stop"]);
     assert.deepEqual(answers.map(({ type }) => type), ["self-fenced", "emergency-stopped"]);
@@ -28,7 +28,7 @@ timerTest(
       said.length = 0;
       const hanging = order(up("app"));
       await sleep(5);
-      await Promise.all([order(emergencyStop(1_000)), hanging]);
+      await Promise.all([order(selfFencing(1_000)), hanging]);
       assert.deepEqual(said, [
         "down ip2 emergency-stop",
         "down ip1 emergency-stop",
@@ -50,7 +50,7 @@ timerTest("self-fencing reports within its budget even if everything ignores its
       void order(up("app"));
       await sleep(5);
       const startedMs = performance.now();
-      await order(emergencyStop(budgetMs));
+      await order(selfFencing(budgetMs));
       const tookMs = performance.now() - startedMs;
       assert.ok(tookMs <= budgetMs, `${tookMs} of ${budgetMs} ms`);
       const { failure } = answers[0] as { failure: { message: string } };
@@ -63,7 +63,7 @@ timerTest("an address that hangs does not keep the rest of a group alive", async
   const said: string[] = [];
   const resources = [resource("ip", { address: true, deactivate: stubborn(500) }), ...recording(said, ["app"])];
   await withOrders(resources, async ({ order, answers }) => {
-    await order(emergencyStop(400));
+    await order(selfFencing(400));
     assert.deepEqual(said, ["down app emergency-stop"]);
     assert.match((answers[0] as { failure: { message: string } }).failure.message, /^ip: no response/);
   });
@@ -77,7 +77,7 @@ timerTest("incomplete self-fencing keeps the switch armed", async () => {
   });
   await withOrders([app], async ({ order, answers }) => {
     await order(up("app"));
-    await order(emergencyStop(300));
+    await order(selfFencing(300));
     assert.deepEqual((answers.at(-1) as { failure: unknown }).failure, {
       code: 99,
       message: "app: it hangs; kill it",
@@ -94,7 +94,7 @@ timerTest(
     await withOrders(recording([], ["app"]), async ({ order, answers }) => {
       await order(up("app"));
       const startedMs = performance.now();
-      await order(emergencyStop(1_000));
+      await order(selfFencing(1_000));
       assert.equal(performance.now(), startedMs);
       assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
       await order(up("app", 2));
@@ -111,7 +111,7 @@ timerTest("an activation that is aborted while the switch is being armed never b
   await withOrders(recording(said, ["app"]), async ({ order }) => {
     const first = order(up("app"));
     await sleep(10);
-    await Promise.all([order(emergencyStop(1_000)), first]);
+    await Promise.all([order(selfFencing(1_000)), first]);
     await sleep(200);
     assert.deepEqual(said, ["down app emergency-stop"]);
   }, os);
@@ -128,7 +128,7 @@ timerTest(
     await withOrders([late], async ({ order, answers }) => {
       void order(up("app"));
       await sleep(5);
-      await order(emergencyStop(1_000));
+      await order(selfFencing(1_000));
       assert.deepEqual(answers, ["self-fenced", "emergency-stopped"].map((type) => ({ type, group: "g", epoch: 1 })));
       assert.equal(on, false);
       await sleep(350);
@@ -142,7 +142,7 @@ timerTest("a resource does not count as stopped while its activation is still ru
   await withOrders([late], async ({ order, answers }) => {
     await order(up("app"));
     await order(down("app"));
-    await order(emergencyStop(200));
+    await order(selfFencing(200));
     for (const answer of answers.slice(1)) {
       assert.match((answer as { failure: { message: string } }).failure.message, /a start of app .*still running/);
     }
@@ -161,10 +161,10 @@ timerTest(
     });
     await withOrders([app], async ({ order, answers }) => {
       await order(up("app"));
-      const first = order(emergencyStop(1_000));
+      const first = order(selfFencing(1_000));
       await sleep(200);
       hangs = false;
-      await order(emergencyStop(3_000));
+      await order(selfFencing(3_000));
       assert.deepEqual(answers.at(-1), { type: "emergency-stopped", group: "g", epoch: 1 });
       await first;
       assert.equal(answers.filter(({ type }) => type === "emergency-stopped").length, 1);

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import type { GroupOrder } from "../../../core/agent/groups/group_orders.ts";
 import { tryPauseMs } from "../../../core/cluster/groups/try_pause.ts";
 import { Fault } from "../../../core/base/fault.ts";
-import { down, emergencyStop, recording, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { down, recording, selfFencing, stubborn, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -176,7 +176,7 @@ timerTest(
       await order(up("app"));
       await order(up("eip"));
       assert.equal(changes.length, 0);
-      const stopping = order(emergencyStop(1_000));
+      const stopping = order(selfFencing(1_000));
       await sleep(20);
       assert.equal(changes.length, 0, "clients still reach the service");
       await stopping;

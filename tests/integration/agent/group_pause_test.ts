@@ -6,7 +6,7 @@ import { markOf } from "../../../core/agent/groups/leftover_processes.ts";
 import { SimulatedOs } from "../../../core/os/simulated/mod.ts";
 import floatingIp from "../../../plugins/floating-ip/resource.ts";
 import service from "../../../plugins/service/resource.ts";
-import { emergencyStop, up } from "../../unit/agent/group_orders_bench.ts";
+import { selfFencing, up } from "../../unit/agent/group_orders_bench.ts";
 import { contextsOn, eventually, group, inFolder, resource } from "../../unit/agent/helpers.ts";
 import { programsEnded } from "../os/until.ts";
 import { wordingOf } from "../../wording.ts";
@@ -48,7 +48,7 @@ function whilePaused(work, marked = []) {
     try {
       for (const { name } of resources) await order(up(name));
       answers.length = 0;
-      const pause = order({ ...emergencyStop(45_000), pause: true });
+      const pause = order({ ...selfFencing(45_000), pause: true });
       assert.deepEqual(state(), ["paused", 0], "before anything is awaited");
       await eventually("it is paused", () => answers.length >= 2);
       assert.deepEqual(answers.splice(0, 2), ["self-fenced", "paused"]);
@@ -70,7 +70,7 @@ Deno.test("pause: a resume restores the address and the service", () =>
 
 Deno.test("pause: a second pause that overtakes a resume does not forget the address", () =>
   whilePaused(async ({ order, state }) => {
-    await Promise.all([order(RESUME), order({ ...emergencyStop(45_000), pause: true }), order(RESUME)]);
+    await Promise.all([order(RESUME), order({ ...selfFencing(45_000), pause: true }), order(RESUME)]);
     assert.deepEqual(state(), ["running", 1]);
   }));
 

@@ -6,7 +6,7 @@ import { GroupSwitch } from "../../../core/agent/groups/dead_mans_switch.ts";
 import { startUpGroup } from "../../../core/agent/groups/group_startup.ts";
 import { InheritedSwitch } from "../../../core/agent/groups/inherited_switch.ts";
 import { powerMs } from "../../../core/cluster/stopping/stop_budget.ts";
-import { down, emergencyStop, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { down, selfFencing, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, group, quiet, resource, sleep } from "../../unit/agent/helpers.ts";
 import { timerTest } from "../../unit/fake_clock.ts";
 
@@ -36,7 +36,7 @@ timerTest("one stop may use all of the stop time, and leaves the others their sh
     await withOrders(
       slow(said, { disk: 10, db: 19_900 }),
       async ({ order, answers }) => {
-        await order(emergencyStop(budgetMs));
+        await order(selfFencing(budgetMs));
         assert.deepEqual([said, answers[0].failure], [
           ["stop db", "db is down", "stop disk", "disk is down"],
           undefined,
@@ -55,7 +55,7 @@ timerTest("a stop that outlasts the stop time is killed and retried within the b
     slow(said, { db: 30_000 }),
     async ({ order, answers }) => {
       const startedMs = performance.now();
-      await order(emergencyStop(20_510));
+      await order(selfFencing(20_510));
       assert.ok(performance.now() - startedMs <= 20_510);
       assert.deepEqual(said, ["stop db", "kill db", "stop db"]);
       assert.match(answers[0].failure.message, /^db: no response/);
@@ -73,7 +73,7 @@ timerTest(
     await withOrders(
       slow(said, { web: 10, db: 400, ip: 300 }),
       async ({ order, answers }) => {
-        await order(emergencyStop(510));
+        await order(selfFencing(510));
         assert.deepEqual(said.slice(0, 4), ["stop ip", "kill db", "kill web", "stop db"]);
         assert.equal(answers[0].failure, undefined);
       },
@@ -91,7 +91,7 @@ timerTest("after a confirmation no stop is cut off, and none runs twice", async 
     async ({ order, answers, os }) => {
       await order(up("disk"));
       said.length = 0;
-      const stopping = order(emergencyStop(3_000));
+      const stopping = order(selfFencing(3_000));
       await sleep(100);
       for (const name of ["web", "db", "disk"]) await order({ ...down(name), confirmed: true });
       await stopping;
@@ -106,11 +106,11 @@ timerTest("after a confirmation no stop is cut off, and none runs twice", async 
 timerTest("a stop that was left to finish is aborted by the next self-fencing", async () => {
   const said: string[] = [];
   await withOrders(slow(said, { db: 10_000, ip: 5_000 }), async ({ order }) => {
-    const orders = [order(emergencyStop(3_000))];
+    const orders = [order(selfFencing(3_000))];
     await sleep(500);
     orders.push(order({ ...down("ip"), confirmed: true }));
     await sleep(100);
-    await Promise.all([...orders, order(emergencyStop(3_000))]);
+    await Promise.all([...orders, order(selfFencing(3_000))]);
     await sleep(20_000);
     assert.deepEqual(said.filter((line) => line.endsWith("is down")), []);
   });

@@ -103,7 +103,7 @@ Deno.test("recovery scripts: self-fencing of their group aborts them, even one t
     const running = order("script")();
     await eventually("it runs", () => exists(pids));
     const later = order("script", 2);
-    runner.emergencyStop("another");
+    runner.selfFence("another");
     await Promise.all([running, later()]);
     assert.equal(answers.length, 2);
     for (const answer of answers) {
@@ -116,7 +116,7 @@ Deno.test("recovery scripts: self-fencing of their group aborts them, even one t
   });
   const other = bench({ script: sh("exit 0") });
   const run = other.order("script");
-  other.runner.emergencyStop("another");
+  other.runner.selfFence("another");
   await run();
   assert.deepEqual(other.answers, [{ type: "script-done", monitor: "m", request: 1 }]);
 });

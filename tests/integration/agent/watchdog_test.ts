@@ -111,7 +111,7 @@ Deno.test("watchdog: with one lease of two ended, it is fed only as long as the 
     const before = (await fake.written()).length;
     // Another server may start h 4,980 ms after self-fencing began, so a reset that takes 4,000 ms can be put off until
     // the clock shows 3,480.
-    watchdog.emergencyStop("h");
+    watchdog.selfFence("h");
     run(9_000);
     assert.equal((await fake.written()).length - before, 1, "at 3,000");
     assert.deepEqual(told, [{ kind: "watchdog-starves", device: "/dev/watchdog", resetMs: 4_000 }]);
@@ -127,7 +127,7 @@ Deno.test("watchdog: self-fencing that is retried under a renewed lease causes n
     leases.set("g", 3_000);
     await watchdog.hold("g", signal);
     run(3_000);
-    watchdog.emergencyStop("g");
+    watchdog.selfFence("g");
     run(5_500);
     const before = (await fake.written()).length;
     // Quorum is back, and the engine passes the new lease with the command for the next attempt.
@@ -146,7 +146,7 @@ Deno.test("watchdog: a server that wakes up counts from when self-fencing began,
     leases.set("g", 60_000);
     await watchdog.hold("g", signal);
     run(1_000);
-    watchdog.emergencyStop("g");
+    watchdog.selfFence("g");
     const before = (await fake.written()).length;
     run(20_000);
     assert.equal((await fake.written()).length - before, 1, "at 1,500");
@@ -359,7 +359,7 @@ Deno.test("watchdog: it is fed at once when a group is fenced, and follows the l
     leases.set("g", 3_000);
     await watchdog.hold("g", signal);
     run(3_000);
-    watchdog.emergencyStop("g");
+    watchdog.selfFence("g");
     assert.equal(await feeds(() => watchdog.fenced("g", true)), 1);
     run(30_000);
     assert.ok(await feeds(() => run(32_000)) > 0);

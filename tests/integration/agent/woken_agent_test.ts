@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { SwitchPidFiles } from "../../../core/agent/groups/switch_pid_files.ts";
 import type { ResourceConfig } from "../../../core/config/config.ts";
 import { DOWN } from "../../../core/os/switch_lines.ts";
-import { emergencyStop, recording, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
+import { recording, selfFencing, up, withOrders } from "../../unit/agent/group_orders_bench.ts";
 import { FakeOs, inFolder } from "../../unit/agent/helpers.ts";
 
 /** Returns whether, after these steps, self-fencing succeeds although the stop commands hang. */
@@ -29,7 +29,7 @@ async function succeeds(
           os.fire();
           await fired.promise;
         }
-        await order(emergencyStop(1_000));
+        await order(selfFencing(1_000));
         succeeded = !("failure" in answers.at(-1)!);
       },
       os,

@@ -6,7 +6,7 @@ import assert from "node:assert/strict";
 import type { GroupOrder, GroupOrdersExtras } from "../../../core/agent/groups/group_orders.ts";
 import { pause } from "../../../core/base/deadline.ts";
 import { timerTest } from "../fake_clock.ts";
-import { down, emergencyStop, recording, up, withOrders } from "./group_orders_bench.ts";
+import { down, recording, selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, sleep } from "./helpers.ts";
 
 const RELEASING: GroupOrdersExtras = { mark: ":g:", releases: { seal: () => [{} as never], fingerprint: () => "1" } };
@@ -54,7 +54,7 @@ timerTest("self-fencing aborts a repair without waiting", () =>
     const aborted = assert.rejects(orders.repair("ip", 5_000), /superseded/);
     await sleep(100);
     const startedMs = performance.now();
-    await Promise.all([order(emergencyStop(1_500)), aborted]);
+    await Promise.all([order(selfFencing(1_500)), aborted]);
     assert.equal(performance.now(), startedMs);
   }));
 
@@ -74,7 +74,7 @@ timerTest("connections are closed by planned stops, unless their service stays u
     [["app", "ip"], because("recover"), 0, true],
     [["app", "ip"], because("recover"), 1, false],
     [["ip"], because("recover"), 0, false],
-    [["ip"], emergencyStop(1_500), 0, false],
+    [["ip"], selfFencing(1_500), 0, false],
   ];
   for (const [names, stop, staysUp, closes] of cases) {
     const seen: boolean[] = [];

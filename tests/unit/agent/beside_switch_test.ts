@@ -1,7 +1,7 @@
 /** Self-fencing while the group's dead man's switch is stopping it too. */
 import assert from "node:assert/strict";
 import { timerTest } from "../fake_clock.ts";
-import { emergencyStop, up, withOrders } from "./group_orders_bench.ts";
+import { selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { FakeOs, resource, sleep } from "./helpers.ts";
 
 for (const hasFired of [true, false]) {
@@ -16,7 +16,7 @@ for (const hasFired of [true, false]) {
     await withOrders([app], async ({ os, order, answers }) => {
       await order(up("app"));
       if (hasFired) os.fire();
-      await Promise.all([order(emergencyStop(3_000)), sleep(200).then(() => isKilled = false)]);
+      await Promise.all([order(selfFencing(3_000)), sleep(200).then(() => isKilled = false)]);
       assert.deepEqual([answers.at(-1).type, answers.at(-1).failure === undefined], ["emergency-stopped", hasFired]);
     }, new FakeOs());
   });

@@ -23,7 +23,7 @@ function bench() {
         seen.push(`script of ${monitor} ordered`);
         return () => told(`script of ${monitor} run`);
       },
-      emergencyStop: (group) => void seen.push(`scripts of ${group} stopped`),
+      selfFence: (group) => void seen.push(`scripts of ${group} stopped`),
     },
     witness: undefined,
     fencing: { fenceServer: (server, request) => told(`fence ${server} ${request}`) },

@@ -69,7 +69,7 @@ export const down = (resource: string, epoch = 1): GroupOrder => ({
   cause: "stop",
   attempt: 1,
 });
-export const emergencyStop = (budgetMs: number, epoch = 1): GroupOrder => ({
+export const selfFencing = (budgetMs: number, epoch = 1): GroupOrder => ({
   do: "emergency-stop",
   group: "g",
   epoch,

@@ -1,7 +1,7 @@
 /** Tests the work that runs concurrently with a group's start and stop to shorten a failover. */
 import assert from "node:assert/strict";
 import { pause, until } from "../../../core/base/deadline.ts";
-import { down, emergencyStop, up, withOrders } from "./group_orders_bench.ts";
+import { down, selfFencing, up, withOrders } from "./group_orders_bench.ts";
 import { eventually, FakeOs, resource, sleep } from "./helpers.ts";
 
 const LONG = { activateTimeoutMs: 240_000, deactivateTimeoutMs: 240_000 };
@@ -71,7 +71,7 @@ Deno.test("preactivation: after a failed start, the release waits for a change i
   });
 });
 
-for (const [name, stop] of [["a stop", down("app")], ["self-fencing", emergencyStop(200_000)]]) {
+for (const [name, stop] of [["a stop", down("app")], ["self-fencing", selfFencing(200_000)]]) {
   Deno.test(`${name} aborts a probe and the announcements`, async () => {
     const said = [];
     const resources = [
@@ -135,7 +135,7 @@ Deno.test("unfinished start: a graceful stop waits for the job, and serves the c
 
 Deno.test("unfinished start: self-fencing does not wait for the job", () =>
   whileUnfinished(async ({ order, start, answers }) => {
-    await Promise.all([start, order(emergencyStop(200_000))]);
+    await Promise.all([start, order(selfFencing(200_000))]);
     assert.deepEqual(told(answers).at(-1), ["emergency-stopped", undefined, undefined]);
     assert.ok(!answers.some(({ type }) => type === "start-finished"));
   }));

@@ -40,9 +40,12 @@ Deno.test("install: sudo on RHEL needs a link in /usr/bin", () => {
 });
 
 Deno.test("preflight: a power-off is a warning on Spot instances and in Auto Scaling groups", async () => {
-  const found = async (emergencyStop, values) => {
+  const found = async (selfFencing, values) => {
     const context = () => ({ imds: { optional: (path) => Promise.resolve(values[path] ?? null) } });
-    return (await powerOffFindings({ config: { emergencyStop }, server: "a", context }, AbortSignal.abort())).length;
+    return (await powerOffFindings(
+      { config: { emergencyStop: selfFencing }, server: "a", context },
+      AbortSignal.abort(),
+    )).length;
   };
   assert.equal(await found("shutdown", { "instance-life-cycle": "on-demand" }), 0);
   assert.equal(await found("shutdown", { "instance-life-cycle": "spot" }), 1);

@@ -1,9 +1,9 @@
 /** Tests when a server that fails to stop a group takes the last resort, a reboot or shutdown. */
 import assert from "node:assert/strict";
-import { emergencyStopAgain, isCurable, patienceMs } from "../../../core/cluster/stopping/last_resort.ts";
+import { isCurable, patienceMs, selfFencingAgain } from "../../../core/cluster/stopping/last_resort.ts";
 
 const stays = (nowMs: number, confirmedUntilMs: number, { tries = 1, othersReady = false } = {}) =>
-  emergencyStopAgain(nowMs, tries, { confirmedUntilMs, othersReady }) !== undefined;
+  selfFencingAgain(nowMs, tries, { confirmedUntilMs, othersReady }) !== undefined;
 
 Deno.test("a machine that can't stop its group stays on only while a majority confirms its lease", () => {
   assert.equal(stays(11_000, -Infinity), false);

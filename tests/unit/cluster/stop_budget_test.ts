@@ -1,12 +1,12 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { EMERGENCY_STOP_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../core/cluster/stopping/emergency_stop.ts";
 import {
+  agentSelfFenceMs,
   deadlineMs,
-  emergencyStopBudget,
-  emergencyStopMs,
   endMs,
   powerMs,
+  selfFencingBudget,
   switchBudget,
   switchMs,
 } from "../../../core/cluster/stopping/stop_budget.ts";
@@ -16,7 +16,7 @@ const stopTimes = fc.integer({ min: MIN_DETECTION_MS, max: MAX_DETECTION_MS }).m
 
 Deno.test("the steps of self-fencing never add up to more than its time", () => {
   fc.assert(fc.property(fc.integer({ min: 0, max: 1_000_000 }), (budgetMs) => {
-    const { addressesMs, stopsMs, killMs, againMs, graceMs } = emergencyStopBudget(budgetMs);
+    const { addressesMs, stopsMs, killMs, againMs, graceMs } = selfFencingBudget(budgetMs);
     const sum = addressesMs + stopsMs + killMs + againMs + graceMs;
     assert.ok(sum <= budgetMs && sum >= budgetMs - 5, `${sum} of ${budgetMs}`);
   }));
@@ -24,18 +24,18 @@ Deno.test("the steps of self-fencing never add up to more than its time", () => 
 
 Deno.test("self-fencing and the action that follows its failure fit into the stop time together", () => {
   fc.assert(fc.property(stopTimes, (stopMs) => {
-    const budgetMs = Math.floor(stopMs * EMERGENCY_STOP_SHARE);
+    const budgetMs = Math.floor(stopMs * SELF_FENCING_SHARE);
     for (const action of ["shutdown", "reboot"] as const) {
-      assert.ok(emergencyStopMs(budgetMs, action) + powerMs(stopMs) <= stopMs);
+      assert.ok(agentSelfFenceMs(budgetMs, action) + powerMs(stopMs) <= stopMs);
       assert.ok(switchMs(stopMs, action) < stopMs);
     }
-    const handedOver = emergencyStopMs(budgetMs, "stop-service") + endMs(stopMs) + switchMs(stopMs, "stop-service");
+    const handedOver = agentSelfFenceMs(budgetMs, "stop-service") + endMs(stopMs) + switchMs(stopMs, "stop-service");
     assert.ok(handedOver <= stopMs, `${handedOver} of ${stopMs}`);
   }));
 });
 
 Deno.test("the steps at the fast timing match the documentation", () => {
-  assert.deepEqual(emergencyStopBudget(1_117), {
+  assert.deepEqual(selfFencingBudget(1_117), {
     addressesMs: 139,
     stopsMs: 642,
     killMs: 111,
@@ -44,7 +44,7 @@ Deno.test("the steps at the fast timing match the documentation", () => {
   });
   assert.deepEqual([
     powerMs(1_490),
-    emergencyStopMs(1_117, "stop-service"),
+    agentSelfFenceMs(1_117, "stop-service"),
     endMs(1_490),
     switchMs(1_490, "stop-service"),
   ], [
@@ -59,8 +59,8 @@ Deno.test("with a group's own timing, the dead man's switch ends by its deadline
   const groups = fc.tuple(stopTimes, fc.integer({ min: 0, max: 600_000 }), fc.boolean());
   fc.assert(fc.property(groups, ([restMs, stopTimeMs, killsFirst]) => {
     const timing = { pauseMs: 100, stopMs: restMs + stopTimeMs, stopTimeMs, killsFirst };
-    const budgetMs = Math.floor(restMs * EMERGENCY_STOP_SHARE) + stopTimeMs;
-    const parts = Object.values(emergencyStopBudget(budgetMs, timing));
+    const budgetMs = Math.floor(restMs * SELF_FENCING_SHARE) + stopTimeMs;
+    const parts = Object.values(selfFencingBudget(budgetMs, timing));
     assert.ok(parts.reduce((sum, ms) => sum + ms, stopTimeMs) <= budgetMs);
     const { sharesMs, poolMs } = switchBudget(timing, "shutdown");
     assert.equal(timing.pauseMs + sharesMs + poolMs, deadlineMs(0, timing));

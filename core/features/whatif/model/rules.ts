@@ -8,7 +8,7 @@
 import { duration, measured } from "../../../base/durations.ts";
 import { within } from "../../../cluster/reasons/within.ts";
 import { timingFor } from "../../../cluster/timing.ts";
-import { EMERGENCY_STOP_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
 import { list } from "../../../sentences/words.ts";
 import type { GroupOutcome, Outcome } from "./outcome.ts";
 import type { Scenario } from "./question.ts";
@@ -253,13 +253,13 @@ const slowStop: Rule = (scenario, { trace }, group) => {
   if (!failed || times.deactivationMs === null) return undefined;
   const needMs = longestStopMs(spec, times.deactivationMs);
   // Four tenths of the detection time are for stopping.
-  const detectionMs = Math.ceil(1.1 * needMs / EMERGENCY_STOP_SHARE / 0.39 / 1_000) * 1_000;
+  const detectionMs = Math.ceil(1.1 * needMs / SELF_FENCING_SHARE / 0.39 / 1_000) * 1_000;
   return {
     keyPath: ["timing"],
     near: ["emergencyStop"],
     text:
       `stopping the groups takes ${measured(needMs)}, but a server that has lost its lease has only ${
-        measured(spec.timing.stopMs * EMERGENCY_STOP_SHARE)
+        measured(spec.timing.stopMs * SELF_FENCING_SHARE)
       } to stop them. After that, the server takes its emergency action (\`emergencyStop: ${spec.emergencyStop}\`). ` +
       "A longer detection time leaves more time to stop the groups",
     remedies: [

@@ -5,7 +5,7 @@
  */
 import type { OperatorRequest } from "../../../cluster/events.ts";
 import { COOL_DOWN_MS } from "../../../cluster/groups/group.ts";
-import { EMERGENCY_STOP_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
+import { SELF_FENCING_SHARE } from "../../../cluster/stopping/emergency_stop.ts";
 import type { Why } from "../../../cluster/reasons/why.ts";
 import type { ClusterSpec } from "../../../cluster/spec.ts";
 import { clause } from "../../../sentences/why.ts";
@@ -249,8 +249,8 @@ function mannersOf({ spec, times }: Scenario): Conditions {
   if (times.activationMs !== null) manners.activateMs = [times.activationMs, times.activationMs];
   if (times.deactivationMs !== null) {
     manners.deactivateMs = [times.deactivationMs, times.deactivationMs];
-    const share = longestStopMs(spec, times.deactivationMs) / (spec.timing.stopMs * EMERGENCY_STOP_SHARE);
-    manners.emergencyStopShare = [share, share];
+    const share = longestStopMs(spec, times.deactivationMs) / (spec.timing.stopMs * SELF_FENCING_SHARE);
+    manners.selfFencingShare = [share, share];
   }
   return manners;
 }
