@@ -319,7 +319,7 @@ export class Agent {
         },
       },
       background: this.#background,
-      sweep: (group) => void this.#background.spawn(this.#groups.sweepAgain(group)),
+      startupCleanup: (group) => void this.#background.spawn(this.#groups.repeatStartupCleanup(group)),
       exit: (command) => this.#exit(command),
     });
   }

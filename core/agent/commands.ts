@@ -30,7 +30,7 @@ export interface CommandReceivers {
   fencing: Pick<FenceRunner, "fenceServer">;
   machineEnd: Pick<MachineEnd, "execute">;
   background: Pick<Background, "spawn">;
-  sweep(group: string): void;
+  startupCleanup(group: string): void;
   /** Accepts the command to exit. */
   exit(command: ExitCommand): () => void;
 }
@@ -62,7 +62,7 @@ export class Commands {
       case "guard":
         return () => background.spawn(orders.get(command.group)!.guard(command.armed));
       case "sweep":
-        return () => this.to.sweep(command.group);
+        return () => this.to.startupCleanup(command.group);
       case "retime":
         return () => background.spawn(orders.get(command.group)!.retime(command.request));
       case "resume-writes":

@@ -257,8 +257,8 @@ export class Engine {
     monitors.end(file.monitors);
     revisions.vacate([]);
     // A removed group needs no startup cleanup, because it was down.
-    const swept = again.filter(({ name }) => file.groups.some((group) => group.name === name));
-    this.#follow(file, swept.map(({ name }) => name));
+    const toCleanUp = again.filter(({ name }) => file.groups.some((group) => group.name === name));
+    this.#follow(file, toCleanUp.map(({ name }) => name));
   }
 
   #handleAll(event: Event, earlier: readonly Event[]): void {

@@ -50,7 +50,7 @@ const LAST_WORDS_MS = 100;
 /** The exit statuses of a fatal V8 error: SIGTRAP as a shell reports it, and STATUS_BREAKPOINT on Windows. */
 const TRAPS = [133, 0x8000_0003];
 /** The time limit for killing all processes that the host has left behind. */
-const SWEEP_MS = 2_000;
+const KILL_TIMEOUT_MS = 2_000;
 
 /** The process of a host. */
 export class HostPipe {
@@ -205,7 +205,7 @@ export class HostPipe {
     this.kill();
     await this.#input.abort().catch(() => {});
     if (this.parts.permissions.run !== false && Deno.build.os === "linux") {
-      await killMarked(this.#mark, AbortSignal.timeout(SWEEP_MS)).catch(() => {});
+      await killMarked(this.#mark, AbortSignal.timeout(KILL_TIMEOUT_MS)).catch(() => {});
     }
     await Promise.all([this.#output.cancel().catch(() => {}), this.#errors.cancel().catch(() => {})]);
     await read.catch(() => {});

@@ -41,7 +41,7 @@ export interface Conditions {
   /** The time until the cgroup freezer has paused the processes. Default: a few milliseconds. */
   freezeMs?: number | undefined;
   /** The additional duration of each startup cleanup. Default: 0. */
-  sweepMs?: number;
+  startupCleanupMs?: number;
 }
 
 /** Nothing fails, and everything is fast. */

@@ -161,7 +161,7 @@ export class GroupHost {
    * Records that the startup cleanup of another group has stopped these resources. A slow service is then down only if
    * its stop time has passed.
    */
-  sweptElsewhere(resources: readonly { name: string }[]): void {
+  cleanedUpElsewhere(resources: readonly { name: string }[]): void {
     if (this.world.nowMs < (this.#downMs ?? Infinity)) return;
     for (const { name } of resources) this.up.delete(name);
   }

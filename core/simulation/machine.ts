@@ -281,7 +281,7 @@ export class Machine implements Server {
     this.spec = this.file;
     this.deliver({ type: "file", spec: this.file });
     if (this.applied.generation > 0) this.tellGeneration();
-    for (const name of anew) this.#work.sweep(name);
+    for (const name of anew) this.#work.startupCleanup(name);
   }
 
   /** Reports the committed, running and prepared configurations to the engine. */
@@ -513,7 +513,7 @@ export class Machine implements Server {
       case "guard":
         return this.#work.guard(command.group, command.armed);
       case "sweep":
-        return this.#work.sweepBlocked(command.group);
+        return this.#work.startupCleanupBlocked(command.group);
       case "retime":
         return this.#work.retime(command);
       case "witness-read":

@@ -54,7 +54,7 @@ const SHORT_TASK_MS: readonly [number, number] = [1, 60];
 /** The duration of a script of a monitor's recovery. */
 const SCRIPT_MS: readonly [number, number] = [10, 90];
 /** The delay before a failed startup cleanup is retried. */
-const SWEEP_AGAIN_MS = 1_000;
+const CLEANUP_RETRY_DELAY_MS = 1_000;
 /** The share of the stop time that a dead man's switch takes. */
 const SWITCH_SHARE = [0.05, 0.9] as const;
 /** The failure of a misconfigured resource. */
@@ -144,7 +144,7 @@ export class Work {
     for (const { name } of this.machine.spec.groups) {
       if (this.machine.preexisting.has(name)) continue;
       if (this.machine.engine?.queries.adopts(name)) this.adopt(name);
-      else if (!this.#inherit(name)) this.sweep(name);
+      else if (!this.#inherit(name)) this.startupCleanup(name);
     }
   }
 
@@ -175,7 +175,7 @@ export class Work {
     const replace = (): void => {
       if (life !== machine.life) return;
       if (machine.paused || machine.holdsEvent("inherited")) return machine.after(SHORT_TASK_MS[1], replace);
-      if (machine.engine?.queries.sweeps(group)) return this.sweep(group);
+      if (machine.engine?.queries.sweeps(group)) return this.startupCleanup(group);
       if (this.#waiting.get(group) !== waiting) return;
       this.#waiting.delete(group);
       this.#arm(group);
@@ -204,7 +204,7 @@ export class Work {
       if (missing === undefined) return void this.machine.deliver({ type: "adopted", group });
       const failure = { code: 5, message: `${missing} is not there` };
       this.machine.deliver({ type: "adopted", group, failure });
-      this.sweep(group);
+      this.startupCleanup(group);
     };
     // An agent that died before the freeze took effect has left an armed switch.
     this.#of(group).guard.outlive(() => this.machine.after(this.random.between(...SHORT_TASK_MS), inspect));
@@ -278,10 +278,13 @@ export class Work {
   }
 
   /** Removes what an earlier process may have left of the group. It lets the switch of a slow service finish first. */
-  sweep(group: string): void {
-    const { life, manners: { sweepMs = 0 } } = this.machine;
+  startupCleanup(group: string): void {
+    const { life, manners: { startupCleanupMs = 0 } } = this.machine;
     if (this.#waiting.has(group)) {
-      return this.machine.after(SHORT_TASK_MS[1], () => void (life === this.machine.life && this.sweep(group)));
+      return this.machine.after(
+        SHORT_TASK_MS[1],
+        () => void (life === this.machine.life && this.startupCleanup(group)),
+      );
     }
     const { host, guard } = this.#of(group);
     const order = ++this.#orderCount;
@@ -291,20 +294,20 @@ export class Work {
     const formerMs = [...this.#hosted.values()].map((other) =>
       other.host === host ? 0 : other.host.unseenForMs(resources)
     );
-    const workMs = this.random.between(1, 120) + Math.max(sweepMs, ...formerMs);
-    const begin = () => void (life === this.machine.life && this.#sweep(group, workMs, order));
+    const workMs = this.random.between(1, 120) + Math.max(startupCleanupMs, ...formerMs);
+    const begin = () => void (life === this.machine.life && this.#startupCleanup(group, workMs, order));
     if (host.isSlow) guard.outlive(begin);
     else begin();
   }
 
   /** Disarms the switch of a blocked group (one whose new resource failed to stop), and cleans the group up. */
-  sweepBlocked(group: string): void {
+  startupCleanupBlocked(group: string): void {
     this.#unguarded.add(group);
     this.#of(group).guard.disarm();
-    this.sweep(group);
+    this.startupCleanup(group);
   }
 
-  #sweep(group: string, workMs: number, order: number): void {
+  #startupCleanup(group: string, workMs: number, order: number): void {
     if (!this.machine.engine || this.#sweeps.get(group) !== order) return;
     let isFailing: boolean | undefined;
     const failure = { code: 5, message: "the address is still there" };
@@ -322,11 +325,11 @@ export class Work {
       done: (left) => {
         if (left.length === 0) {
           const swept = this.machine.spec.groups.find(({ name }) => name === group)?.resources ?? [];
-          for (const [name, { host }] of this.#hosted) if (name !== group) host.sweptElsewhere(swept);
+          for (const [name, { host }] of this.#hosted) if (name !== group) host.cleanedUpElsewhere(swept);
           this.#clear(group);
           return void this.machine.deliver({ type: "swept", group });
         }
-        this.#sweep(group, SWEEP_AGAIN_MS, order);
+        this.#startupCleanup(group, CLEANUP_RETRY_DELAY_MS, order);
         if (resources.length > 0) {
           return void this.machine.deliver({ type: "swept", group, failure: MISTAKE, resources });
         }

@@ -36,7 +36,7 @@ const END_MS = 3_000;
 /** The time that a deactivation needs after `patience`: to terminate the processes, to kill them, and to unmount. */
 const REST_MS = END_MS + 2_000;
 /** The limit on `patience` in startup cleanup, where nothing is stopping the group's processes gracefully. */
-const SWEEP_PATIENCE_MS = 10_000;
+const STARTUP_CLEANUP_PATIENCE_MS = 10_000;
 /** Options of `mount` that are secrets. */
 const PASSWORD = /^(?:pass(?:wd|word)?2?|secret)=/i;
 
@@ -112,7 +112,7 @@ const filesystem: ResourcePlugin<FilesystemOptions> = {
       busy = found;
       // In self-fencing (`emergency-stop`), the agent kills the processes on its own schedule, after it has asked all
       // resources to stop.
-      const waitMs = reason === "sweep" ? Math.min(patience, SWEEP_PATIENCE_MS) : patience;
+      const waitMs = reason === "sweep" ? Math.min(patience, STARTUP_CLEANUP_PATIENCE_MS) : patience;
       const overMs = performance.now() - startedAt - waitMs;
       const how = overMs < END_MS ? "ask" : "force";
       // Request termination only once: some programs treat a second signal as an order to exit without cleaning up.

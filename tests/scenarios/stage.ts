@@ -300,8 +300,9 @@ const COMMANDS: Readonly<Record<string, Act>> = {
   fail: (world, { plain }) => {
     const [what, server = "", name = "", times = "1"] = plain;
     const { trouble } = world.machine(server);
-    const { activate: activation, deactivate: deactivation, sweep, script, stall, guard, cleanup } = trouble;
-    const failures = { activation, deactivation, sweep, script, stall, guard, cleanup }[what ?? ""];
+    const { activate: activation, deactivate: deactivation, sweep: startupCleanup, script, stall, guard, cleanup } =
+      trouble;
+    const failures = { activation, deactivation, sweep: startupCleanup, script, stall, guard, cleanup }[what ?? ""];
     if (!failures) {
       throw new Error("usage: fail activation|deactivation|sweep|script|stall|guard|cleanup SERVER NAME N times");
     }

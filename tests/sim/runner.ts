@@ -321,7 +321,7 @@ const ACTS: Readonly<Record<string, Act>> = {
    */
   sweeps: ({ world, params, servers }) => {
     for (const machine of servers()) {
-      machine.manners = { ...machine.manners, sweepMs: params.number("for", 0) };
+      machine.manners = { ...machine.manners, startupCleanupMs: params.number("for", 0) };
       for (const { name } of world.spec.groups) machine.trouble.sweep.set(name, params.number("fails", 0));
     }
   },

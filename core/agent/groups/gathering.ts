@@ -11,7 +11,7 @@
 import { later } from "../../base/callbacks.ts";
 
 /** The longest wait for each other cleanup. A slow stop command delays other groups only this long. */
-const PER_SWEEP_MS = 30;
+const WAIT_PER_CLEANUP_MS = 30;
 
 /** The barrier that all startup cleanups of one agent share. */
 export class Gathering {
@@ -20,10 +20,10 @@ export class Gathering {
   #timer: ReturnType<typeof setTimeout> | undefined;
 
   /** Runs a cleanup as a participant of the barrier. */
-  async during<T>(sweep: () => Promise<T>): Promise<T> {
+  async during<T>(startupCleanup: () => Promise<T>): Promise<T> {
     this.#running += 1;
     try {
-      return await sweep();
+      return await startupCleanup();
     } finally {
       this.#running -= 1;
       if (this.#waiting.length >= this.#running) this.#release();
@@ -34,7 +34,8 @@ export class Gathering {
   arrive(): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     if (this.#waiting.push(resolve) >= this.#running) this.#release();
-    else this.#timer ??= later("queued startup cleanups", (this.#running - 1) * PER_SWEEP_MS, () => this.#release());
+    else {this.#timer ??= later("queued startup cleanups", (this.#running - 1) * WAIT_PER_CLEANUP_MS, () =>
+        this.#release());}
     return promise;
   }
 

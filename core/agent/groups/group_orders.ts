@@ -32,7 +32,7 @@ import type { Watchdog } from "../power/watchdog.ts";
 import { GroupSwitch, type SwitchExtras } from "./dead_mans_switch.ts";
 import type { FrozenDefinitions } from "./frozen_definitions.ts";
 import { Gathering } from "./gathering.ts";
-import { SweepQueue } from "./sweep_queue.ts";
+import { CleanupQueue } from "./sweep_queue.ts";
 import { GroupFences } from "./group_fences.ts";
 import { GroupStops } from "./group_stops.ts";
 import { InFlight, RunningStops } from "./in_flight.ts";
@@ -40,7 +40,7 @@ import { leftoversOf, withMark } from "./leftover_processes.ts";
 import { GroupProcesses } from "./members.ts";
 import { Overlaps, type UnfinishedStart } from "./overlaps.ts";
 import { StartPolicies } from "./start_policies.ts";
-import { judgeSweep, SWEEP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
+import { evaluateCleanup, STARTUP_CLEANUP_TIMEOUT_MS, type Unswept } from "./sweep.ts";
 import type { InheritedSwitch, WaitingSwitch } from "./inherited_switch.ts";
 
 /** An order that concerns one group. */
@@ -74,8 +74,8 @@ export interface GroupOrdersExtras extends SwitchExtras {
   /** Returns the port of a resource's check, if that check may pass before the start has ended. */
   readyPort?(resource: ResourceConfig): number | undefined;
   /** Lets the startup cleanups of all groups share one process scan. */
-  sweeps?: Gathering;
-  sweepQueue?: SweepQueue;
+  scanBarrier?: Gathering;
+  startupCleanupQueue?: CleanupQueue;
 }
 
 /** Executes the orders of one group. */
@@ -247,13 +247,16 @@ export class GroupOrders {
    * Runs the startup cleanup, which stops what a previous agent may have left running. `mayBeUp`: there is no evidence
    * that the group has been down here since it was last up.
    */
-  async sweep(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
+  async startupCleanup(signal: AbortSignal, mayBeUp = true): Promise<Unswept | undefined> {
     if (!this.#mayRunHere) return undefined;
-    const resources = this.#plan().map((one) => ({ ...one, timeoutMs: Math.min(one.timeoutMs, SWEEP_TIMEOUT_MS) }));
-    const { sweeps = new Gathering(), sweepQueue = new SweepQueue() } = this.extras;
-    const order = { mode: "sweep", reason: "sweep", resources, together: () => sweeps.arrive() } as const;
-    const left = await sweepQueue.run(() => sweeps.during(() => this.#stops.run(order, signal)), mayBeUp);
-    const unswept = await judgeSweep(left, {
+    const resources = this.#plan().map((one) => ({
+      ...one,
+      timeoutMs: Math.min(one.timeoutMs, STARTUP_CLEANUP_TIMEOUT_MS),
+    }));
+    const { scanBarrier = new Gathering(), startupCleanupQueue = new CleanupQueue() } = this.extras;
+    const order = { mode: "sweep", reason: "sweep", resources, together: () => scanBarrier.arrive() } as const;
+    const left = await startupCleanupQueue.run(() => scanBarrier.during(() => this.#stops.run(order, signal)), mayBeUp);
+    const unswept = await evaluateCleanup(left, {
       resources: this.group.resources,
       server: this.contexts.server,
       processes: this.#processes,

@@ -29,7 +29,7 @@ const SWITCH_MARGIN_MS = 1_000;
 /** The interval between checks of whether new votes allow that switch a later deadline. */
 const POSTPONE_MS = 50;
 /** The delay before a failed startup cleanup is retried. */
-const SWEEP_AGAIN_MS = 5_000;
+const CLEANUP_RETRY_DELAY_MS = 5_000;
 
 /** The parts of the agent that a group's startup uses. */
 export interface GroupStartupParts {
@@ -70,11 +70,14 @@ export async function startUpGroup(group: string, orders: GroupOrders, parts: Gr
   const [isDown, booted] = await Promise.all([outliveSwitch(group, parts), parts.booted]);
   const adopted = parts.frozen !== undefined && await adopt(group, parts.frozen, parts);
   while (!signal.aborted && !adopted) {
-    const unswept = await orders.sweep(signal, (parts.holds() || parts.frozen !== undefined) && !booted && !isDown);
+    const unswept = await orders.startupCleanup(
+      signal,
+      (parts.holds() || parts.frozen !== undefined) && !booted && !isDown,
+    );
     if (signal.aborted) return;
     parts.handle({ type: "swept", group, ...unswept });
     if (!unswept || parts.excused?.()) break;
-    if (!await elapsed(SWEEP_AGAIN_MS, signal)) return;
+    if (!await elapsed(CLEANUP_RETRY_DELAY_MS, signal)) return;
   }
   await orders.prepare(signal, (failed) => parts.reportUnprepared(group, failed));
 }
@@ -103,7 +106,7 @@ async function outliveSwitch(group: string, parts: GroupStartupParts): Promise<b
     // A switch that outlives its deadline and the timeouts of its cleanup is hung.
     if (nowMs > deadlineAtMs + ownMs + 2 * usualMs) break;
     if (nowMs > failsAtMs && !parts.frozen) {
-      failsAtMs = nowMs + SWEEP_AGAIN_MS;
+      failsAtMs = nowMs + CLEANUP_RETRY_DELAY_MS;
       const message = "the previous agent left a helper process to stop the group, and that process has not finished";
       parts.handle({ type: "swept", group, failure: { code: FAULT_CODES.timeout, message } });
     }

@@ -22,7 +22,7 @@ import { FrozenDefinitions } from "./frozen_definitions.ts";
 import { Gathering } from "./gathering.ts";
 import { GroupOrders } from "./group_orders.ts";
 import { markOf } from "./leftover_processes.ts";
-import { SweepQueue } from "./sweep_queue.ts";
+import { CleanupQueue } from "./sweep_queue.ts";
 import { SwitchPidFiles } from "./switch_pid_files.ts";
 import type { ReleaseParts } from "./dead_mans_switch.ts";
 import type { Watchdog } from "../power/watchdog.ts";
@@ -97,8 +97,8 @@ export class Groups {
   readonly #waiting = new Map<string, InheritedSwitch>();
   /** The groups whose startup cleanup waits for an order from the engine. Each is removed at its startup. */
   readonly #deferred: Set<string>;
-  readonly #sweeps = new Gathering();
-  readonly #sweepQueue = new SweepQueue(() => this.parts.isOverloaded?.() ?? false);
+  readonly #scanBarrier = new Gathering();
+  readonly #startupCleanupQueue = new CleanupQueue(() => this.parts.isOverloaded?.() ?? false);
   #booted: Promise<boolean> | undefined;
   #expected: readonly string[] = [];
 
@@ -140,8 +140,8 @@ export class Groups {
         readyPort: (resource) => readyPort(resource, this.parts.config.monitors, server),
         staysUp: () => this.parts.staysUp(group.name),
         hasStandby: () => this.parts.hasStandby(group.name),
-        sweeps: this.#sweeps,
-        sweepQueue: this.#sweepQueue,
+        scanBarrier: this.#scanBarrier,
+        startupCleanupQueue: this.#startupCleanupQueue,
         mayEndMachine: !this.parts.noPower,
         report: (journalEvent) => record([(isRoutine(journalEvent) ? info : warning)(journalEvent)]),
         ...(watchdog === undefined ? {} : { watchdog }),
@@ -169,7 +169,7 @@ export class Groups {
   startUp(name: string): void {
     this.#replicas?.run(name);
     if (this.#deferred.delete(name)) this.#prepareOnly(name);
-    else if (!this.#inherit(name)) this.#sweep(name);
+    else if (!this.#inherit(name)) this.#startupCleanup(name);
   }
 
   /** Hands a running group over to the next agent. */
@@ -216,13 +216,13 @@ export class Groups {
   }
 
   /** Disarms the switch of a group, and repeats its startup cleanup until the engine releases the group. */
-  async sweepAgain(name: string): Promise<void> {
+  async repeatStartupCleanup(name: string): Promise<void> {
     this.#blocked.add(name);
     await this.orders.get(name)!.disarm();
-    this.#sweep(name);
+    this.#startupCleanup(name);
   }
 
-  #sweep(name: string): void {
+  #startupCleanup(name: string): void {
     const { config, contexts, handle, record, background } = this.parts;
     this.#startUps.set(name, new AbortController());
     const signal = AbortSignal.any([this.parts.signal, this.#startUps.get(name)!.signal]);

@@ -19,12 +19,12 @@ import { messageOf, saidOf } from "../fault_text.ts";
 import type { GroupProcesses } from "./members.ts";
 
 /** The timeout for the startup cleanup of one resource. */
-export const SWEEP_TIMEOUT_MS = 30_000;
+export const STARTUP_CLEANUP_TIMEOUT_MS = 30_000;
 /** The timeout for checking whether a resource is running. */
 const CHECK_TIMEOUT_MS = 5_000;
 
 /** The facts about the group that the decision needs. */
-export interface SweepWork {
+export interface CleanupContext {
   server: string;
   resources: readonly ResourceConfig[];
   processes: Pick<GroupProcesses, "of">;
@@ -44,9 +44,9 @@ export interface Unswept {
 }
 
 /** Resolves with undefined if none of the failures counts. */
-export async function judgeSweep(
+export async function evaluateCleanup(
   left: readonly StopFailure[],
-  work: SweepWork,
+  work: CleanupContext,
   signal: AbortSignal,
 ): Promise<Unswept | undefined> {
   const failures: string[] = [];
@@ -81,7 +81,7 @@ export async function judgeSweep(
  * Returns whether something of a resource is seen running; undefined if the check has failed. Monitors are not used,
  * because they may reach the service on the active server.
  */
-function isSeen(resource: ResourceConfig, work: SweepWork, signal: AbortSignal): Promise<boolean | undefined> {
+function isSeen(resource: ResourceConfig, work: CleanupContext, signal: AbortSignal): Promise<boolean | undefined> {
   return bounded(signal, CHECK_TIMEOUT_MS, async (within) => {
     if ((await work.processes.of(resource, within)).length > 0) return true;
     const context = work.context(resource, within);

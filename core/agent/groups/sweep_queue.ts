@@ -15,7 +15,7 @@ const ROUND = 8;
 const ROUND_MS = 500;
 
 /** The startup cleanups of one agent that wait for their turn. */
-export class SweepQueue {
+export class CleanupQueue {
   #running = 0;
   readonly #queued: (() => void)[] = [];
   #nextRound: ReturnType<typeof setTimeout> | undefined;
@@ -23,11 +23,11 @@ export class SweepQueue {
   constructor(private readonly isOverloaded = (): boolean => false) {}
 
   /** Runs a cleanup in its turn. An urgent one is not queued. */
-  async run<T>(sweep: () => Promise<T>, isUrgent: boolean): Promise<T> {
+  async run<T>(startupCleanup: () => Promise<T>, isUrgent: boolean): Promise<T> {
     if (isUrgent || (this.#running < ROUND && this.#queued.length === 0)) this.#running += 1;
     else await this.#turn();
     try {
-      return await sweep();
+      return await startupCleanup();
     } finally {
       this.#running -= 1;
       // One slow stop command must not hold up the queue.

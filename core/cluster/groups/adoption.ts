@@ -91,7 +91,7 @@ export class Adoption {
     else if (this.#mustStop(run)) {
       if (own === "running") this.local.say(warning({ kind: "preexisting-stopped", group, me }));
       this.state.set(group, "stopping");
-      run.sweepAgain();
+      run.repeatStartupCleanup();
     } else if (own === "running" && phase === "sweeping" && this.#isFormed() && !this.waitsFor(run)) {
       run.release({ kind: "never-active" });
     }

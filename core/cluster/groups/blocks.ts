@@ -109,7 +109,7 @@ export class Blocks {
       return this.local.say(info({ kind: "unblocked", group }));
     }
     if (this.#isConfirmed(run)) {
-      if (run.phase === "stuck" && !run.lost) run.sweepBlocked();
+      if (run.phase === "stuck" && !run.lost) run.startupCleanupBlocked();
     } else if (pin.boot !== BLOCK_CONFIRMED_BOOT && lease !== null && nowMs < this.leases.untilMs(lease)) {
       const { votes, alone } = this.votes.of({ name: group, epoch: lease.epoch }, pin);
       if (votes.length >= this.local.majority && !alone) pins.confirm(group, BLOCK_CONFIRMED_BOOT);
@@ -123,7 +123,7 @@ export class Blocks {
     if (server === undefined) return { kind: "not-blocked", group };
     if (!run.blocked) return { kind: "is-blocked", group, server };
     if (run.phase !== "sweeping") return { kind: "block-unconfirmed", group };
-    run.excuseSweep();
+    run.excuseStartupCleanup();
     this.local.say(warning({ kind: "operator-unblocks", group, by }));
     return undefined;
   }

@@ -544,15 +544,15 @@ export class GroupRun extends GroupFacts {
   }
 
   /** Hands the rest of a blocked group over to the startup cleanup. The confirmed block replaces the lease. */
-  sweepBlocked(): void {
+  startupCleanupBlocked(): void {
     assert(this.blocked, "a group must be blocked by a failed stop to give up its lease before it is down");
     this.state.raised = 0;
     this.state.lease = null;
-    this.sweepAgain();
+    this.repeatStartupCleanup();
   }
 
   /** Commands another startup cleanup of a group that has no lease. */
-  sweepAgain(): void {
+  repeatStartupCleanup(): void {
     this.#enter("sweeping", this.why);
     this.local.order({ do: "sweep", group: this.name });
   }
@@ -561,7 +561,7 @@ export class GroupRun extends GroupFacts {
    * Lets the next cleanup count as a success. The release waits for it, because a cleanup that is still running would
    * stop whatever starts next.
    */
-  excuseSweep(): void {
+  excuseStartupCleanup(): void {
     this.state.excused = true;
   }
 

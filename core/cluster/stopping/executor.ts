@@ -181,7 +181,7 @@ class StopRun {
    * Continues after a failure. If a stop fails while its resource has processes, they are killed and the stop is
    * retried.
    */
-  *sweep(): Phase {
+  *startupCleanup(): Phase {
     for (const resource of this.request.resources) {
       if ((yield* this.#stopWithProcesses(resource)) || !resource.programs) continue;
       const { name, timeoutMs } = resource;

@@ -88,7 +88,7 @@ Deno.test("the group's definition is stored for as long as the group is frozen",
         await orders.guard(true);
         assert.deepEqual(await noted(), [], "the group is thawed");
         await orders.guard(false);
-        await orders.sweep(new AbortController().signal);
+        await orders.startupCleanup(new AbortController().signal);
         assert.deepEqual(await noted(), [], "nothing is left of the group");
       },
       new FakeOs(),

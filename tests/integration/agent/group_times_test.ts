@@ -189,7 +189,7 @@ timerTest(
   "a new agent extends an inherited switch's deadline while votes confirm it, and trusts the switch's result",
   async () => {
     for (const isDown of [true, false]) {
-      const [startedMs, deadlines, sweeps] = [performance.now(), [], []];
+      const [startedMs, deadlines, cleanups] = [performance.now(), [], []];
       const sinceMs = () => performance.now() - startedMs;
       const switches = {
         working: () => Promise.resolve(sinceMs() < 9_000 ? 7 : undefined),
@@ -197,7 +197,7 @@ timerTest(
         postpone: (_group, pid, ms) => Promise.resolve(deadlines.push([pid, sinceMs() + ms])),
         forget: () => Promise.resolve(),
       };
-      const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void sweeps.push(mayBeUp)), prepare() {} };
+      const orders = { sweep: (_signal, mayBeUp) => Promise.resolve(void cleanups.push(mayBeUp)), prepare() {} };
       await startUpGroup("g", orders as never, {
         switches,
         timing: () => FORCED,
@@ -209,7 +209,7 @@ timerTest(
         signal,
         handle() {},
       } as never);
-      assert.deepEqual([deadlines.map(([pid, ms]) => [pid, Math.round(ms)]), sweeps], [[[7, 10_510], [7, 11_510]], [
+      assert.deepEqual([deadlines.map(([pid, ms]) => [pid, Math.round(ms)]), cleanups], [[[7, 10_510], [7, 11_510]], [
         !isDown,
       ]]);
     }
@@ -218,15 +218,15 @@ timerTest(
 
 timerTest("a new agent without votes leaves an inherited switch the previous agent's lease and stop time", async () => {
   const endMs = performance.now() + POOLED.leaseMs + POOLED.pauseMs + POOLED.stopMs;
-  let sweptMs = 0;
+  let cleanedUpMs = 0;
   const switches = {
     working: () => Promise.resolve(performance.now() < endMs ? 7 : undefined),
     outlived: (_group, ms) => sleep(ms).then(() => true),
   };
-  const orders = { sweep: () => Promise.resolve(void (sweptMs = performance.now())), prepare() {} };
+  const orders = { sweep: () => Promise.resolve(void (cleanedUpMs = performance.now())), prepare() {} };
   await startUpGroup("g", orders as never, {
     ...{ switches, timing: () => FORCED, stopTimeMs: 20_000, leaseLeftMs: () => -Infinity, holds: () => true },
     ...{ booted: Promise.resolve(false), resources: [], signal, handle() {} },
   } as never);
-  assert.ok(sweptMs >= endMs);
+  assert.ok(cleanedUpMs >= endMs);
 });

@@ -97,7 +97,7 @@ Deno.test("leftover processes: a process that survives a failed start and a succ
 Deno.test("leftover processes: startup cleanup reports what a previous agent left, and nothing after a complete stop", async () => {
   await halfStarted("true", async (orders, told) => {
     await eventually("it is reported", () => told.length === 1);
-    assert.equal(await orders.sweep(AbortSignal.timeout(5_000)), undefined);
+    assert.equal(await orders.startupCleanup(AbortSignal.timeout(5_000)), undefined);
     await eventually("it is reported again", () => told.length === 2);
   });
   await halfStarted('kill "$(cat "$1/pid")"', async (_orders, told) => {

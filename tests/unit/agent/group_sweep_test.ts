@@ -10,11 +10,11 @@ Deno.test("startup cleanup stops everything, addresses first, and reports what i
   const said: string[] = [];
   const resources = recording(said, ["ip", "disk", "app"]);
   await withOrders(resources, async ({ orders }) => {
-    assert.equal(await orders.sweep(new AbortController().signal), undefined);
+    assert.equal(await orders.startupCleanup(new AbortController().signal), undefined);
     assert.deepEqual(said, ["down ip sweep", "down app sweep", "down disk sweep"]);
     resources[1]!.plugin.deactivate = () => Promise.reject(new Fault(99, "busy", { remedy: "unmount it" }));
     resources[2]!.plugin.deactivate = () => Promise.reject(new Error("oh no"));
-    assert.deepEqual(await orders.sweep(new AbortController().signal), {
+    assert.deepEqual(await orders.startupCleanup(new AbortController().signal), {
       failure: { code: 99, message: "app: oh no; disk: busy; unmount it" },
       resources: ["app", "disk"],
     });
@@ -47,11 +47,11 @@ Deno.test("a server that is not configured for the group has nothing to clean up
   const orders = new GroupOrders(elsewhere, contexts, () => ({ stopMs: 1_500, pauseMs: 300 }), () => {});
   try {
     const { signal } = new AbortController();
-    assert.equal(await orders.sweep(signal), undefined);
+    assert.equal(await orders.startupCleanup(signal), undefined);
     await orders.prepare(signal, ({ name, failure }) => said.push(`${name} ${failure.code} ${failure.message}`));
     assert.deepEqual(said, []);
     orders.change(group(...resources));
-    await orders.sweep(signal);
+    await orders.startupCleanup(signal);
     assert.deepEqual(said, ["down a sweep"]);
   } finally {
     await orders.close();
@@ -69,20 +69,20 @@ Deno.test("a failed stop command counts only if the group may be running, or a p
   await withOrders(
     [web],
     async ({ orders }) => {
-      assert.deepEqual(await orders.sweep(signal, true), { failure, resources: ["web"] });
-      for (let time = 0; time < 2; time++) assert.equal(await orders.sweep(signal, false), undefined);
+      assert.deepEqual(await orders.startupCleanup(signal, true), { failure, resources: ["web"] });
+      for (let time = 0; time < 2; time++) assert.equal(await orders.startupCleanup(signal, false), undefined);
       assert.deepEqual(told, ["stop-excused"]);
       web.plugin.check = () => Promise.resolve({ status: "normal", message: "it runs" });
-      assert.deepEqual(await orders.sweep(signal, false), { failure, resources: ["web"], seen: true });
+      assert.deepEqual(await orders.startupCleanup(signal, false), { failure, resources: ["web"], seen: true });
       delete web.plugin.check;
       web.plugin.deactivate = () => Promise.reject(new DOMException("no answer", "TimeoutError"));
-      assert.ok(await orders.sweep(signal, false));
+      assert.ok(await orders.startupCleanup(signal, false));
     },
     new FakeOs(),
     extras,
   );
   await withOrders([resource("web", fails, { type: "aws-eip" })], async ({ orders }) => {
-    assert.deepEqual(await orders.sweep(signal, false), { failure, resources: ["web"] });
+    assert.deepEqual(await orders.startupCleanup(signal, false), { failure, resources: ["web"] });
   });
 });
 
@@ -91,8 +91,8 @@ Deno.test("a missing stop program on the group's own disk is no failure on a ser
   const missing = new Fault(FAULT_CODES.internal, "/data/stop does not exist", { symptom: "program-missing" });
   for (const type of ["script", "exec", "ocf:heartbeat:pgsql"]) {
     await withOrders([resource("db", { deactivate: () => Promise.reject(missing) }, { type })], async ({ orders }) => {
-      assert.equal(await orders.sweep(signal, false), undefined, type);
-      assert.ok(await orders.sweep(signal, true), type);
+      assert.equal(await orders.startupCleanup(signal, false), undefined, type);
+      assert.ok(await orders.startupCleanup(signal, true), type);
     });
   }
 });

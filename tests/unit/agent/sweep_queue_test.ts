@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { SweepQueue } from "../../../core/agent/groups/sweep_queue.ts";
+import { CleanupQueue } from "../../../core/agent/groups/sweep_queue.ts";
 import { timerTest } from "../fake_clock.ts";
 import { sleep } from "./helpers.ts";
 
 /** Queues startup cleanups that take these times. Returns when each began. */
 function begins(sweepsMs, { isOverloaded = false, urgent = [] } = {}) {
-  const [queue, startedMs] = [new SweepQueue(() => isOverloaded), performance.now()];
+  const [queue, startedMs] = [new CleanupQueue(() => isOverloaded), performance.now()];
   return Promise.all(sweepsMs.map((ms, index) =>
     queue.run(async () => {
       const beganMs = performance.now() - startedMs;
